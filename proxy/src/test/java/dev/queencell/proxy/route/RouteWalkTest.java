@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
  * before it is served, or kept, at the edge.
  */
 class RouteWalkTest {
-  private static final String DOCUMENT = "/dev/queencell/broker/http/openapi.json";
+  private static final String DOCUMENT = "/dev/queencell/broker/system/openapi.json";
 
   private static final Pattern SPACES = Pattern.compile(" +");
 
