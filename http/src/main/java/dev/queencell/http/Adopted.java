@@ -9,14 +9,14 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 
 /** A connection to another server, opened here, that a {@link WatchedConnector} is to serve. */
-interface Adopted {
+public interface Adopted {
   int CONNECT_TIMEOUT_MS = 2_000;
 
   /** Opens one, blocking still. Takes as long as the name and the other side need. */
-  static SocketChannel connect(DirectClient.Address address) throws IOException {
+  static SocketChannel connect(String host, int port) throws IOException {
     var channel = SocketChannel.open();
     try {
-      var target = new InetSocketAddress(address.host(), address.port());
+      var target = new InetSocketAddress(host, port);
       channel.socket().connect(target, CONNECT_TIMEOUT_MS);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       return channel;

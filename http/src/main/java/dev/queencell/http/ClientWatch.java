@@ -14,7 +14,7 @@ import org.eclipse.jetty.server.Request;
 public final class ClientWatch implements AutoCloseable {
   private final Runnable end;
 
-  ClientWatch(Runnable end) {
+  public ClientWatch(Runnable end) {
     this.end = end;
   }
 
@@ -28,7 +28,7 @@ public final class ClientWatch implements AutoCloseable {
     return open(ServletContextRequest.getServletContextRequest(ctx.req()), onGone);
   }
 
-  static ClientWatch open(Request request, Runnable onGone) {
+  public static ClientWatch open(Request request, Runnable onGone) {
     var endPoint = WatchedEndPoint.of(request);
     endPoint.watch(onGone);
     return new ClientWatch(endPoint::unwatch);

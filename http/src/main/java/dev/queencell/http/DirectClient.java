@@ -64,7 +64,7 @@ public final class DirectClient {
   }
 
   /** The server whose threads are used. */
-  void attach(WatchedConnector used) {
+  public void attach(WatchedConnector used) {
     server = used;
     used.getScheduler().schedule(this::look, LOOK_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
@@ -386,7 +386,7 @@ public final class DirectClient {
             () -> {
               var carrying = new Carrying(call);
               try {
-                var channel = Adopted.connect(call.address);
+                var channel = Adopted.connect(call.address.host, call.address.port);
                 channel.configureBlocking(false);
                 server.adopt(channel, carrying);
               } catch (IOException | RuntimeException e) {

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * is the thread that serves its connection: what one commit has made ready is answered there one
  * after the other, for one wake-up in all.
  */
-public sealed interface DirectExchange extends Executor permits HttpExchange, LinkExchange {
+public interface DirectExchange extends Executor {
   String method();
 
   /** As it was sent, escapes and all. */

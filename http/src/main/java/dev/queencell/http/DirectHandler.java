@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * the connection a link where one is asked for, and gives every other request a virtual thread of
  * its own, on which handlers may block.
  */
-final class DirectHandler extends Handler.Wrapper {
+final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(DirectHandler.class);
   private static final int LOOK_INTERVAL_MS = 5;
 
@@ -98,8 +98,8 @@ final class DirectHandler extends Handler.Wrapper {
     return true;
   }
 
-  /** Begins a request of a link; {@link #ended} is called when it has been answered. */
-  boolean begin(LinkExchange exchange) {
+  @Override
+  public boolean begin(DirectExchange exchange) {
     underWay.incrementAndGet();
     boolean begun = false;
     try {
@@ -115,21 +115,23 @@ final class DirectHandler extends Handler.Wrapper {
     return begun;
   }
 
-  /** See {@link DirectRoutes#burst}. */
-  Runnable burst() {
+  @Override
+  public Runnable burst() {
     return linked.burst();
   }
 
-  /** A request of a link has been answered. */
-  void ended() {
+  @Override
+  public void ended() {
     underWay.decrementAndGet();
   }
 
-  void opened(LinkServer link) {
+  @Override
+  public void opened(LinkServer link) {
     links.add(link);
   }
 
-  void closed(LinkServer link) {
+  @Override
+  public void closed(LinkServer link) {
     links.remove(link);
   }
 

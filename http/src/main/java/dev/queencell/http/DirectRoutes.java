@@ -5,7 +5,7 @@ package dev.queencell.http;
  * most. They are begun on the thread that read them from the network, and answered from whatever
  * thread has the answer; everything else goes the usual way, to Javalin's routes.
  *
- * @param <E> how they come: {@link HttpExchange}, or also over a link, see {@link LinkServer}
+ * @param <E> how they come: over HTTP alone, or also over a link
  */
 @FunctionalInterface
 public interface DirectRoutes<E extends DirectExchange> {

@@ -82,7 +82,7 @@ public final class HttpProblem extends RuntimeException {
   }
 
   /** Gives every header field that belongs to the refusal, by name and value. */
-  void headers(BiConsumer<String, String> field) {
+  public void headers(BiConsumer<String, String> field) {
     if (status == UNAUTHORIZED) {
       field.accept("WWW-Authenticate", "Bearer");
     }

@@ -404,7 +404,8 @@ public final class HttpServer implements AutoCloseable {
     http.setUseOutputDirectByteBuffers(false);
     // Names are in the paths, in whatever spelling: see RequestPath.
     http.setUriCompliance(UriCompliance.UNSAFE);
-    var connector = new WatchedConnector(server, factory, probes, client);
+    Consumer<WatchedConnector> onStart = client == null ? started -> {} : client::attach;
+    var connector = new WatchedConnector(server, factory, probes, onStart);
     try {
       connector.open(socket);
     } catch (IOException e) {

@@ -19,29 +19,45 @@ import org.eclipse.jetty.util.Callback;
  * The end of a link at which requests arrive. A request that {@link DirectRoutes} do not begin is
  * sent back to be sent over HTTP.
  */
-final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
-  private final DirectHandler handler;
+public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
+  /** The server that takes the requests of its links. */
+  public interface Handler {
+    /** Begins a request; false when it is to come over HTTP instead. */
+    boolean begin(DirectExchange exchange);
+
+    /** See {@link DirectRoutes#burst}. */
+    Runnable burst();
+
+    /** A request that was begun has been answered. */
+    void ended();
+
+    void opened(LinkServer link);
+
+    void closed(LinkServer link);
+  }
+
+  private final Handler handler;
   private final boolean knowsLast;
   private volatile boolean saidLast;
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
   private LinkServer(
-      WatchedEndPoint endPoint, Connector connector, DirectHandler handler, boolean knowsLast) {
+      WatchedEndPoint endPoint, Connector connector, Handler handler, boolean knowsLast) {
     super(endPoint, connector.getExecutor(), endPoint::onSelector, connector.getScheduler());
     this.handler = handler;
     this.knowsLast = knowsLast;
   }
 
   /** Whether a request asks for a link. */
-  static boolean isAskedFor(Request request) {
+  public static boolean isAskedFor(Request request) {
     return HttpMethod.GET.is(request.getMethod())
         && PATH.equals(request.getHttpURI().getPath())
         && PROTOCOL.equals(request.getHeaders().get(HttpHeader.UPGRADE));
   }
 
   /** Makes the connection of a request a link. */
-  static void upgrade(
-      Request request, Response response, Callback callback, DirectHandler handler) {
+  public static void upgrade(
+      Request request, Response response, Callback callback, Handler handler) {
     var connector = request.getConnectionMetaData().getConnector();
     var link =
         new LinkServer(
@@ -112,7 +128,7 @@ final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   }
 
   /** Tells the other end that this one is about to stop. From any thread. */
-  void sayLast() {
+  public void sayLast() {
     if (knowsLast) {
       saidLast = true;
       onSelector(() -> say(Kind.LAST, 0));
@@ -123,7 +139,7 @@ final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
    * Whether ending it now could lose something: an answer, or a request that is on its way. An end
    * that was told to ask nothing more ends the link itself, behind the last answer.
    */
-  boolean isNeeded() {
+  public boolean isNeeded() {
     return saidLast || isUnwritten();
   }
 

@@ -69,7 +69,7 @@ final class Links {
 
     private void open() {
       try {
-        var channel = Adopted.connect(address);
+        var channel = Adopted.connect(address.host(), address.port());
         var status = asked(channel);
         if (status.startsWith("101 ")) {
           channel.configureBlocking(false);

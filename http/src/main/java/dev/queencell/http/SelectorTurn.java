@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * read on. Jetty would give the latter to another thread, which at high rates costs more than the
  * answer itself. What runs here must not block.
  */
-final class SelectorTurn {
+public final class SelectorTurn {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorTurn.class);
   private static final ThreadLocal<SelectorTurn> OWN = ThreadLocal.withInitial(SelectorTurn::new);
 
@@ -44,7 +44,7 @@ final class SelectorTurn {
   /**
    * Runs something on the caller's thread; what it submits is submitted at its end, as one task.
    */
-  static void together(Runnable submitting) {
+  public static void together(Runnable submitting) {
     var own = OWN.get();
     if (own.collected != null) {
       submitting.run();
@@ -63,12 +63,12 @@ final class SelectorTurn {
   }
 
   /** Whether the caller is in such a turn. */
-  static boolean isOne() {
+  public static boolean isOne() {
     return OWN.get().running;
   }
 
   /** Runs something on the selector's own thread, which is the caller's. */
-  static void run(Runnable task) {
+  public static void run(Runnable task) {
     var own = OWN.get();
     if (own.running) {
       task.run();
@@ -102,8 +102,8 @@ final class SelectorTurn {
   }
 
   /** Jetty's threads, which leave connections that go on in a turn to that turn. */
-  static final class Threads extends QueuedThreadPool {
-    Threads(int max) {
+  public static final class Threads extends QueuedThreadPool {
+    public Threads(int max) {
       super(max);
     }
 

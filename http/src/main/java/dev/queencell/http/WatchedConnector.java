@@ -8,6 +8,7 @@ import java.nio.channels.SocketChannel;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import jdk.net.ExtendedSocketOptions;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
@@ -23,10 +24,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A listener with one selector, whose clients' connections can be watched and are probed while they
- * are silent. The selector also serves the connections of a {@link DirectClient}; they don't count
- * for the limit on those of clients.
+ * are silent. The selector also serves connections to other servers; they don't count for the limit
+ * on those of clients.
  */
-final class WatchedConnector extends ServerConnector {
+public final class WatchedConnector extends ServerConnector {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedConnector.class);
 
   /**
@@ -38,33 +39,33 @@ final class WatchedConnector extends ServerConnector {
   private static final int SELECTORS = 1;
 
   private final ClientProbes probes;
+  private final Consumer<WatchedConnector> onStart;
 
-  /** Null for none. */
-  private final DirectClient client;
-
-  WatchedConnector(
-      Server server, HttpConnectionFactory factory, ClientProbes probes, DirectClient client) {
+  /** A listener that calls {@code onStart} as soon as its selector runs. */
+  public WatchedConnector(
+      Server server,
+      HttpConnectionFactory factory,
+      ClientProbes probes,
+      Consumer<WatchedConnector> onStart) {
     this.probes = probes;
-    this.client = client;
+    this.onStart = onStart;
     super(server, ACCEPTORS, SELECTORS, factory);
   }
 
   /** Has the selector's thread do something soon. */
-  void later(Runnable task) {
+  public void later(Runnable task) {
     SelectorTurn.submit(manager().selector(), task);
   }
 
   /** Has the selector serve a connection that was opened here. */
-  void adopt(SocketChannel channel, Adopted adopted) {
+  public void adopt(SocketChannel channel, Adopted adopted) {
     manager().adopt(channel, adopted);
   }
 
   @Override
   protected void doStart() throws Exception {
     super.doStart();
-    if (client != null) {
-      client.attach(this);
-    }
+    onStart.accept(this);
   }
 
   /**

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * early next request and go to a stash that {@link #fill} serves first. {@link #unwatch()} empties
  * the slot again, and since it takes the same lock as the look, no look runs beside the connection.
  */
-final class WatchedEndPoint extends SocketChannelEndPoint {
+public final class WatchedEndPoint extends SocketChannelEndPoint {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedEndPoint.class);
 
   /** An early request beyond this stays in the socket; its client is alive, which is enough. */
@@ -80,12 +80,12 @@ final class WatchedEndPoint extends SocketChannelEndPoint {
     setIdleTimeout(idleTimeoutMs);
   }
 
-  static WatchedEndPoint of(Request request) {
+  public static WatchedEndPoint of(Request request) {
     return (WatchedEndPoint) request.getConnectionMetaData().getConnection().getEndPoint();
   }
 
   /** Runs something on the thread that serves this connection, see {@link SelectorTurn}. */
-  void onSelector(Runnable task) {
+  public void onSelector(Runnable task) {
     SelectorTurn.submit(selector, task);
   }
 
@@ -95,7 +95,7 @@ final class WatchedEndPoint extends SocketChannelEndPoint {
    *
    * @param onGone null ends it
    */
-  void glance(Runnable onGone) {
+  public void glance(Runnable onGone) {
     glance = onGone;
     if (onGone != null && !drained) {
       lookAside();

@@ -14,7 +14,7 @@ import org.eclipse.jetty.http.HttpFields;
  * What comes of one call of a {@link DirectClient}. One that holds asks for the next piece only by
  * hand.
  */
-final class CollectedAnswer implements DirectReceiver {
+public final class CollectedAnswer implements DirectReceiver {
   final CompletableFuture<byte[]> outcome = new CompletableFuture<>();
   final BlockingQueue<Integer> pieces = new LinkedBlockingQueue<>();
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -25,7 +25,7 @@ final class CollectedAnswer implements DirectReceiver {
   private int inPiece;
   DirectClient.Call call;
 
-  CollectedAnswer(boolean holds) {
+  public CollectedAnswer(boolean holds) {
     this.holds = holds;
   }
 
@@ -64,7 +64,7 @@ final class CollectedAnswer implements DirectReceiver {
   @Override
   public void lasts() {}
 
-  String text() throws Exception {
+  public String text() throws Exception {
     return new String(outcome.get(), StandardCharsets.US_ASCII);
   }
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class ConnectionLimitTest {
+  private static final byte REQUEST_FRAME = 1;
   private static final int CONNECTIONS_MAX = 2;
   private static final int ROUNDS = 100;
 
@@ -79,12 +80,11 @@ class ConnectionLimitTest {
         var link = connect(server)) {
       write(
           link,
-          "GET %s HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n"
-              .formatted(LinkEnd.PATH, LinkEnd.PROTOCOL));
+          "GET /link HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: queencell-link-1\r\n\r\n");
       assertEquals('H', link.getInputStream().read());
       var request = "GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
       var frame = ByteBuffer.allocate(9 + request.length).putInt(5 + request.length);
-      frame.put(LinkEnd.Kind.REQUEST.code).putInt(0).put(request);
+      frame.put(REQUEST_FRAME).putInt(0).put(request);
       for (int number = 0; number < ROUNDS; number++) {
         link.getOutputStream().write(frame.putInt(5, number).array());
       }

@@ -8,7 +8,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
 /** Speaks HTTP by hand, byte by byte, to a server on this machine. */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
   private static final int QUIET_MS = 100;
 
   private final Socket socket;
@@ -17,17 +17,17 @@ final class RawClient implements AutoCloseable {
   /** Whether the last answer said that the connection ends. */
   private boolean ending;
 
-  RawClient(int port) throws IOException {
+  public RawClient(int port) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
     in = socket.getInputStream();
   }
 
-  void send(String text) throws IOException {
+  public void send(String text) throws IOException {
     socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  String line() throws IOException {
+  public String line() throws IOException {
     var line = new StringBuilder();
     for (int c = in.read(); c != '\n' && c >= 0; c = in.read()) {
       if (c != '\r') {
@@ -38,7 +38,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The next answer's body, of announced length. */
-  String body() throws IOException {
+  public String body() throws IOException {
     int length = 0;
     ending = false;
     for (var line = line(); !line.isEmpty(); line = line()) {
@@ -50,12 +50,12 @@ final class RawClient implements AutoCloseable {
     return new String(in.readNBytes(length), StandardCharsets.UTF_8);
   }
 
-  boolean isEnding() {
+  public boolean isEnding() {
     return ending;
   }
 
   /** True when nothing comes for a while. */
-  boolean isQuiet() throws IOException {
+  public boolean isQuiet() throws IOException {
     socket.setSoTimeout(QUIET_MS);
     try {
       return in.read() < -1;
@@ -67,7 +67,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** True when the server has ended the connection; waits for something to come. */
-  boolean isEnded() throws IOException {
+  public boolean isEnded() throws IOException {
     return in.read() < 0;
   }
 
