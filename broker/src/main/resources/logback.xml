@@ -1,5 +1,5 @@
 <configuration>
-  <turboFilter class="dev.queencell.http.RepeatedMessages"/>
+  <turboFilter class="dev.queencell.http.process.RepeatedMessages"/>
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS} %-5level %logger{0} %msg%n</pattern>

@@ -10,11 +10,11 @@ import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
 import dev.queencell.broker.store.Database;
-import dev.queencell.http.BuildIdentity;
-import dev.queencell.http.HttpServer;
-import dev.queencell.http.LastWords;
-import dev.queencell.http.LogBound;
 import dev.queencell.http.Settings;
+import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.process.LastWords;
+import dev.queencell.http.process.LogBound;
+import dev.queencell.http.server.HttpServer;
 import java.util.ArrayDeque;
 
 /**

@@ -2,7 +2,7 @@ package dev.queencell.broker;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.queencell.http.ClientProbes;
+import dev.queencell.http.selector.ClientProbes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

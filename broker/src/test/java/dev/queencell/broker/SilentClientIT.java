@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.queencell.http.ClientProbes;
+import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.queencell.client;
 
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

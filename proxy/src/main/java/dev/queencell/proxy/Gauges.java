@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.DirectClient;
+import dev.queencell.http.link.DirectClient;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;

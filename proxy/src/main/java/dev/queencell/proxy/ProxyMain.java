@@ -1,12 +1,12 @@
 package dev.queencell.proxy;
 
 import com.github.benmanes.caffeine.cache.Ticker;
-import dev.queencell.http.BuildIdentity;
-import dev.queencell.http.DirectClient;
-import dev.queencell.http.HttpServer;
-import dev.queencell.http.LastWords;
-import dev.queencell.http.LogBound;
 import dev.queencell.http.Settings;
+import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.process.LastWords;
+import dev.queencell.http.process.LogBound;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.Snapshot;

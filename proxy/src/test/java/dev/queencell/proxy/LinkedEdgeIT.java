@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.ClientProbes;
-import dev.queencell.http.DirectExchange;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.selector.DirectExchange;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;

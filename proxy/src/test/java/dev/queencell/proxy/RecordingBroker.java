@@ -1,7 +1,7 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.ClientWatch;
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

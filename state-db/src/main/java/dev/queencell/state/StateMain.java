@@ -1,10 +1,10 @@
 package dev.queencell.state;
 
-import dev.queencell.http.BuildIdentity;
-import dev.queencell.http.HttpServer;
-import dev.queencell.http.LastWords;
-import dev.queencell.http.LogBound;
 import dev.queencell.http.Settings;
+import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.process.LastWords;
+import dev.queencell.http.process.LogBound;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.json.JsonOut;
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
 import tools.jackson.databind.node.ObjectNode;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.ClientProbes;
+import dev.queencell.http.selector.ClientProbes;
 
 /**
  * How the API serves.

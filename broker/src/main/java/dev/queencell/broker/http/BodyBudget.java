@@ -3,7 +3,7 @@ package dev.queencell.broker.http;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,9 +2,9 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.BodyBudget.Body;
-import dev.queencell.http.ClientWatch;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
+import dev.queencell.http.selector.ClientWatch;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;

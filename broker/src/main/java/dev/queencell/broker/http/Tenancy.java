@@ -1,7 +1,7 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.DirectExchange;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.DirectExchange;
 import io.javalin.http.Context;
 import java.util.UUID;
 

@@ -1,6 +1,6 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.FilterInputStream;
 import java.io.IOException;

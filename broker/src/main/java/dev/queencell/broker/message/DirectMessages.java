@@ -7,8 +7,8 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.spool.Pushes;
-import dev.queencell.http.DirectExchange;
-import dev.queencell.http.DirectRoutes;
+import dev.queencell.http.selector.DirectExchange;
+import dev.queencell.http.selector.DirectRoutes;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 

@@ -1,6 +1,6 @@
 package dev.queencell.broker.system;
 
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpExchange;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpServer;
-import dev.queencell.http.Upload;
+import dev.queencell.http.link.Upload;
+import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.ExhaustedException;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.route.Route;

@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.DirectClient;
-import dev.queencell.http.DirectRoutes;
-import dev.queencell.http.HttpExchange;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.selector.DirectRoutes;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;

@@ -1,11 +1,11 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.ClientWatch;
-import dev.queencell.http.DirectClient;
-import dev.queencell.http.DirectReceiver;
-import dev.queencell.http.HttpExchange;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Upload;
+import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.DirectReceiver;
+import dev.queencell.http.link.Upload;
+import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClassifier;
 import dev.queencell.proxy.upstream.RequestBytes;

@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.ClientProbes;
-import dev.queencell.http.DirectClient;
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;

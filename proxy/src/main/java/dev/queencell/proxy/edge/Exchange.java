@@ -1,6 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpExchange;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterView;

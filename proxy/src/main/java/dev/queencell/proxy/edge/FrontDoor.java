@@ -1,6 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import io.javalin.http.Context;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.DirectClient;
-import dev.queencell.http.DirectReceiver;
+import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.DirectReceiver;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;

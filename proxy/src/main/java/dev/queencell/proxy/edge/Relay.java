@@ -1,6 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpExchange;
+import dev.queencell.http.server.HttpExchange;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpFields;

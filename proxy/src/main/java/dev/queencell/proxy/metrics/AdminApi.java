@@ -1,8 +1,8 @@
 package dev.queencell.proxy.metrics;
 
-import dev.queencell.http.BuildIdentity;
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.metrics;
 
-import dev.queencell.http.JvmAllocation;
+import dev.queencell.http.process.JvmAllocation;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;

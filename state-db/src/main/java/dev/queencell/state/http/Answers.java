@@ -1,7 +1,7 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Refusal;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;

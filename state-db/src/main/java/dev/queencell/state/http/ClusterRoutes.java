@@ -4,8 +4,8 @@ import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
 
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.BrokerCalls;
 import dev.queencell.state.broker.BrokerNamespace;
 import dev.queencell.state.control.Cells;

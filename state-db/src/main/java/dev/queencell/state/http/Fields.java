@@ -1,8 +1,8 @@
 package dev.queencell.state.http;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.Keys;

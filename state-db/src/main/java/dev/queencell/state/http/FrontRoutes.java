@@ -3,8 +3,8 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.session.SessionTokens;
 import dev.queencell.state.session.Sessions;

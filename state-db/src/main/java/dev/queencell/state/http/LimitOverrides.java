@@ -1,7 +1,7 @@
 package dev.queencell.state.http;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpServer;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.Limit;
 import io.javalin.http.Context;

@@ -1,9 +1,9 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.BuildIdentity;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpServer;
 import dev.queencell.http.Json;
+import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.edge.EdgeViews;

@@ -1,0 +1,47 @@
+package dev.queencell.http.link;
+
+import java.nio.ByteBuffer;
+import org.eclipse.jetty.http.HttpFields;
+
+/** The caller of a {@link DirectClient}, told by one thread at a time; it must not block. */
+public interface DirectReceiver {
+  /**
+   * The answer has begun.
+   *
+   * @param lengthBytes of its body; -1 when that is not announced
+   */
+  void begins(int status, HttpFields headers, long lengthBytes);
+
+  /** Bytes of the body, good until this returns. */
+  void body(ByteBuffer bytes);
+
+  /**
+   * That was all that is here now.
+   *
+   * @return false to be given no more before {@link DirectClient.Call#resume}
+   */
+  boolean more();
+
+  /** That was all. The connection is free for others. */
+  void ends();
+
+  /** There is no answer, or no more of it. The last that is told. */
+  void fails(Failure failure);
+
+  /** It was not answered within a quarter of a second, and goes on. Told at most once. */
+  void lasts();
+
+  /** Why there is no answer. */
+  enum Failure {
+    /** No connection: nothing of the request was sent. */
+    UNREACHABLE,
+    /** The connection broke: what was asked for may have been done. */
+    BROKEN,
+    /** Silence for longer than the call had. */
+    TIMED_OUT,
+    /** The request's own body ended early, see {@link Upload}. */
+    CUT_SHORT,
+    /** {@link DirectClient.Call#cancel} */
+    CANCELLED
+  }
+}

@@ -1,0 +1,90 @@
+package dev.queencell.http.link;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.function.BiConsumer;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.util.Blocker;
+
+/**
+ * The body of a call that is not held in memory: it is read from whoever sends it and passed on a
+ * piece at a time, in chunks when its length is not known. Blocks the thread that sends it.
+ */
+public final class Upload {
+  private static final int PIECE_BYTES = 32 * 1024;
+
+  private final InputStream body;
+  private final long lengthBytes;
+  private volatile boolean begun;
+
+  /**
+   * @param lengthBytes -1 when it is not known
+   */
+  public Upload(InputStream body, long lengthBytes) {
+    this.body = body;
+    this.lengthBytes = lengthBytes;
+  }
+
+  /** True once some of it was asked for: it can't be sent from its beginning again. */
+  public boolean isBegun() {
+    return begun;
+  }
+
+  /** The header field that tells where it ends. */
+  public void announce(BiConsumer<String, String> header) {
+    if (lengthBytes < 0) {
+      header.accept("Transfer-Encoding", "chunked");
+    } else {
+      header.accept("Content-Length", Long.toString(lengthBytes));
+    }
+  }
+
+  /**
+   * Sends the head of a call and the body.
+   *
+   * @return false when the body broke off
+   * @throws IOException when the other side takes no more
+   */
+  boolean send(DirectClient.Call call, EndPoint to) throws IOException {
+    begun = true;
+    write(call, to, call.request());
+    var piece = new byte[PIECE_BYTES];
+    while (true) {
+      int read;
+      try {
+        read = body.read(piece);
+      } catch (IOException e) {
+        return false;
+      }
+      if (read < 0) {
+        break;
+      }
+      var bytes = ByteBuffer.wrap(piece, 0, read);
+      if (lengthBytes >= 0) {
+        write(call, to, bytes);
+      } else if (read > 0) {
+        write(call, to, ascii(Integer.toHexString(read) + "\r\n"), bytes, ascii("\r\n"));
+      }
+    }
+    if (lengthBytes < 0) {
+      write(call, to, ascii("0\r\n\r\n"));
+    }
+    return true;
+  }
+
+  private static void write(DirectClient.Call call, EndPoint to, ByteBuffer... bytes)
+      throws IOException {
+    call.hasToTake(true);
+    try (var written = Blocker.callback()) {
+      to.write(written, bytes);
+      written.block();
+    }
+    call.hasToTake(false);
+  }
+
+  private static ByteBuffer ascii(String text) {
+    return ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
+  }
+}

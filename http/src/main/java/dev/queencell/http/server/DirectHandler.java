@@ -1,0 +1,189 @@
+package dev.queencell.http.server;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.HttpProblem.Done;
+import dev.queencell.http.link.LinkServer;
+import dev.queencell.http.selector.DirectExchange;
+import dev.queencell.http.selector.DirectRoutes;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stands before Javalin: lets {@link DirectRoutes} begin a request on the selector's thread, makes
+ * the connection a link where one is asked for, and gives every other request a virtual thread of
+ * its own, on which handlers may block.
+ */
+final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger(DirectHandler.class);
+  private static final int LOOK_INTERVAL_MS = 5;
+
+  /** One for each proxy, and some that are about to end. */
+  private static final int LINKS_MAX = 64;
+
+  /** Null: none over HTTP. */
+  private final DirectRoutes<? super HttpExchange> direct;
+
+  /** Null: no links. */
+  private final DirectRoutes<DirectExchange> linked;
+
+  private final int requestsMax;
+
+  /** What a refusal says of a request that came while this stops; null: nothing. */
+  private final Done undone;
+
+  private final Executor virtualThreads;
+  private final AtomicInteger underWay = new AtomicInteger();
+  private final Set<LinkServer> links = ConcurrentHashMap.newKeySet();
+  private volatile boolean stopping;
+
+  /**
+   * @param requestsMax that may be under way over links, together with those over HTTP
+   * @param isEdge whether clients ask here who are not told what only those who ask for others need
+   */
+  DirectHandler(
+      DirectRoutes<? super HttpExchange> direct,
+      DirectRoutes<DirectExchange> linked,
+      int requestsMax,
+      boolean isEdge,
+      Executor virtualThreads) {
+    this.undone = isEdge ? null : Done.NO;
+    this.direct = direct;
+    this.linked = linked;
+    this.requestsMax = requestsMax;
+    this.virtualThreads = virtualThreads;
+  }
+
+  /** What makes Jetty call this on the selector's thread. */
+  @Override
+  public InvocationType getInvocationType() {
+    return InvocationType.NON_BLOCKING;
+  }
+
+  @Override
+  public boolean handle(Request asSent, Response response, Callback callback) {
+    var request = RequestPath.plain(asSent);
+    if (linked != null && LinkServer.isAskedFor(request)) {
+      if (stopping || links.size() >= LINKS_MAX) {
+        Response.writeError(request, response, callback, 503);
+      } else {
+        LinkServer.upgrade(request, response, callback, this);
+      }
+      return true;
+    }
+    underWay.incrementAndGet();
+    var counted = Callback.from(callback, underWay::decrementAndGet);
+    var exchange = new HttpExchange(request, response, counted);
+    if (stopping) {
+      // Nothing of it is done: what would be begun now might be cut before its answer.
+      exchange
+          .answerHeader("Connection", "close")
+          .send(HttpProblem.unavailable("the server is stopping", "stopping", undone));
+      return true;
+    }
+    boolean begun;
+    try {
+      begun = direct != null && !PlainBody.isNeeded(request) && direct.begin(exchange);
+    } catch (RuntimeException e) {
+      LOG.error("{} {} failed", request.getMethod(), request.getHttpURI().getPath(), e);
+      Response.writeError(request, response, counted, 500);
+      return true;
+    }
+    if (!begun) {
+      virtualThreads.execute(() -> route(request, response, counted));
+    }
+    return true;
+  }
+
+  @Override
+  public boolean begin(DirectExchange exchange) {
+    underWay.incrementAndGet();
+    boolean begun = false;
+    try {
+      begun = !stopping && underWay.get() <= requestsMax && linked.begin(exchange);
+    } catch (RuntimeException e) {
+      LOG.error("{} {} failed", exchange.method(), exchange.path(), e);
+      exchange.send(new HttpProblem(500, "internal error", "internal"));
+      return true;
+    }
+    if (!begun) {
+      ended();
+    }
+    return begun;
+  }
+
+  @Override
+  public Runnable burst() {
+    return linked.burst();
+  }
+
+  @Override
+  public void ended() {
+    underWay.decrementAndGet();
+  }
+
+  @Override
+  public void opened(LinkServer link) {
+    links.add(link);
+  }
+
+  @Override
+  public void closed(LinkServer link) {
+    links.remove(link);
+  }
+
+  /** On a thread of the request's own. */
+  private void route(Request sent, Response bareResponse, Callback callback) {
+    var bare = UnreadBody.of(SentMethod.of(sent));
+    var response = UnreadBody.before(bare, bareResponse);
+    try {
+      var request = bare;
+      var ended = callback;
+      if (PlainBody.isNeeded(bare)) {
+        var plain = PlainBody.of(bare);
+        request = plain;
+        ended = Callback.from(callback, plain::close);
+      }
+      boolean served =
+          (direct != null && direct.serve(new HttpExchange(request, response, ended)))
+              || super.handle(request, response, ended);
+      if (!served) {
+        Response.writeError(request, response, ended, 404);
+      }
+    } catch (HttpProblem e) {
+      new HttpExchange(sent, bareResponse, callback).send(e);
+    } catch (Exception e) {
+      Response.writeError(bare, response, callback, e);
+    }
+  }
+
+  /** Refuses what comes from now on, and asks the other ends of links for nothing more. */
+  void refuse() {
+    if (!stopping) {
+      stopping = true;
+      links.forEach(LinkServer::sayLast);
+    }
+  }
+
+  /** Waits until all that was begun has been answered, at most for so long, and ends the links. */
+  void awaitAnswers(long timeoutMs) {
+    long deadlineNanos = System.nanoTime() + timeoutMs * 1_000_000;
+    try {
+      while ((underWay.get() > 0 || links.stream().anyMatch(LinkServer::isNeeded))
+          && System.nanoTime() - deadlineNanos < 0) {
+        Thread.sleep(LOOK_INTERVAL_MS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      links.forEach(LinkServer::close);
+    }
+  }
+}

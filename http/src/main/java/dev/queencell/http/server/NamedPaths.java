@@ -1,0 +1,112 @@
+package dev.queencell.http.server;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The paths of the messages' API that hold names of queues, partitions, groups, ids and traces.
+ * Client libraries write those with their slashes as they are: {@code /api/v1/pop/queue/orders/eu}.
+ * What stands where a name does is one, however many slashes it has; where two readings are
+ * possible, the one with the shorter names counts, and an encoded slash settles it.
+ */
+final class NamedPaths {
+  private static final String ROOT = "/api/v1/";
+
+  /** A name may be missing behind the last of these, so that no shorter path holds one. */
+  private static final int SLASHES_MIN = 5;
+
+  /** The most specific ones first. */
+  private static final List<Place> PLACES =
+      List.of(
+          new Place("GET", "pop/queue/", "/partition/", ""),
+          new Place("GET", "pop/queue/", ""),
+          new Place("POST", "consumer-groups/", "/queues/", "/partitions/", "/seek"),
+          new Place("POST", "consumer-groups/", "/queues/", "/seek"),
+          new Place("POST", "consumer-groups/", "/subscription"),
+          new Place("DELETE", "consumer-groups/", "/queues/", ""),
+          new Place("DELETE", "consumer-groups/", ""),
+          new Place("GET", "consumer-groups/", ""),
+          new Place("GET", "resources/queues/", "/depth"),
+          new Place("GET", "resources/queues/", ""),
+          new Place("DELETE", "resources/queues/", ""),
+          new Place("GET", "status/queues/", ""),
+          new Place("POST", "messages/", "/", "/retry"),
+          new Place("DELETE", "messages/", "/", ""),
+          new Place("GET", "messages/", "/", ""),
+          new Place("GET", "traces/by-name/", ""),
+          new Place("GET", "traces/", "/", ""));
+
+  private NamedPaths() {}
+
+  /** The path with the slashes inside its names encoded; the same text where there are none. */
+  static String whole(String method, String path) {
+    if (!path.startsWith(ROOT) || slashes(path) < SLASHES_MIN) {
+      return path;
+    }
+    var asked = method.equals("HEAD") ? "GET" : method;
+    for (var place : PLACES) {
+      if (place.method.equals(asked) && path.startsWith(place.before, ROOT.length())) {
+        var names = place.names(path);
+        if (names != null) {
+          return place.write(path, names);
+        }
+      }
+    }
+    return path;
+  }
+
+  private static int slashes(String path) {
+    int slashes = 0;
+    for (int i = 0; i < path.length(); i++) {
+      slashes += path.charAt(i) == '/' ? 1 : 0;
+    }
+    return slashes;
+  }
+
+  /**
+   * Where names stand.
+   *
+   * @param before the first name, behind the root
+   * @param behind each name
+   */
+  private record Place(String method, String before, List<String> behind) {
+    Place(String method, String before, String... behind) {
+      this(method, before, List.of(behind));
+    }
+
+    /** The names in a path that starts like this; null when it does not go on like this. */
+    List<String> names(String path) {
+      var names = new ArrayList<String>(behind.size());
+      int from = ROOT.length() + before.length();
+      int last = behind.size() - 1;
+      for (int i = 0; i <= last; i++) {
+        // A name has a character at least.
+        int to =
+            i < last
+                ? path.indexOf(behind.get(i), from + 1)
+                : path.length() - behind.get(last).length();
+        if (to <= from || !path.startsWith(behind.get(i), to)) {
+          return null;
+        }
+        names.add(path.substring(from, to));
+        from = to + behind.get(i).length();
+      }
+      return names;
+    }
+
+    String write(String path, List<String> names) {
+      boolean whole = true;
+      for (var name : names) {
+        whole &= name.indexOf('/') < 0;
+      }
+      if (whole) {
+        return path;
+      }
+      var written = new StringBuilder(path.length() + 8).append(ROOT).append(before);
+      for (int i = 0; i < names.size(); i++) {
+        written.append(names.get(i).replace("/", "%2F")).append(behind.get(i));
+      }
+      return written.toString();
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package dev.queencell.http.server;
+
+import java.nio.charset.StandardCharsets;
+import org.eclipse.jetty.http.HttpURI;
+import org.eclipse.jetty.server.Request;
+
+/**
+ * The path of a request in its one plain spelling: what is no plain character of a path is
+ * percent-encoded, and so is a slash inside a name, see {@link NamedPaths}. Clients write names
+ * into paths in many ways: encoded, as URLs of browsers leave them ({@code | ^ [ ] ;} as they are),
+ * or simply as they are. Whoever reads a path behind this sees segments that stand for one name
+ * each.
+ *
+ * <p>This is why the server takes every path that can be told apart at all, instead of Jetty's
+ * choice of those that are safe to map to files; nothing here maps a path to a file.
+ */
+final class RequestPath {
+  private static final String PLAIN = "/-._~!$&'()*+,=:@%";
+  private static final char[] HEX = "0123456789ABCDEF".toCharArray();
+  private static final int ASCII_MAX = 0x7f;
+
+  private RequestPath() {}
+
+  /** The request with its path in the plain spelling; itself where that is so. */
+  static Request plain(Request request) {
+    var uri = request.getHttpURI();
+    var path = uri.getPath();
+    if (path == null || path.isEmpty() || path.charAt(0) != '/') {
+      return request;
+    }
+    var plain = plain(request.getMethod(), path);
+    return plain.equals(path)
+        ? request
+        : new Respelled(request, HttpURI.build(uri, plain, null, uri.getQuery()));
+  }
+
+  /** The plain spelling of a path whose escapes are whole; the same text where that is it. */
+  static String plain(String method, String path) {
+    return NamedPaths.whole(method, isPlain(path) ? path : encode(path));
+  }
+
+  private static boolean isPlain(String path) {
+    for (int i = 0; i < path.length(); i++) {
+      if (!isPlain(path.charAt(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isPlain(char c) {
+    return (c >= 'a' && c <= 'z')
+        || (c >= 'A' && c <= 'Z')
+        || (c >= '0' && c <= '9')
+        || PLAIN.indexOf(c) >= 0;
+  }
+
+  private static String encode(String path) {
+    var plain = new StringBuilder(2 * path.length());
+    int i = 0;
+    while (i < path.length()) {
+      int c = path.codePointAt(i);
+      if (c <= ASCII_MAX && isPlain((char) c)) {
+        plain.append((char) c);
+      } else {
+        for (byte b : Character.toString(c).getBytes(StandardCharsets.UTF_8)) {
+          plain.append('%').append(HEX[(b >> 4) & 0xf]).append(HEX[b & 0xf]);
+        }
+      }
+      i += Character.charCount(c);
+    }
+    return plain.toString();
+  }
+
+  private static final class Respelled extends Request.Wrapper {
+    private final HttpURI uri;
+
+    Respelled(Request request, HttpURI.Mutable uri) {
+      super(request);
+      this.uri = uri.asImmutable();
+    }
+
+    @Override
+    public HttpURI getHttpURI() {
+      return uri;
+    }
+  }
+}

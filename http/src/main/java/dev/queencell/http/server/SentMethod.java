@@ -1,0 +1,29 @@
+package dev.queencell.http.server;
+
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.server.Request;
+
+/**
+ * A request without the header that names another method than the one it was sent with. The routes
+ * would follow it, while whoever decides what a request may do looks at its method.
+ */
+final class SentMethod extends Request.Wrapper {
+  private static final String OVERRIDE = "X-HTTP-Method-Override";
+
+  private final HttpFields headers;
+
+  private SentMethod(Request request) {
+    super(request);
+    this.headers = HttpFields.build(request.getHeaders()).remove(OVERRIDE).asImmutable();
+  }
+
+  /** The request itself where it has no such header. */
+  static Request of(Request request) {
+    return request.getHeaders().contains(OVERRIDE) ? new SentMethod(request) : request;
+  }
+
+  @Override
+  public HttpFields getHeaders() {
+    return headers;
+  }
+}

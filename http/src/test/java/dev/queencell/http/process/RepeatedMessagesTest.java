@@ -1,0 +1,72 @@
+package dev.queencell.http.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class RepeatedMessagesTest {
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+  private final AtomicLong nanoTime = new AtomicLong();
+  private final LoggerContext context = new LoggerContext();
+  private final ListAppender<ILoggingEvent> shown = new ListAppender<>();
+
+  RepeatedMessagesTest() {
+    context.addTurboFilter(new RepeatedMessages(nanoTime::get));
+    shown.setContext(context);
+    shown.start();
+    context.getLogger("a").addAppender(shown);
+  }
+
+  private void complainFor(int seconds) {
+    for (int i = 0; i < 4 * seconds; i++) {
+      context.getLogger("a").warn("no database: {}", i);
+      nanoTime.addAndGet(SECOND / 4);
+    }
+  }
+
+  @Test
+  void aComplaintThatRepeatsBecomesRarerAndTellsWhatWasLeftOut() {
+    complainFor(30);
+    var texts = shown.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    assertEquals(
+        List.of(
+            "no database: 0",
+            "no database: 4 (3 more like it were left out)",
+            "no database: 12 (7 more like it were left out)",
+            "no database: 28 (15 more like it were left out)",
+            "no database: 60 (31 more like it were left out)"),
+        texts);
+    complainFor(24 * 3600);
+    assertTrue(shown.list.size() < 200, "lines of a day: " + shown.list.size());
+  }
+
+  @Test
+  void otherTextsOtherLoggersAndNewsAreShown() {
+    complainFor(1);
+    context.getLogger("a").warn("something else");
+    context.getLogger("a.b").warn("no database: {}", "b");
+    for (int i = 0; i < 3; i++) {
+      context.getLogger("a").info("news");
+    }
+    assertEquals(6, shown.list.size());
+  }
+
+  @Test
+  void aCauseIsShownWithTheRepeatedMessage() {
+    for (int i = 0; i < 9; i++) {
+      context.getLogger("a").error("{} failed", "x", new IllegalStateException("why"));
+      nanoTime.addAndGet(SECOND / 4);
+    }
+    var last = shown.list.getLast();
+    assertEquals("x failed (3 more like it were left out)", last.getFormattedMessage());
+    assertEquals("why", last.getThrowableProxy().getMessage());
+  }
+}

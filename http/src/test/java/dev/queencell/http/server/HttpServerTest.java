@@ -1,0 +1,302 @@
+package dev.queencell.http.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.RawClient;
+import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.selector.ClientProbes;
+import io.javalin.config.RoutesConfig;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+
+class HttpServerTest {
+  private static final int BODY_BYTES_MAX = 1_000;
+  private static final int ROUNDS = 20;
+  private static final CountDownLatch NEVER = new CountDownLatch(1);
+
+  private static void routes(RoutesConfig routes, CountDownLatch entered) {
+    routes.post("/echo", ctx -> HttpServer.json(ctx, 200, HttpServer.body(ctx, BODY_BYTES_MAX)));
+    routes.get(
+        "/busy",
+        ctx -> {
+          throw new HttpProblem(429, "too busy", "rate_limited", 7);
+        });
+    routes.get(
+        "/broken",
+        ctx -> {
+          throw new IllegalArgumentException("a secret of the house");
+        });
+    routes.get(
+        "/stuck",
+        ctx -> {
+          entered.countDown();
+          NEVER.await();
+        });
+  }
+
+  private static HttpServer start(long stopTimeoutMs) {
+    return HttpServer.start("127.0.0.1", 0, stopTimeoutMs, r -> routes(r, new CountDownLatch(1)));
+  }
+
+  private static HttpResponse<String> send(HttpRequest.Builder request)
+      throws IOException, InterruptedException {
+    try (var http = HttpClient.newHttpClient()) {
+      return http.send(request.build(), BodyHandlers.ofString());
+    }
+  }
+
+  private static HttpRequest.Builder to(HttpServer server, String path) {
+    return HttpRequest.newBuilder(
+        URI.create("http://127.0.0.1:%d%s".formatted(server.port(), path)));
+  }
+
+  @Test
+  void aBodyWithinTheCapComesWholeAndOneBeyondItIsRefused() throws Exception {
+    try (var server = start(100)) {
+      var fits = "x".repeat(BODY_BYTES_MAX);
+      assertEquals(fits, send(to(server, "/echo").POST(BodyPublishers.ofString(fits))).body());
+      var announced = send(to(server, "/echo").POST(BodyPublishers.ofString(fits + "x")));
+      assertEquals(413, announced.statusCode());
+      assertTrue(announced.body().contains("\"code\":\"payload_too_large\""), announced.body());
+      var chunked =
+          send(
+              to(server, "/echo")
+                  .POST(BodyPublishers.fromPublisher(BodyPublishers.ofString(fits + "x"))));
+      assertEquals(413, chunked.statusCode());
+    }
+  }
+
+  @Test
+  void aChunkThatIsNoneIsTheClientsFault() throws Exception {
+    try (var server = start(100);
+        var client = new RawClient(server.port())) {
+      client.send("POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n");
+      assertEquals("HTTP/1.1 400 Bad Request", client.line());
+    }
+  }
+
+  private static HttpResponse<String> echo(
+      HttpServer server, String header, String value, byte[] body) throws Exception {
+    var request = to(server, "/echo").header(header, value);
+    return send(request.POST(BodyPublishers.ofByteArray(body)));
+  }
+
+  private static byte[] packed(String text, boolean gzip) throws IOException {
+    var packed = new ByteArrayOutputStream();
+    try (var out = gzip ? new GZIPOutputStream(packed) : new DeflaterOutputStream(packed)) {
+      out.write(text.getBytes(StandardCharsets.UTF_8));
+    }
+    return packed.toByteArray();
+  }
+
+  @Test
+  void aPackedBodyIsUnpackedWithinTheCap() throws Exception {
+    try (var server = start(100)) {
+      var text = "{\"é\":" + "7".repeat(900) + "}";
+      var gzip = packed(text, true);
+      assertEquals(text, echo(server, "Content-Encoding", "gzip", gzip).body());
+      assertEquals(text, echo(server, "Content-Encoding", "Deflate", packed(text, false)).body());
+      assertEquals(
+          text,
+          echo(server, "Content-Encoding", "identity", text.getBytes(StandardCharsets.UTF_8))
+              .body());
+      for (var encoding : new String[] {"gzip", "deflate"}) {
+        var empty = echo(server, "Content-Encoding", encoding, new byte[0]);
+        assertEquals(200, empty.statusCode(), encoding);
+      }
+      var large = packed("0".repeat(50_000_000), true);
+      assertEquals(413, echo(server, "Content-Encoding", "gzip", large).statusCode());
+      var cut = echo(server, "Content-Encoding", "gzip", Arrays.copyOf(gzip, gzip.length - 9));
+      assertEquals(400, cut.statusCode());
+      assertEquals("{\"error\":\"bad body: it can't be unpacked as gzip\"}", cut.body());
+      assertEquals(
+          400,
+          echo(server, "Content-Encoding", "gzip", text.getBytes(StandardCharsets.UTF_8))
+              .statusCode());
+      var unknown = echo(server, "Content-Encoding", "br", gzip);
+      assertEquals(415, unknown.statusCode());
+      assertTrue(unknown.body().contains("it takes gzip or deflate"), unknown.body());
+    }
+  }
+
+  @Test
+  void textInAnotherCharsetIsReadAsItWasMeant() throws Exception {
+    try (var server = start(100)) {
+      var text = "\"Grüße €😀\"";
+      for (var charset : new String[] {"UTF-8", "utf-16", "\"UTF-16LE\""}) {
+        var bytes = text.getBytes(Charset.forName(charset.replace("\"", "")));
+        var type = "application/json; charset=" + charset;
+        assertEquals(text, echo(server, "Content-Type", type, bytes).body(), charset);
+      }
+      var unknown = echo(server, "Content-Type", "application/json;charset=klingon", new byte[1]);
+      assertEquals(415, unknown.statusCode());
+    }
+  }
+
+  @Test
+  void aRequestIsRoutedByTheMethodThatItWasSentWith() throws Exception {
+    try (var server = start(100)) {
+      var answer = send(to(server, "/busy").header("X-HTTP-Method-Override", "DELETE"));
+      assertEquals(429, answer.statusCode());
+    }
+  }
+
+  /** What a server that stops says of a request that comes too late. */
+  private static HttpResponse<String> tooLate(DirectClient client) throws Exception {
+    var entered = new CountDownLatch(1);
+    var mayEnd = new CountDownLatch(1);
+    var server =
+        HttpServer.start(
+            "127.0.0.1",
+            0,
+            10_000,
+            ClientProbes.DEFAULT,
+            routes ->
+                routes.get(
+                    "/slow",
+                    ctx -> {
+                      entered.countDown();
+                      mayEnd.await();
+                    }),
+            new HttpServer.Direct(null, null, client));
+    try (var slow = new RawClient(server.port())) {
+      slow.send("GET /slow HTTP/1.1\r\nHost: x\r\n\r\n");
+      entered.await();
+      var stopping = Thread.ofVirtual().start(server::close);
+      HttpResponse<String> answer;
+      do {
+        answer = send(to(server, "/none"));
+      } while (answer.statusCode() == 404);
+      mayEnd.countDown();
+      stopping.join();
+      return answer;
+    }
+  }
+
+  @Test
+  void onlyThoseWhoAskForOthersAreToldWhatBecameOfARequest() throws Exception {
+    var ofBroker = tooLate(null);
+    assertEquals(503, ofBroker.statusCode());
+    assertEquals("no", ofBroker.headers().firstValue(HttpProblem.DONE_HEADER).orElseThrow());
+    var ofEdge = tooLate(new DirectClient(false));
+    assertEquals(503, ofEdge.statusCode());
+    assertTrue(ofEdge.headers().firstValue(HttpProblem.DONE_HEADER).isEmpty());
+  }
+
+  @Test
+  void aRefusalHasOneShapeAndAFaultTellsNothing() throws Exception {
+    try (var server = start(100)) {
+      var refusal = send(to(server, "/busy"));
+      assertEquals(429, refusal.statusCode());
+      assertEquals("{\"error\":\"too busy\",\"code\":\"rate_limited\"}", refusal.body());
+      assertEquals("7", refusal.headers().firstValue("Retry-After").orElseThrow());
+      assertEquals("application/json", refusal.headers().firstValue("Content-Type").orElseThrow());
+      var fault = send(to(server, "/broken"));
+      assertEquals(500, fault.statusCode());
+      assertEquals("{\"error\":\"internal error\",\"code\":\"internal\"}", fault.body());
+    }
+  }
+
+  @Test
+  void stoppingCutsWhatIsStillRunningAtTheDeadline() throws Exception {
+    var entered = new CountDownLatch(1);
+    var server = HttpServer.start("127.0.0.1", 0, 50, r -> routes(r, entered));
+    try (var http = HttpClient.newHttpClient()) {
+      var answer = http.sendAsync(to(server, "/stuck").build(), BodyHandlers.ofString());
+      assertTrue(entered.await(20, TimeUnit.SECONDS));
+      server.close();
+      assertThrows(ExecutionException.class, () -> answer.get(20, TimeUnit.SECONDS));
+    }
+  }
+
+  @Test
+  void aServerThatStopsLeavesNobodyWaiting() throws Exception {
+    for (int round = 0; round < ROUNDS; round++) {
+      var server = start(100);
+      var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+      var sockets = new ArrayList<Socket>();
+      var client = Thread.ofVirtual().start(() -> connectUntilRefused(address, sockets));
+      server.close();
+      client.join();
+      for (var socket : sockets) {
+        try (socket) {
+          socket.setSoTimeout(20_000);
+          // Who says nothing is not always told that the listener has gone.
+          socket
+              .getOutputStream()
+              .write("GET /x HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+          assertEquals(-1, socket.getInputStream().read());
+        } catch (SocketException reset) {
+          assertFalse(reset.getMessage().isEmpty());
+        }
+      }
+    }
+  }
+
+  private static void connectUntilRefused(InetSocketAddress address, List<Socket> sockets) {
+    while (true) {
+      var socket = new Socket();
+      try {
+        socket.connect(address);
+        sockets.add(socket);
+      } catch (IOException refused) {
+        return;
+      }
+    }
+  }
+
+  @Test
+  void whoeverAsksBeforeTheServerHasStartedIsAnsweredByIt() throws Exception {
+    var socket = HttpServer.listen("127.0.0.1", 0);
+    int port = ((InetSocketAddress) socket.getLocalAddress()).getPort();
+    try (var early = new RawClient(port)) {
+      early.send("GET /early HTTP/1.1\r\nHost: x\r\n\r\n");
+      Consumer<RoutesConfig> routes =
+          r -> r.get("/early", ctx -> HttpServer.json(ctx, 200, new byte[] {'1'}));
+      try (var server =
+          HttpServer.start(socket, 100, ClientProbes.DEFAULT, routes, HttpServer.Direct.NONE)) {
+        assertEquals("1", early.body());
+        assertEquals(port, server.port());
+      }
+    }
+  }
+
+  @Test
+  void aTakenPortIsSaidInOneLine() {
+    try (var first = start(100)) {
+      var refusal =
+          assertThrows(
+              IllegalStateException.class,
+              () -> HttpServer.start("127.0.0.1", first.port(), 100, r -> {}).close());
+      assertTrue(
+          refusal.getMessage().startsWith("can't listen on 127.0.0.1:" + first.port()),
+          refusal.getMessage());
+    }
+  }
+}
