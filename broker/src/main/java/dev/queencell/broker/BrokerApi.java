@@ -110,7 +110,7 @@ public final class BrokerApi implements AutoCloseable {
               new ApiDocument().register(routes);
               refusals.register(routes);
             },
-            new HttpServer.Direct(direct, direct, null));
+            new HttpServer.Async(direct, direct, null));
     return new BrokerApi(server, direct);
   }
 

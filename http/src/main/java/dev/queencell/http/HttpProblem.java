@@ -19,7 +19,7 @@ public final class HttpProblem extends RuntimeException {
    */
   private static final String GO_ON = "upstream timeout: ";
 
-  private static final int PATIENCE_SECONDS = 1;
+  private static final int RETRY_AFTER_SECONDS = 1;
   private static final int UNAUTHORIZED = 401;
 
   @Serial private static final long serialVersionUID = 1;
@@ -66,7 +66,7 @@ public final class HttpProblem extends RuntimeException {
 
   /** A refusal for a reason that passes by itself: 503, in words on which clients go on. */
   public static HttpProblem unavailable(String why, String code, Done done) {
-    return new HttpProblem(503, GO_ON + why, code, PATIENCE_SECONDS, done);
+    return new HttpProblem(503, GO_ON + why, code, RETRY_AFTER_SECONDS, done);
   }
 
   public int status() {

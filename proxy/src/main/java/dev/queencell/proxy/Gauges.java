@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;
@@ -12,7 +12,7 @@ import dev.queencell.proxy.metrics.EdgeMetrics;
 
 /** Shows what the parts keep in the metrics. */
 record Gauges(EdgeMetrics metrics) {
-  void show(Directory directory, ChangeFollower follower, CellUse cell, DirectClient brokers) {
+  void show(Directory directory, ChangeFollower follower, CellUse cell, AsyncClient brokers) {
     metrics.gauge("parked_pops", "Pops that wait at a broker", cell::parked);
     metrics.gauge("clusters_in_use", "Clusters with limits in memory", cell::clusters);
     metrics.gauge("clusters_known", "Clusters remembered", directory::clusters);

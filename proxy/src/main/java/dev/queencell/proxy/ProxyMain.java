@@ -2,7 +2,7 @@ package dev.queencell.proxy;
 
 import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.http.Settings;
-import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
@@ -117,7 +117,7 @@ public final class ProxyMain implements AutoCloseable {
     var changes = new Changes(state, cell, snapshot, enforcement);
     var follower = opened(follow(state, directory, changes, snapshot, config));
     var usedKeys = opened(new UsedKeys(state));
-    var brokers = new DirectClient(config.links());
+    var brokers = new AsyncClient(config.links());
     var inventory = new BrokerInventory(calls, config.policy().tenantHeader());
     var meter =
         opened(

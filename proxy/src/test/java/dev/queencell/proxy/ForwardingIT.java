@@ -355,7 +355,7 @@ class ForwardingIT {
       }
       Await.until("the broker notices", Duration.ofSeconds(5), () -> broker.left() == left + 1);
       Await.until(
-          "the place is free",
+          "the slot is free",
           Duration.ofSeconds(5),
           () -> gauge("queencell_proxy_parked_pops").equals("0.0"));
     }
@@ -393,7 +393,7 @@ class ForwardingIT {
       // Those that don't wait, and those of others, are not concerned.
       assertEquals(204, popNow(free).status());
       parked.removeLast().close();
-      Await.until("its place is free", () -> broker.parked() == 49);
+      Await.until("its slot is free", () -> broker.parked() == 49);
       parked.add(pop(free).open());
       Await.until("another one is parked", () -> broker.parked() == 50);
     } finally {
@@ -426,7 +426,7 @@ class ForwardingIT {
   }
 
   @Test
-  void inShadowModeThePlaceIsTakenOverTheCap() throws Exception {
+  void inShadowModeTheSlotIsTakenOverTheCap() throws Exception {
     start(Map.of("QUEEN_PROXY_CELL_MAX_PARKED", "1"));
     try (var one = pop(tenant).open();
         var two = pop(tenant).open()) {

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.DirectExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.LoggedErrors;
@@ -133,7 +133,7 @@ class LinkedEdgeIT {
   @Test
   void aClientThatLeavesEndsItsPopAtTheBroker() throws Exception {
     var gone = new CompletableFuture<Void>();
-    DirectExchange parked;
+    AsyncExchange parked;
     try (var socket = call("GET", POP + "parked?wait=true&timeout=60000").open()) {
       parked = broker.parked.take();
       parked.watch(() -> gone.complete(null));
@@ -142,7 +142,7 @@ class LinkedEdgeIT {
     gone.get();
     parked.abandon();
     Await.until(
-        "its place is free",
+        "its slot is free",
         () -> EdgeBench.metric(proxy, "queencell_proxy_parked_pops") == 0 && inUse() == 0);
   }
 
@@ -294,7 +294,7 @@ class LinkedEdgeIT {
     final AtomicInteger overHttp = new AtomicInteger();
     final Queue<String> pushQueries = new ConcurrentLinkedQueue<>();
     final BlockingQueue<Head> heads = new LinkedBlockingQueue<>();
-    final BlockingQueue<DirectExchange> parked = new LinkedBlockingQueue<>();
+    final BlockingQueue<AsyncExchange> parked = new LinkedBlockingQueue<>();
     final CompletableFuture<Void> lost = new CompletableFuture<>();
     final byte[] large =
         "0123456789abcdef".repeat(LARGE_BYTES / 16).getBytes(StandardCharsets.UTF_8);
@@ -308,7 +308,7 @@ class LinkedEdgeIT {
               100,
               ClientProbes.DEFAULT,
               routes -> routes.before(this::http),
-              new HttpServer.Direct(null, this::begin, null));
+              new HttpServer.Async(null, this::begin, null));
     }
 
     int port() {
@@ -327,7 +327,7 @@ class LinkedEdgeIT {
       HttpServer.json(ctx, status, "{\"way\":\"http\"}".getBytes(StandardCharsets.UTF_8));
     }
 
-    private boolean begin(DirectExchange exchange) {
+    private boolean begin(AsyncExchange exchange) {
       if (exchange.path().contains("%") || exchange.path().endsWith("/batch")) {
         return false;
       }
@@ -341,7 +341,7 @@ class LinkedEdgeIT {
       return true;
     }
 
-    private void answer(DirectExchange exchange, byte[] body) {
+    private void answer(AsyncExchange exchange, byte[] body) {
       if (new String(body, StandardCharsets.UTF_8).contains("held")
           || exchange.path().endsWith("parked")) {
         parked.add(exchange);

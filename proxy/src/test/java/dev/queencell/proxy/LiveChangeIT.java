@@ -121,7 +121,7 @@ class LiveChangeIT {
   }
 
   @Test
-  void signInAndConsoleAreCarriedToTheTenantStateAndNeverToABroker() {
+  void signInAndConsoleAreForwardedToTheTenantStateAndNeverToABroker() {
     var me = new EdgeClient(proxy.port()).get("/auth/me").host(tenant.host()).send();
     assertEquals(401, me.status(), me::text);
     var console = call("GET", "/api/console/overview").send();

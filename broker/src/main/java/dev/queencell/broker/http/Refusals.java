@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
-import dev.queencell.http.selector.DirectExchange;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -52,7 +52,7 @@ public final class Refusals {
   }
 
   /** Answers what could not be done, whatever the reason. */
-  public void send(DirectExchange exchange, Throwable failure) {
+  public void send(AsyncExchange exchange, Throwable failure) {
     var cause = failure instanceof CompletionException ? failure.getCause() : failure;
     switch (cause) {
       case HttpProblem problem -> exchange.send(problem);

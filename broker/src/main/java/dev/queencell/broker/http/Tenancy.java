@@ -1,7 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.selector.DirectExchange;
+import dev.queencell.http.selector.AsyncExchange;
 import io.javalin.http.Context;
 import java.util.UUID;
 
@@ -57,7 +57,7 @@ public final class Tenancy {
   }
 
   /** The same for a request that has no thread of its own. */
-  public UUID of(DirectExchange exchange) {
+  public UUID of(AsyncExchange exchange) {
     var value = enabled ? exchange.header(HEADER) : null;
     if (value == null) {
       return DEFAULT_TENANT;

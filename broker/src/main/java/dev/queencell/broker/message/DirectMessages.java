@@ -7,8 +7,8 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.spool.Pushes;
-import dev.queencell.http.selector.DirectExchange;
-import dev.queencell.http.selector.DirectRoutes;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -18,7 +18,7 @@ import java.util.function.Function;
  * something else (a share of the body budget, a path that needs decoding) is left to {@link
  * MessageRoutes} and {@link PopRoutes}, which do the same with a thread.
  */
-public final class DirectMessages implements DirectRoutes<DirectExchange>, AutoCloseable {
+public final class DirectMessages implements AsyncRoutes<AsyncExchange>, AutoCloseable {
   /** Reading more than this takes the selector's thread away from the others for too long. */
   private static final long BODY_BYTES_MAX = 256 * 1024;
 
@@ -50,7 +50,7 @@ public final class DirectMessages implements DirectRoutes<DirectExchange>, AutoC
   private record Ready(int status, JsonOut json) {}
 
   @Override
-  public boolean begin(DirectExchange exchange) {
+  public boolean begin(AsyncExchange exchange) {
     if (engine.role() == Engine.Role.STANDBY) {
       // The routes hand it to the owner.
       return false;
@@ -75,7 +75,7 @@ public final class DirectMessages implements DirectRoutes<DirectExchange>, AutoC
     return engine.burst();
   }
 
-  private boolean withBody(DirectExchange exchange, Function<byte[], Call<?>> begin) {
+  private boolean withBody(AsyncExchange exchange, Function<byte[], Call<?>> begin) {
     long announced = exchange.bodyBytes();
     if (announced < 0 || announced > BODY_BYTES_MAX || !bodies.tryTake(announced)) {
       return false;
@@ -93,7 +93,7 @@ public final class DirectMessages implements DirectRoutes<DirectExchange>, AutoC
     return true;
   }
 
-  private <T> void answer(DirectExchange exchange, long bodyBytes, Call<T> call) {
+  private <T> void answer(AsyncExchange exchange, long bodyBytes, Call<T> call) {
     var _ =
         call.outcome.whenCompleteAsync(
             (outcome, failure) -> {
@@ -114,12 +114,12 @@ public final class DirectMessages implements DirectRoutes<DirectExchange>, AutoC
             exchange);
   }
 
-  private void refuse(DirectExchange exchange, long bodyBytes, Throwable why) {
+  private void refuse(AsyncExchange exchange, long bodyBytes, Throwable why) {
     bodies.giveBack(bodyBytes);
     refusals.send(exchange, why);
   }
 
-  private Call<Pushes.Result> push(DirectExchange exchange, byte[] body) {
+  private Call<Pushes.Result> push(AsyncExchange exchange, byte[] body) {
     var tenant = tenancy.of(exchange);
     var items = PushBody.parse(body, null);
     return new Call<>(
@@ -128,7 +128,7 @@ public final class DirectMessages implements DirectRoutes<DirectExchange>, AutoC
             new Ready(MessageRoutes.status(result), PushAnswer.write(items, result.outcomes())));
   }
 
-  private Call<?> ack(DirectExchange exchange, byte[] body, boolean batch) {
+  private Call<?> ack(AsyncExchange exchange, byte[] body, boolean batch) {
     var tenant = tenancy.of(exchange);
     var ack = batch ? AckBody.parseBatch(body) : AckBody.parseSingle(body);
     return new Call<>(

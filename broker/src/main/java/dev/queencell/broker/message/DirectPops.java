@@ -13,8 +13,8 @@ import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.http.selector.DirectExchange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -69,7 +69,7 @@ public final class DirectPops implements AutoCloseable {
   }
 
   /** Begins a pop; false for every other path, and for those that the routes do better. */
-  boolean begin(DirectExchange exchange) {
+  boolean begin(AsyncExchange exchange) {
     var path = exchange.path();
     // Escapes are decoded by the routes, which also read a body that nobody asked for.
     if (!path.startsWith(QUEUE)
@@ -100,7 +100,7 @@ public final class DirectPops implements AutoCloseable {
     return true;
   }
 
-  private void pop(DirectExchange exchange, String queue, String partition) {
+  private void pop(AsyncExchange exchange, String queue, String partition) {
     var tenant = tenancy.of(exchange);
     var query = PopQuery.of(Query.parse(exchange.query()), config);
     long waitMs = query.longPoll() ? PopRoutes.engineWaitMs(query.timeoutMs()) : 0;
@@ -120,7 +120,7 @@ public final class DirectPops implements AutoCloseable {
 
   /** A pop under way. */
   private final class Parked {
-    private final DirectExchange exchange;
+    private final AsyncExchange exchange;
     private final PopTicket ticket;
     private final PopQuery query;
     private final String queue;
@@ -136,7 +136,7 @@ public final class DirectPops implements AutoCloseable {
     private ClientWatch watch;
 
     Parked(
-        DirectExchange exchange,
+        AsyncExchange exchange,
         PopTicket ticket,
         PopQuery query,
         String queue,

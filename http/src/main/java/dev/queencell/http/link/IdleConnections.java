@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The connections of a {@link DirectClient} that carry nothing now; the one that was used last is
+ * The connections of an {@link AsyncClient} that carry nothing now; the one that was used last is
  * used first.
  *
  * <p>Thread-safe.
@@ -22,7 +22,7 @@ final class IdleConnections {
   private final ReentrantLock lock = new ReentrantLock();
 
   /** Guarded by {@link #lock}; the one used last is the last. */
-  private final Map<DirectClient.Address, Deque<DirectConnection>> kept = new HashMap<>();
+  private final Map<AsyncClient.Address, Deque<ClientConnection>> kept = new HashMap<>();
 
   private final AtomicInteger count = new AtomicInteger();
 
@@ -31,7 +31,7 @@ final class IdleConnections {
   }
 
   /** One to that server; null for none. */
-  DirectConnection take(DirectClient.Address address) {
+  ClientConnection take(AsyncClient.Address address) {
     lock.lock();
     try {
       var those = kept.get(address);
@@ -45,7 +45,7 @@ final class IdleConnections {
     }
   }
 
-  void keep(DirectConnection connection) {
+  void keep(ClientConnection connection) {
     lock.lock();
     try {
       connection.rests();
@@ -58,7 +58,7 @@ final class IdleConnections {
   }
 
   /** One has ended by itself. */
-  void remove(DirectConnection connection) {
+  void remove(ClientConnection connection) {
     lock.lock();
     try {
       var those = kept.get(connection.address());
@@ -70,7 +70,7 @@ final class IdleConnections {
     }
   }
 
-  void closeAll(DirectClient.Address address) {
+  void closeAll(AsyncClient.Address address) {
     for (var one = take(address); one != null; one = take(address)) {
       one.close();
     }
@@ -78,7 +78,7 @@ final class IdleConnections {
 
   /** Closes those that were not used for a minute. */
   void closeRested(long nanoTime) {
-    var rested = new ArrayList<DirectConnection>();
+    var rested = new ArrayList<ClientConnection>();
     lock.lock();
     try {
       for (var those : kept.values()) {
@@ -92,6 +92,6 @@ final class IdleConnections {
     } finally {
       lock.unlock();
     }
-    rested.forEach(DirectConnection::close);
+    rested.forEach(ClientConnection::close);
   }
 }

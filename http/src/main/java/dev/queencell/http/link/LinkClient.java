@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The end of a link that asks. */
-final class LinkClient extends LinkEnd implements Carrier {
+final class LinkClient extends LinkEnd implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(LinkClient.class);
 
   private static final HttpField JSON =
@@ -29,7 +29,7 @@ final class LinkClient extends LinkEnd implements Carrier {
 
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private final DirectClient client;
+  private final AsyncClient client;
   private final Map<Integer, UnderWay> calls = new HashMap<>();
   private int lastNumber;
 
@@ -40,15 +40,15 @@ final class LinkClient extends LinkEnd implements Carrier {
 
   /** A call that was sent and has not had its whole answer. */
   private static final class UnderWay {
-    private final DirectClient.Call call;
+    private final AsyncClient.Call call;
     private int bytesToCome;
 
-    UnderWay(DirectClient.Call call) {
+    UnderWay(AsyncClient.Call call) {
       this.call = call;
     }
   }
 
-  LinkClient(EndPoint endPoint, Executor executor, DirectClient client) {
+  LinkClient(EndPoint endPoint, Executor executor, AsyncClient client) {
     super(endPoint, executor, client::later, client.scheduler());
     this.client = client;
   }
@@ -64,7 +64,7 @@ final class LinkClient extends LinkEnd implements Carrier {
   }
 
   /** Carries a call; false when it can't. */
-  boolean begin(DirectClient.Call call) {
+  boolean begin(AsyncClient.Call call) {
     var request = call.request()[0];
     if (isClosed()
         || request.remaining() > REQUEST_BYTES_MAX
@@ -72,7 +72,7 @@ final class LinkClient extends LinkEnd implements Carrier {
       return false;
     }
     int number = ++lastNumber;
-    call.carriedBy(this, number);
+    call.sentOver(this, number);
     calls.put(number, new UnderWay(call));
     say(Kind.REQUEST, number, request.remaining()).put(request);
     return true;
@@ -84,7 +84,7 @@ final class LinkClient extends LinkEnd implements Carrier {
   }
 
   @Override
-  public void resume(DirectClient.Call call) {
+  public void resume(AsyncClient.Call call) {
     onSelector(
         () -> {
           if (calls.containsKey(call.number())) {
@@ -94,7 +94,7 @@ final class LinkClient extends LinkEnd implements Carrier {
   }
 
   @Override
-  public void drop(DirectClient.Call call) {
+  public void drop(AsyncClient.Call call) {
     if (calls.containsKey(call.number())) {
       say(Kind.CANCEL, call.number());
       over(call.number());

@@ -1,18 +1,18 @@
 package dev.queencell.http.link;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.http.selector.DirectExchange;
 import dev.queencell.http.selector.SelectorTurn;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * A {@link DirectExchange} that came over a link. Its head is kept as it came and looked through
+ * An {@link AsyncExchange} that came over a link. Its head is kept as it came and looked through
  * when a field is asked for, since few are.
  */
-final class LinkExchange implements DirectExchange {
+final class LinkExchange implements AsyncExchange {
   /** Status, length of the header fields, whether the body is JSON, length of the body. */
   static final int ANSWER_HEAD_BYTES = Short.BYTES + Short.BYTES + 1 + Integer.BYTES;
 
@@ -154,7 +154,7 @@ final class LinkExchange implements DirectExchange {
   }
 
   @Override
-  public DirectExchange answerHeader(String name, String value) {
+  public AsyncExchange answerHeader(String name, String value) {
     answerFields += name + ": " + value + "\r\n";
     return this;
   }

@@ -1,7 +1,7 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.selector.DirectExchange;
-import dev.queencell.http.selector.DirectRoutes;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.WatchedEndPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,16 +19,16 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * The end of a link at which requests arrive. A request that {@link DirectRoutes} do not begin is
+ * The end of a link at which requests arrive. A request that {@link AsyncRoutes} do not begin is
  * sent back to be sent over HTTP.
  */
 public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   /** The server that takes the requests of its links. */
   public interface Handler {
     /** Begins a request; false when it is to come over HTTP instead. */
-    boolean begin(DirectExchange exchange);
+    boolean begin(AsyncExchange exchange);
 
-    /** See {@link DirectRoutes#burst}. */
+    /** See {@link AsyncRoutes#burst}. */
     Runnable burst();
 
     /** A request that was begun has been answered. */

@@ -1,6 +1,6 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.selector.Adopted;
+import dev.queencell.http.selector.OutboundConnection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The links of a {@link DirectClient}, one to each server that offers them. A link is opened beside
+ * The links of an {@link AsyncClient}, one to each server that offers them. A link is opened beside
  * the calls, which go over HTTP until it is there.
  *
  * <p>Used by the selector's thread alone.
@@ -32,15 +32,15 @@ final class Links {
   /** After a refusal: that is another kind of server. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  private final DirectClient client;
-  private final Map<DirectClient.Address, Way> ways = new HashMap<>();
+  private final AsyncClient client;
+  private final Map<AsyncClient.Address, Way> ways = new HashMap<>();
 
-  Links(DirectClient client) {
+  Links(AsyncClient client) {
     this.client = client;
   }
 
   /** The link to a server; null while there is none. */
-  LinkClient to(DirectClient.Address address) {
+  LinkClient to(AsyncClient.Address address) {
     var way = ways.computeIfAbsent(address, Way::new);
     if (way.link != null && (!way.link.isClosed() || way.link.hasJustLeft())) {
       return way.link;
@@ -54,8 +54,8 @@ final class Links {
   }
 
   /** Where one server's link stands. */
-  private final class Way implements Adopted {
-    private final DirectClient.Address address;
+  private final class Way implements OutboundConnection {
+    private final AsyncClient.Address address;
     private LinkClient link;
     private boolean opening;
 
@@ -64,17 +64,17 @@ final class Links {
 
     private long notBeforeNanos = System.nanoTime();
 
-    Way(DirectClient.Address address) {
+    Way(AsyncClient.Address address) {
       this.address = address;
     }
 
     private void open() {
       try {
-        var channel = Adopted.connect(address.host(), address.port());
+        var channel = OutboundConnection.connect(address.host(), address.port());
         var status = asked(channel);
         if (status.startsWith("101 ")) {
           channel.configureBlocking(false);
-          client.adopt(channel, this);
+          client.register(channel, this);
         } else {
           channel.close();
           long pauseNanos = status.startsWith("503 ") ? AGAIN_NANOS : REFUSED_NANOS;

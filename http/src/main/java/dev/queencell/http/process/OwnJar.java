@@ -35,8 +35,8 @@ public final class OwnJar {
     }
   }
 
-  static OwnJar of(Path place) throws IOException {
-    return Files.isRegularFile(place) ? new OwnJar(Files.newInputStream(place)) : NONE;
+  static OwnJar of(Path file) throws IOException {
+    return Files.isRegularFile(file) ? new OwnJar(Files.newInputStream(file)) : NONE;
   }
 
   /** Lowercase hex; empty when the classes come from a folder or the file can't be read. */

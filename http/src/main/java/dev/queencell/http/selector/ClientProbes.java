@@ -4,7 +4,7 @@ import dev.queencell.http.Settings;
 
 /**
  * How the kernel probes a client that stays silent, and when it takes it for gone: one whose
- * machine or network has vanished sends neither an end nor a reset. Its place is free after {@code
+ * machine or network has vanished sends neither an end nor a reset. Its slot is free after {@code
  * afterSeconds} and {@code probes} times {@code intervalSeconds}, up to one interval less where the
  * client's last word was an answer to a probe.
  *

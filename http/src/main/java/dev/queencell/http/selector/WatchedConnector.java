@@ -58,8 +58,8 @@ public final class WatchedConnector extends ServerConnector {
   }
 
   /** Has the selector serve a connection that was opened here. */
-  public void adopt(SocketChannel channel, Adopted adopted) {
-    manager().adopt(channel, adopted);
+  public void register(SocketChannel channel, OutboundConnection outbound) {
+    manager().register(channel, outbound);
   }
 
   @Override
@@ -89,7 +89,7 @@ public final class WatchedConnector extends ServerConnector {
   @Override
   protected SocketChannelEndPoint newEndPoint(
       SocketChannel channel, ManagedSelector selector, SelectionKey key) {
-    if (key.attachment() instanceof Adopted) {
+    if (key.attachment() instanceof OutboundConnection) {
       return new SocketChannelEndPoint(channel, selector, key, getScheduler());
     }
     probeWhenSilent(channel);
@@ -103,7 +103,7 @@ public final class WatchedConnector extends ServerConnector {
 
   /**
    * Has the kernel probe a client that stays silent: one whose machine or network is gone sends
-   * neither an end nor a reset, and its parked request would keep its place until its own timeout.
+   * neither an end nor a reset, and its parked request would keep its slot until its own timeout.
    */
   private void probeWhenSilent(SocketChannel channel) {
     try {
@@ -119,7 +119,8 @@ public final class WatchedConnector extends ServerConnector {
 
   private final class Manager extends ServerConnectorManager {
     /** Connections of the client that the selector has yet to take. */
-    private final Map<SelectableChannel, Adopted> adopting = new ConcurrentHashMap<>();
+    private final Map<SelectableChannel, OutboundConnection> registering =
+        new ConcurrentHashMap<>();
 
     Manager(Executor executor, Scheduler scheduler, int selectors) {
       super(executor, scheduler, selectors);
@@ -129,25 +130,25 @@ public final class WatchedConnector extends ServerConnector {
       return chooseSelector();
     }
 
-    void adopt(SocketChannel channel, Adopted adopted) {
-      adopting.put(channel, adopted);
-      accept(channel, adopted);
+    void register(SocketChannel channel, OutboundConnection outbound) {
+      registering.put(channel, outbound);
+      accept(channel, outbound);
     }
 
     @Override
     public Connection newConnection(SelectableChannel channel, EndPoint endPoint, Object attachment)
         throws IOException {
-      return attachment instanceof Adopted adopted
-          ? adopted.connection(endPoint, getExecutor())
+      return attachment instanceof OutboundConnection outbound
+          ? outbound.connection(endPoint, getExecutor())
           : super.newConnection(channel, endPoint, attachment);
     }
 
     @Override
     public void connectionOpened(Connection connection, Object attachment) {
       super.connectionOpened(connection, attachment);
-      if (attachment instanceof Adopted adopted) {
-        adopting.remove(((SocketChannelEndPoint) connection.getEndPoint()).getChannel());
-        adopted.opened();
+      if (attachment instanceof OutboundConnection outbound) {
+        registering.remove(((SocketChannelEndPoint) connection.getEndPoint()).getChannel());
+        outbound.opened();
       }
     }
 
@@ -163,25 +164,25 @@ public final class WatchedConnector extends ServerConnector {
 
     @Override
     protected void onAccepting(SelectableChannel channel) {
-      if (!adopting.containsKey(channel)) {
+      if (!registering.containsKey(channel)) {
         super.onAccepting(channel);
       }
     }
 
     @Override
     protected void onAccepted(SelectableChannel channel) {
-      if (!adopting.containsKey(channel)) {
+      if (!registering.containsKey(channel)) {
         super.onAccepted(channel);
       }
     }
 
     @Override
     protected void onAcceptFailed(SelectableChannel channel, Throwable cause) {
-      var adopted = adopting.remove(channel);
-      if (adopted == null) {
+      var outbound = registering.remove(channel);
+      if (outbound == null) {
         super.onAcceptFailed(channel, cause);
       } else {
-        adopted.failed();
+        outbound.failed();
       }
     }
   }

@@ -1,8 +1,8 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.http.selector.DirectExchange;
 import dev.queencell.http.selector.WatchedEndPoint;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link DirectExchange} that came over HTTP on a connection of its own. Writing never blocks:
+ * An {@link AsyncExchange} that came over HTTP on a connection of its own. Writing never blocks:
  * what a slow client does not take yet is sent later.
  */
-public final class HttpExchange implements DirectExchange {
+public final class HttpExchange implements AsyncExchange {
   private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
 
   private static final HttpField JSON =

@@ -1,11 +1,11 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.LinkServer;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.DirectExchange;
-import dev.queencell.http.selector.DirectRoutes;
 import dev.queencell.http.selector.SelectorTurn;
 import dev.queencell.http.selector.WatchedConnector;
 import io.javalin.Javalin;
@@ -59,8 +59,8 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * What each connection reads into while a request is under way. On the heap, and small: thousands
-   * of clients may send at once, and in a small cell neither direct memory nor heap is there for
-   * that.
+   * of clients may send at once, and in a small cell neither dispatcher memory nor heap is there
+   * for that.
    */
   private static final int INPUT_BUFFER_BYTES = 16 * 1024;
 
@@ -104,12 +104,12 @@ public final class HttpServer implements AutoCloseable {
   private static final Set<String> METHODS = Set.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
   private final Javalin javalin;
-  private final DirectHandler direct;
+  private final Dispatcher dispatcher;
   private final long stopTimeoutMs;
 
-  private HttpServer(Javalin javalin, DirectHandler direct, long stopTimeoutMs) {
+  private HttpServer(Javalin javalin, Dispatcher dispatcher, long stopTimeoutMs) {
     this.javalin = javalin;
-    this.direct = direct;
+    this.dispatcher = dispatcher;
     this.stopTimeoutMs = stopTimeoutMs;
   }
 
@@ -121,12 +121,12 @@ public final class HttpServer implements AutoCloseable {
    *     are no links
    * @param client calls others on this server's threads; null for none
    */
-  public record Direct(
-      DirectRoutes<? super HttpExchange> routes,
-      DirectRoutes<DirectExchange> linked,
-      DirectClient client) {
+  public record Async(
+      AsyncRoutes<? super HttpExchange> routes,
+      AsyncRoutes<AsyncExchange> linked,
+      AsyncClient client) {
     /** Every request takes a thread. */
-    public static final Direct NONE = new Direct(null, null, null);
+    public static final Async NONE = new Async(null, null, null);
   }
 
   /**
@@ -155,7 +155,7 @@ public final class HttpServer implements AutoCloseable {
   /** Starts listening, and probes silent clients as usual. */
   public static HttpServer start(
       String host, int port, long stopTimeoutMs, Consumer<RoutesConfig> routes) {
-    return start(host, port, stopTimeoutMs, ClientProbes.DEFAULT, routes, Direct.NONE);
+    return start(host, port, stopTimeoutMs, ClientProbes.DEFAULT, routes, Async.NONE);
   }
 
   /**
@@ -171,8 +171,8 @@ public final class HttpServer implements AutoCloseable {
       long stopTimeoutMs,
       ClientProbes probes,
       Consumer<RoutesConfig> routes,
-      Direct direct) {
-    return start(listen(host, port), stopTimeoutMs, probes, routes, direct);
+      Async async) {
+    return start(listen(host, port), stopTimeoutMs, probes, routes, async);
   }
 
   /** Starts answering on a port that {@link #listen} has opened, and closes it at its end. */
@@ -181,10 +181,10 @@ public final class HttpServer implements AutoCloseable {
       long stopTimeoutMs,
       ClientProbes probes,
       Consumer<RoutesConfig> routes,
-      Direct direct) {
+      Async async) {
     long fitting = Runtime.getRuntime().maxMemory() / HEAP_PER_CONNECTION_BYTES;
     int connectionsMax = (int) Math.min(CONNECTIONS_MAX, fitting);
-    return start(socket, stopTimeoutMs, connectionsMax, probes, routes, direct);
+    return start(socket, stopTimeoutMs, connectionsMax, probes, routes, async);
   }
 
   /** With a limit of its own; a connection above it waits until another one ends. */
@@ -194,13 +194,13 @@ public final class HttpServer implements AutoCloseable {
       int connectionsMax,
       ClientProbes probes,
       Consumer<RoutesConfig> routes,
-      Direct parts) {
+      Async async) {
     var virtualThreads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
     // Who calls others for its clients is the edge to them.
-    boolean isEdge = parts.client != null;
-    var direct =
-        new DirectHandler(parts.routes, parts.linked, linkedRequestsMax(), isEdge, virtualThreads);
+    boolean isEdge = async.client != null;
+    var dispatcher =
+        new Dispatcher(async.routes, async.linked, linkedRequestsMax(), isEdge, virtualThreads);
     var javalin =
         Javalin.create(
             config -> {
@@ -215,11 +215,11 @@ public final class HttpServer implements AutoCloseable {
                   server -> {
                     server.setStopTimeout(CONNECTIONS_END_MS_MAX);
                     server.setErrorHandler(HttpServer::writeJettyError);
-                    server.setHandler(direct);
+                    server.setHandler(dispatcher);
                   });
               config.jetty.addConnector(
                   (server, ignored) ->
-                      connector(server, socket, connectionsMax, probes, parts.client));
+                      connector(server, socket, connectionsMax, probes, async.client));
               config.routes.exception(HttpProblem.class, HttpServer::write);
               // Whoever reads a body meets it in a chunk that is none.
               config.routes.exception(
@@ -233,11 +233,11 @@ public final class HttpServer implements AutoCloseable {
     } catch (RuntimeException e) {
       throw new IllegalStateException("can't serve: " + rootMessage(e), e);
     }
-    return new HttpServer(javalin, direct, stopTimeoutMs);
+    return new HttpServer(javalin, dispatcher, stopTimeoutMs);
   }
 
   /**
-   * Runs something that gives many answers of {@link DirectRoutes} on the caller's thread: they are
+   * Runs something that gives many answers of {@link AsyncRoutes} on the caller's thread: they are
    * handed to the thread that sends them all at once, at the end, which wakes it once.
    */
   public static void together(Runnable answering) {
@@ -282,13 +282,13 @@ public final class HttpServer implements AutoCloseable {
 
   /** Refuses new requests with 503 {@code stopping}; those that were begun are answered. */
   public void refuse() {
-    direct.refuse();
+    dispatcher.refuse();
   }
 
   @Override
   public void close() {
     refuse();
-    direct.awaitAnswers(stopTimeoutMs);
+    dispatcher.awaitAnswers(stopTimeoutMs);
     try {
       javalin.stop();
     } catch (JavalinException e) {
@@ -397,7 +397,7 @@ public final class HttpServer implements AutoCloseable {
       ServerSocketChannel socket,
       int connectionsMax,
       ClientProbes probes,
-      DirectClient client) {
+      AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
     // Rendered once a second for all answers.

@@ -16,25 +16,25 @@ final class NamedPaths {
   private static final int SLASHES_MIN = 5;
 
   /** The most specific ones first. */
-  private static final List<Place> PLACES =
+  private static final List<Template> TEMPLATES =
       List.of(
-          new Place("GET", "pop/queue/", "/partition/", ""),
-          new Place("GET", "pop/queue/", ""),
-          new Place("POST", "consumer-groups/", "/queues/", "/partitions/", "/seek"),
-          new Place("POST", "consumer-groups/", "/queues/", "/seek"),
-          new Place("POST", "consumer-groups/", "/subscription"),
-          new Place("DELETE", "consumer-groups/", "/queues/", ""),
-          new Place("DELETE", "consumer-groups/", ""),
-          new Place("GET", "consumer-groups/", ""),
-          new Place("GET", "resources/queues/", "/depth"),
-          new Place("GET", "resources/queues/", ""),
-          new Place("DELETE", "resources/queues/", ""),
-          new Place("GET", "status/queues/", ""),
-          new Place("POST", "messages/", "/", "/retry"),
-          new Place("DELETE", "messages/", "/", ""),
-          new Place("GET", "messages/", "/", ""),
-          new Place("GET", "traces/by-name/", ""),
-          new Place("GET", "traces/", "/", ""));
+          new Template("GET", "pop/queue/", "/partition/", ""),
+          new Template("GET", "pop/queue/", ""),
+          new Template("POST", "consumer-groups/", "/queues/", "/partitions/", "/seek"),
+          new Template("POST", "consumer-groups/", "/queues/", "/seek"),
+          new Template("POST", "consumer-groups/", "/subscription"),
+          new Template("DELETE", "consumer-groups/", "/queues/", ""),
+          new Template("DELETE", "consumer-groups/", ""),
+          new Template("GET", "consumer-groups/", ""),
+          new Template("GET", "resources/queues/", "/depth"),
+          new Template("GET", "resources/queues/", ""),
+          new Template("DELETE", "resources/queues/", ""),
+          new Template("GET", "status/queues/", ""),
+          new Template("POST", "messages/", "/", "/retry"),
+          new Template("DELETE", "messages/", "/", ""),
+          new Template("GET", "messages/", "/", ""),
+          new Template("GET", "traces/by-name/", ""),
+          new Template("GET", "traces/", "/", ""));
 
   private NamedPaths() {}
 
@@ -44,11 +44,11 @@ final class NamedPaths {
       return path;
     }
     var asked = method.equals("HEAD") ? "GET" : method;
-    for (var place : PLACES) {
-      if (place.method.equals(asked) && path.startsWith(place.before, ROOT.length())) {
-        var names = place.names(path);
+    for (var template : TEMPLATES) {
+      if (template.method.equals(asked) && path.startsWith(template.before, ROOT.length())) {
+        var names = template.names(path);
         if (names != null) {
-          return place.write(path, names);
+          return template.write(path, names);
         }
       }
     }
@@ -69,8 +69,8 @@ final class NamedPaths {
    * @param before the first name, behind the root
    * @param behind each name
    */
-  private record Place(String method, String before, List<String> behind) {
-    Place(String method, String before, String... behind) {
+  private record Template(String method, String before, List<String> behind) {
+    Template(String method, String before, String... behind) {
       this(method, before, List.of(behind));
     }
 

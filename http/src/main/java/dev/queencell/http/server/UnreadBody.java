@@ -61,12 +61,12 @@ final class UnreadBody implements Invocable.Task {
 
   /** Does so when the answer begins. */
   static Response before(Request request, Response response) {
-    return new Patient(request, response);
+    return new Draining(request, response);
   }
 
   /** Whether an answer does so by itself. */
   static boolean isSkippedBefore(Response response) {
-    return response instanceof Patient;
+    return response instanceof Draining;
   }
 
   @Override
@@ -158,10 +158,10 @@ final class UnreadBody implements Invocable.Task {
     }
   }
 
-  private static final class Patient extends Response.Wrapper {
+  private static final class Draining extends Response.Wrapper {
     private boolean begun;
 
-    Patient(Request request, Response response) {
+    Draining(Request request, Response response) {
       super(request, response);
     }
 

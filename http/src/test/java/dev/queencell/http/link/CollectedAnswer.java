@@ -11,10 +11,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.eclipse.jetty.http.HttpFields;
 
 /**
- * What comes of one call of a {@link DirectClient}. One that holds asks for the next piece only by
+ * What comes of one call of an {@link AsyncClient}. One that holds asks for the next piece only by
  * hand.
  */
-public final class CollectedAnswer implements DirectReceiver {
+public final class CollectedAnswer implements AnswerReceiver {
   final CompletableFuture<byte[]> outcome = new CompletableFuture<>();
   final BlockingQueue<Integer> pieces = new LinkedBlockingQueue<>();
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -23,7 +23,7 @@ public final class CollectedAnswer implements DirectReceiver {
   volatile HttpFields fields;
   volatile long announced;
   private int inPiece;
-  DirectClient.Call call;
+  AsyncClient.Call call;
 
   public CollectedAnswer(boolean holds) {
     this.holds = holds;
@@ -57,7 +57,7 @@ public final class CollectedAnswer implements DirectReceiver {
   }
 
   @Override
-  public void fails(DirectReceiver.Failure failure) {
+  public void fails(AnswerReceiver.Failure failure) {
     outcome.completeExceptionally(new IOException(failure.name()));
   }
 

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.DirectExchange;
 import dev.queencell.http.server.HttpServer;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -37,12 +37,12 @@ class LinkTest {
   private static final int LARGE_BYTES = 5_000_000;
   private static final long TIMEOUT_MS = 30_000;
 
-  private final BlockingQueue<DirectExchange> held = new LinkedBlockingQueue<>();
+  private final BlockingQueue<AsyncExchange> held = new LinkedBlockingQueue<>();
   private final AtomicInteger linked = new AtomicInteger();
   private final AtomicInteger overHttp = new AtomicInteger();
   private final AtomicInteger lost = new AtomicInteger();
   private final byte[] large = new byte[LARGE_BYTES];
-  private final DirectClient client = new DirectClient(true);
+  private final AsyncClient client = new AsyncClient(true);
   private HttpServer server;
   private HttpServer own;
 
@@ -59,7 +59,7 @@ class LinkTest {
             1_000,
             ClientProbes.DEFAULT,
             routes -> {},
-            new HttpServer.Direct(null, null, client));
+            new HttpServer.Async(null, null, client));
     awaitLink();
   }
 
@@ -77,14 +77,14 @@ class LinkTest {
         ClientProbes.DEFAULT,
         routes ->
             routes.get("/route", ctx -> HttpServer.json(ctx, 200, "\"route\"".getBytes(ASCII))),
-        new HttpServer.Direct(exchange -> begin(exchange, overHttp), this::overLink, null));
+        new HttpServer.Async(exchange -> begin(exchange, overHttp), this::overLink, null));
   }
 
-  private boolean overLink(DirectExchange exchange) {
+  private boolean overLink(AsyncExchange exchange) {
     return begin(exchange, linked);
   }
 
-  private boolean begin(DirectExchange exchange, AtomicInteger count) {
+  private boolean begin(AsyncExchange exchange, AtomicInteger count) {
     count.incrementAndGet();
     boolean mine = true;
     switch (exchange.path()) {
@@ -111,7 +111,7 @@ class LinkTest {
     return mine;
   }
 
-  private static void answer(DirectExchange exchange, byte[] body) {
+  private static void answer(AsyncExchange exchange, byte[] body) {
     exchange.send(200, body, body.length, () -> {});
   }
 
@@ -303,7 +303,7 @@ class LinkTest {
   @Test
   void theOtherEndKnowsWhenALinkBreaks() throws Exception {
     var gone = new CompletableFuture<Void>();
-    DirectExchange exchange;
+    AsyncExchange exchange;
     try (var raw = link()) {
       raw.getOutputStream().write(request(1, "GET /held HTTP/1.1\r\nHost: x\r\n\r\n"));
       exchange = held.take();

@@ -17,10 +17,10 @@ class OwnJarTest {
 
   @Test
   void theHashIsThatOfTheFileThatWasThereAtTheStart() throws IOException {
-    var place = Files.writeString(folder.resolve("service.jar"), "abc");
-    var jar = OwnJar.of(place);
-    Files.move(place, folder.resolve("old.jar"));
-    Files.writeString(place, "what was installed since");
+    var file = Files.writeString(folder.resolve("service.jar"), "abc");
+    var jar = OwnJar.of(file);
+    Files.move(file, folder.resolve("old.jar"));
+    Files.writeString(file, "what was installed since");
     assertEquals(SHA_256_OF_ABC, jar.sha256());
     assertEquals(SHA_256_OF_ABC, jar.sha256(), "asked again");
   }

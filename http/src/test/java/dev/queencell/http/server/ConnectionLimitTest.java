@@ -3,10 +3,10 @@ package dev.queencell.http.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.CollectedAnswer;
-import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.DirectExchange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -29,7 +29,7 @@ class ConnectionLimitTest {
 
   @Test
   void aServerThatIsAtItsLimitAgainAndAgainGoesOnListening() throws Exception {
-    try (var server = server(CONNECTIONS_MAX, HttpServer.Direct.NONE)) {
+    try (var server = server(CONNECTIONS_MAX, HttpServer.Async.NONE)) {
       for (int round = 0; round < ROUNDS; round++) {
         var crowd = new ArrayList<Socket>();
         for (int i = 0; i < 2 * CONNECTIONS_MAX; i++) {
@@ -46,9 +46,9 @@ class ConnectionLimitTest {
 
   @Test
   void theEndsOfConnectionsToOthersLeaveTheLimitOnClientsAlone() throws Exception {
-    var client = new DirectClient(false);
-    try (var other = server(CONNECTIONS_MAX, HttpServer.Direct.NONE);
-        var server = server(CONNECTIONS_MAX, new HttpServer.Direct(null, null, client))) {
+    var client = new AsyncClient(false);
+    try (var other = server(CONNECTIONS_MAX, HttpServer.Async.NONE);
+        var server = server(CONNECTIONS_MAX, new HttpServer.Async(null, null, client))) {
       var request = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
       for (int i = 0; i < ROUNDS; i++) {
         var answer = new CollectedAnswer(false);
@@ -79,8 +79,8 @@ class ConnectionLimitTest {
 
   @Test
   void oneConnectionMayCarryMoreRequestsThanThereMayBeConnections() throws Exception {
-    var held = new LinkedBlockingQueue<DirectExchange>();
-    try (var server = server(1, new HttpServer.Direct(null, held::add, null));
+    var held = new LinkedBlockingQueue<AsyncExchange>();
+    try (var server = server(1, new HttpServer.Async(null, held::add, null));
         var link = connect(server)) {
       write(
           link,
@@ -102,14 +102,14 @@ class ConnectionLimitTest {
     socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  private static HttpServer server(int connectionsMax, HttpServer.Direct direct) {
+  private static HttpServer server(int connectionsMax, HttpServer.Async async) {
     return HttpServer.start(
         HttpServer.listen("127.0.0.1", 0),
         1000,
         connectionsMax,
         ClientProbes.DEFAULT,
         routes -> routes.get("/", ctx -> HttpServer.json(ctx, 200, new byte[] {'1'})),
-        direct);
+        async);
   }
 
   private static Socket connect(HttpServer server) throws IOException {

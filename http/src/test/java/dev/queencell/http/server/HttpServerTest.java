@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
-import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
 import io.javalin.config.RoutesConfig;
 import java.io.ByteArrayOutputStream;
@@ -168,7 +168,7 @@ class HttpServerTest {
   }
 
   /** What a server that stops says of a request that comes too late. */
-  private static HttpResponse<String> tooLate(DirectClient client) throws Exception {
+  private static HttpResponse<String> tooLate(AsyncClient client) throws Exception {
     var entered = new CountDownLatch(1);
     var mayEnd = new CountDownLatch(1);
     var server =
@@ -184,7 +184,7 @@ class HttpServerTest {
                       entered.countDown();
                       mayEnd.await();
                     }),
-            new HttpServer.Direct(null, null, client));
+            new HttpServer.Async(null, null, client));
     try (var slow = new RawClient(server.port())) {
       slow.send("GET /slow HTTP/1.1\r\nHost: x\r\n\r\n");
       entered.await();
@@ -204,7 +204,7 @@ class HttpServerTest {
     var ofBroker = tooLate(null);
     assertEquals(503, ofBroker.statusCode());
     assertEquals("no", ofBroker.headers().firstValue(HttpProblem.DONE_HEADER).orElseThrow());
-    var ofEdge = tooLate(new DirectClient(false));
+    var ofEdge = tooLate(new AsyncClient(false));
     assertEquals(503, ofEdge.statusCode());
     assertTrue(ofEdge.headers().firstValue(HttpProblem.DONE_HEADER).isEmpty());
   }
@@ -280,7 +280,7 @@ class HttpServerTest {
       Consumer<RoutesConfig> routes =
           r -> r.get("/early", ctx -> HttpServer.json(ctx, 200, new byte[] {'1'}));
       try (var server =
-          HttpServer.start(socket, 100, ClientProbes.DEFAULT, routes, HttpServer.Direct.NONE)) {
+          HttpServer.start(socket, 100, ClientProbes.DEFAULT, routes, HttpServer.Async.NONE)) {
         assertEquals("1", early.body());
         assertEquals(port, server.port());
       }

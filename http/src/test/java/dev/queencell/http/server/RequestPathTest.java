@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import dev.queencell.http.RawClient;
+import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.DirectRoutes;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -72,9 +72,9 @@ class RequestPathTest {
 
   @Test
   void bothWaysOfServingSeeTheSamePathWhateverTheClientWrote() throws IOException {
-    DirectRoutes<HttpExchange> direct =
+    AsyncRoutes<HttpExchange> async =
         exchange -> {
-          boolean asked = "direct".equals(exchange.query());
+          boolean asked = "async".equals(exchange.query());
           if (asked) {
             var path = exchange.path().getBytes(StandardCharsets.UTF_8);
             exchange.send(200, path, path.length, () -> {});
@@ -93,7 +93,7 @@ class RequestPathTest {
                         ctx ->
                             HttpServer.json(
                                 ctx, 200, ctx.pathParam("queue").getBytes(StandardCharsets.UTF_8))),
-                new HttpServer.Direct(direct, null, null));
+                new HttpServer.Async(async, null, null));
         var client = new RawClient(server.port())) {
       var names =
           new String[][] {
@@ -108,7 +108,7 @@ class RequestPathTest {
           };
       for (var name : names) {
         var decoded = URLDecoder.decode(name[1].replace("+", "%2B"), StandardCharsets.UTF_8);
-        client.send("GET /api/v1/pop/queue/" + name[0] + "?direct HTTP/1.1\r\nHost: x\r\n\r\n");
+        client.send("GET /api/v1/pop/queue/" + name[0] + "?async HTTP/1.1\r\nHost: x\r\n\r\n");
         assertEquals("HTTP/1.1 200 OK", client.line(), name[0]);
         assertEquals("/api/v1/pop/queue/" + name[1], client.body());
         client.send("GET /api/v1/pop/queue/" + name[0] + " HTTP/1.1\r\nHost: x\r\n\r\n");

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.DirectExchange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
@@ -41,7 +41,7 @@ class UnreadBodyTest {
               routes.post("/empty", ctx -> ctx.status(204));
               routes.get("/next", ctx -> HttpServer.json(ctx, 200, ascii("\"next\"")));
             },
-            new HttpServer.Direct(UnreadBodyTest::begin, null, null));
+            new HttpServer.Async(UnreadBodyTest::begin, null, null));
   }
 
   @AfterEach
@@ -57,12 +57,12 @@ class UnreadBodyTest {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static boolean begin(DirectExchange exchange) {
-    boolean direct = exchange.path().equals("/direct");
-    if (direct) {
+  private static boolean begin(AsyncExchange exchange) {
+    boolean async = exchange.path().equals("/async");
+    if (async) {
       exchange.send(refusal());
     }
-    return direct;
+    return async;
   }
 
   private static void assertNextIsAnswered(RawClient client) throws IOException {
@@ -72,7 +72,7 @@ class UnreadBodyTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/direct"})
+  @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/async"})
   void theBodyIsWaitedForAndTheConnectionGoesOn(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 20000\r\n\r\n");
@@ -86,7 +86,7 @@ class UnreadBodyTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/direct"})
+  @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/async"})
   void aBodyOfUnknownLengthIsWaitedForLikewise(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -98,7 +98,7 @@ class UnreadBodyTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/direct"})
+  @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/async"})
   void aBodyThatNeverComesCostsTheConnectionButNotTheAnswer(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n");
@@ -110,7 +110,7 @@ class UnreadBodyTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/route", "/direct"})
+  @ValueSource(strings = {"/route", "/async"})
   void aBodyThatWaitsForAGoAheadIsNotAskedFor(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n");
@@ -122,7 +122,7 @@ class UnreadBodyTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/route", "/direct"})
+  @ValueSource(strings = {"/route", "/async"})
   void aBodyWithoutEndIsNotReadForEver(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 9000000000\r\n\r\n");

@@ -24,32 +24,32 @@ final class CallGate {
   private final Queue<Waiter> others = new ArrayDeque<>();
   private int running;
 
-  /** Who waits, since when, and what it does with its place. */
-  private record Waiter(long sinceNanos, Runnable placed, Runnable late) {
+  /** Who waits, since when, and what it does with its permit. */
+  private record Waiter(long sinceNanos, Runnable permitted, Runnable late) {
     boolean isLate() {
       return System.nanoTime() - sinceNanos > TimeUnit.MILLISECONDS.toNanos(WAIT_MS_MAX);
     }
   }
 
   /**
-   * Takes a place at once, or has it announced. Doesn't block.
+   * Takes a permit at once, or has it announced. Doesn't block.
    *
-   * @param placed is called with the place when it is not given at once, on any thread, quickly
-   * @param late is called instead when a place came free only after the longest wait
-   * @return true when the place is there, and neither is called
+   * @param permitted is called with the permit when it is not given at once, on any thread, quickly
+   * @param late is called instead when a permit came free only after the longest wait
+   * @return true when the permit is there, and neither is called
    */
-  boolean enter(boolean isPush, Runnable placed, Runnable late) {
+  boolean enter(boolean isPush, Runnable permitted, Runnable late) {
     synchronized (lock) {
       if (running < CALLS_MAX) {
         running++;
         return true;
       }
-      (isPush ? pushes : others).add(new Waiter(System.nanoTime(), placed, late));
+      (isPush ? pushes : others).add(new Waiter(System.nanoTime(), permitted, late));
       return false;
     }
   }
 
-  /** Gives the place to who is next. */
+  /** Gives the permit to who is next. */
   void leave() {
     while (true) {
       Waiter next;
@@ -61,7 +61,7 @@ final class CallGate {
         }
       }
       if (!next.isLate()) {
-        next.placed().run();
+        next.permitted().run();
         return;
       }
       next.late().run();
@@ -75,7 +75,7 @@ final class CallGate {
     }
   }
 
-  /** Calls that wait for a place. */
+  /** Calls that wait for a permit. */
   int waiting() {
     synchronized (lock) {
       return pushes.size() + others.size();

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Json;
-import dev.queencell.http.link.DirectClient;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.BodyMemory;
@@ -27,7 +27,7 @@ public final class EdgeApi implements AutoCloseable {
       Directory directory,
       UsedKeys usedKeys,
       CellUse cell,
-      DirectClient brokers,
+      AsyncClient brokers,
       HttpCalls calls,
       Inventory inventory,
       Meter meter,
@@ -69,8 +69,8 @@ public final class EdgeApi implements AutoCloseable {
     var memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
     var late = new LateAcknowledgements(parts.brokers(), room, policy);
     show(metrics, room, memory, late);
-    var carrying =
-        new DirectEdge.Parts(
+    var shared =
+        new BrokerRoutes.Parts(
             gatekeeper,
             parts.cell(),
             quota,
@@ -85,8 +85,8 @@ public final class EdgeApi implements AutoCloseable {
             memory,
             notes,
             metrics);
-    var direct = new DirectEdge(carrying);
-    metrics.gauge("direct_requests", "Requests that took no thread", direct::carried);
+    var brokerRoutes = new BrokerRoutes(shared);
+    metrics.gauge("direct_requests", "Requests that took no thread", brokerRoutes::asyncRequests);
     this.frontDoor = new FrontDoor(parts.state(), gatekeeper, policy.trustedProxies());
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
@@ -96,7 +96,7 @@ public final class EdgeApi implements AutoCloseable {
             STOP_TIMEOUT_MS,
             ClientProbes.DEFAULT,
             routes -> routes.before(this::serve),
-            new HttpServer.Direct(direct, null, parts.brokers()));
+            new HttpServer.Async(brokerRoutes, null, parts.brokers()));
   }
 
   /**
@@ -145,7 +145,7 @@ public final class EdgeApi implements AutoCloseable {
 
   private void serve(Context ctx) throws IOException {
     ctx.skipRemainingHandlers();
-    if (ctx.req().getRequestURI().equals(DirectEdge.HEALTH)) {
+    if (ctx.req().getRequestURI().equals(BrokerRoutes.HEALTH)) {
       health(ctx);
     } else {
       frontDoor.handle(ctx);

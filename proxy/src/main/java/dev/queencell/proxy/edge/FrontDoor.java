@@ -33,7 +33,7 @@ final class FrontDoor {
   private static final Set<String> METHODS =
       Set.of("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE");
 
-  private static final List<String> CARRIED =
+  private static final List<String> FORWARDED =
       List.of(
           "Cookie",
           "Authorization",
@@ -109,7 +109,7 @@ final class FrontDoor {
   private List<Header> headers(ServletContextRequest request) {
     var client = request.getHeaders();
     var headers = new ArrayList<Header>();
-    for (var name : CARRIED) {
+    for (var name : FORWARDED) {
       for (var value : client.getValuesList(name)) {
         headers.add(new BasicHeader(name, value));
       }

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.link.DirectClient;
-import dev.queencell.http.link.DirectReceiver;
+import dev.queencell.http.link.AnswerReceiver;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
@@ -23,12 +23,12 @@ final class LateAcknowledgements {
   /** In the room all of them are as one tenant: they must not fill it for those who still wait. */
   private static final String TENANT = "late";
 
-  private final DirectClient brokers;
+  private final AsyncClient brokers;
   private final WaitingRoom room;
   private final EdgePolicy policy;
   private final AtomicLong carriedOut = new AtomicLong();
 
-  LateAcknowledgements(DirectClient brokers, WaitingRoom room, EdgePolicy policy) {
+  LateAcknowledgements(AsyncClient brokers, WaitingRoom room, EdgePolicy policy) {
     this.brokers = brokers;
     this.room = room;
     this.policy = policy;
@@ -60,7 +60,7 @@ final class LateAcknowledgements {
   }
 
   /** One of them on its way. */
-  private final class Errand implements DirectReceiver {
+  private final class Errand implements AnswerReceiver {
     private final BrokerAddress broker;
     private final ByteBuffer request;
     private final long deadlineNanos = System.nanoTime() + WAIT_NANOS_MAX;
@@ -119,7 +119,7 @@ final class LateAcknowledgements {
     }
 
     @Override
-    public void fails(DirectReceiver.Failure failure) {
+    public void fails(AnswerReceiver.Failure failure) {
       await();
     }
 

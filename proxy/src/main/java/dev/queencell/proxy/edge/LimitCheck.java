@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * How much a cluster may do: steps 7 to 11 of the contract. Sizes are always enforced; rates,
- * parked places and the number of queues only when the operator said so, and noted otherwise.
+ * parked slots and the number of queues only when the operator said so, and noted otherwise.
  *
  * <p>Thread-safe.
  */
@@ -132,9 +132,9 @@ final class LimitCheck {
   }
 
   /**
-   * A place for a pop that may wait.
+   * A slot for a pop that may wait.
    *
-   * @return true when it is one of the cluster's own places, false when it is over the cap or was
+   * @return true when it is one of the cluster's own slots, false when it is over the cap or was
    *     passed over before; the caller gives it back, unless this refuses
    */
   boolean park(Pass pass) {

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * The pops that wait at a broker. When something changes about their cluster or their key they are
  * judged again, and those that may no longer be there are cut and told why.
  *
- * <p>Thread-safe. Bounded by the parked places.
+ * <p>Thread-safe. Bounded by the parked slots.
  */
 final class Waiting {
   private static final int STATE_AWAY = 502;

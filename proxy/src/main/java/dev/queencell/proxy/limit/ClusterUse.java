@@ -90,7 +90,7 @@ public final class ClusterUse {
     }
   }
 
-  /** Takes a place for a parked pop; false, and nothing taken, when cluster or cell has none. */
+  /** Takes a slot for a parked pop; false, and nothing taken, when cluster or cell has none. */
   public boolean park(long cellMax) {
     long max = limits.parkedPops();
     if (!increase(parked, max == ClusterLimits.UNLIMITED ? Integer.MAX_VALUE : max)) {
@@ -103,7 +103,7 @@ public final class ClusterUse {
     return true;
   }
 
-  /** A pop is parked that has no place; it counts for no cap. */
+  /** A pop is parked that has no slot; it counts for no cap. */
   public void parkOver() {
     over.incrementAndGet();
     cellOver.incrementAndGet();
@@ -112,7 +112,7 @@ public final class ClusterUse {
   /**
    * A parked pop is gone.
    *
-   * @param own whether it had a place
+   * @param own whether it had a slot
    */
   public void unpark(boolean own) {
     (own ? parked : over).decrementAndGet();

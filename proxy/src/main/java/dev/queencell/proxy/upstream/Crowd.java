@@ -13,20 +13,20 @@ import java.util.Map;
  * <p>Not thread-safe: guarded by the lock of its {@link WaitingRoom}.
  */
 final class Crowd {
-  private final Map<String, Deque<WaitingRoom.Place>> lines = new HashMap<>();
+  private final Map<String, Deque<WaitingRoom.Ticket>> lines = new HashMap<>();
 
   /** The tenants that have a line, in the order of their turns. */
   private final Deque<String> turns = new ArrayDeque<>();
 
-  void add(WaitingRoom.Place place) {
-    var tenant = place.guest().tenant();
+  void add(WaitingRoom.Ticket ticket) {
+    var tenant = ticket.guest().tenant();
     var line = lines.get(tenant);
     if (line == null) {
       line = new ArrayDeque<>();
       lines.put(tenant, line);
       turns.add(tenant);
     }
-    line.add(place);
+    line.add(ticket);
   }
 
   boolean isEmpty() {
@@ -42,8 +42,8 @@ final class Crowd {
    *
    * @param serves whether the broker serves; otherwise only those may go who don't need that
    */
-  List<WaitingRoom.Place> next(boolean serves, int max) {
-    var going = new ArrayList<WaitingRoom.Place>();
+  List<WaitingRoom.Ticket> next(boolean serves, int max) {
+    var going = new ArrayList<WaitingRoom.Ticket>();
     int passed = 0;
     while (going.size() < max && passed < turns.size()) {
       var tenant = turns.remove();
@@ -65,28 +65,28 @@ final class Crowd {
   }
 
   /** Pushes pass those that wait for an owner: a broker without a database may keep them. */
-  private static WaitingRoom.Place firstWithoutOwner(Deque<WaitingRoom.Place> line) {
-    for (var places = line.iterator(); places.hasNext(); ) {
-      var place = places.next();
-      if (!place.guest().needsOwner()) {
-        places.remove();
-        return place;
+  private static WaitingRoom.Ticket firstWithoutOwner(Deque<WaitingRoom.Ticket> line) {
+    for (var tickets = line.iterator(); tickets.hasNext(); ) {
+      var ticket = tickets.next();
+      if (!ticket.guest().needsOwner()) {
+        tickets.remove();
+        return ticket;
       }
     }
     return null;
   }
 
   /** Takes out those whose time is over, and forgets those who have left. */
-  List<WaitingRoom.Place> late(long nanoTime) {
-    var late = new ArrayList<WaitingRoom.Place>();
+  List<WaitingRoom.Ticket> late(long nanoTime) {
+    var late = new ArrayList<WaitingRoom.Ticket>();
     for (var line : lines.values()) {
       line.removeIf(
-          place -> {
-            boolean isLate = nanoTime - place.guest().deadlineNanos() >= 0;
+          ticket -> {
+            boolean isLate = nanoTime - ticket.guest().deadlineNanos() >= 0;
             if (isLate) {
-              late.add(place);
+              late.add(ticket);
             }
-            return isLate || place.isOver();
+            return isLate || ticket.isOver();
           });
     }
     if (lines.values().removeIf(Deque::isEmpty)) {

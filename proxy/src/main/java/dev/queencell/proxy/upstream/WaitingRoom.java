@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * refuses all the same is not flooded.
  *
  * <p>Thread-safe. Bounded by a number of requests and of bytes, see {@link RoomUse}; waiting pops
- * have places of their own elsewhere and don't count.
+ * have slots of their own elsewhere and don't count.
  */
 public final class WaitingRoom implements AutoCloseable {
   /**
@@ -89,12 +89,12 @@ public final class WaitingRoom implements AutoCloseable {
     this.use = new RoomUse(REQUESTS_MAX, bytesMax);
   }
 
-  /** A guest's place. */
-  public final class Place {
+  /** A guest's ticket, by which it is called or leaves. */
+  public final class Ticket {
     private final Guest guest;
     private final AtomicBoolean over = new AtomicBoolean();
 
-    private Place(Guest guest) {
+    private Ticket(Guest guest) {
       this.guest = guest;
     }
 
@@ -133,18 +133,18 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Lets a request wait; null when there is no room for it. */
-  public Place enter(Guest guest) {
+  public Ticket enter(Guest guest) {
     lock.lock();
     try {
       if (closed || (guest.counts && !use.take(guest.tenant, guest.bytes))) {
         refused.incrementAndGet();
         return null;
       }
-      var place = new Place(guest);
+      var ticket = new Ticket(guest);
       waiting.incrementAndGet();
-      crowdOf(guest.broker).add(place);
+      crowdOf(guest.broker).add(ticket);
       somebodyCame.signalAll();
-      return place;
+      return ticket;
     } finally {
       lock.unlock();
     }
@@ -188,7 +188,7 @@ public final class WaitingRoom implements AutoCloseable {
   /** Ends all waiting: everybody is late. */
   @Override
   public void close() {
-    var all = new ArrayList<Place>();
+    var all = new ArrayList<Ticket>();
     lock.lock();
     try {
       closed = true;
@@ -197,7 +197,7 @@ public final class WaitingRoom implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    all.forEach(place -> place.call(gaveUp, place.guest.late));
+    all.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
   }
 
   /** With the lock. */
@@ -303,7 +303,7 @@ public final class WaitingRoom implements AutoCloseable {
     boolean went = false;
     int left = -1;
     while (left != 0) {
-      List<Place> next;
+      List<Ticket> next;
       lock.lockInterruptibly();
       try {
         left = left < 0 ? crowd.size() : left;
@@ -316,7 +316,7 @@ public final class WaitingRoom implements AutoCloseable {
       }
       went = true;
       left -= next.size();
-      next.forEach(place -> place.call(wentOn, place.guest.back));
+      next.forEach(ticket -> ticket.call(wentOn, ticket.guest.back));
       Thread.sleep(STEP_MS);
     }
     return went;
@@ -325,7 +325,7 @@ public final class WaitingRoom implements AutoCloseable {
   private void endLate() throws InterruptedException {
     while (true) {
       Thread.sleep(LATE_LOOK_MS);
-      var late = new ArrayList<Place>();
+      var late = new ArrayList<Ticket>();
       lock.lockInterruptibly();
       try {
         if (crowds.isEmpty()) {
@@ -337,7 +337,7 @@ public final class WaitingRoom implements AutoCloseable {
       } finally {
         lock.unlock();
       }
-      late.forEach(place -> place.call(gaveUp, place.guest.late));
+      late.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
     }
   }
 }

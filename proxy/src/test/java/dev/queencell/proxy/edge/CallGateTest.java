@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class CallGateTest {
-  private static final int PLACES = 256;
+  private static final int PERMITS = 256;
 
   private final CallGate gate = new CallGate();
-  private final List<String> placed = new ArrayList<>();
+  private final List<String> permitted = new ArrayList<>();
 
   @Test
   void pushesWaitUntilAcknowledgementsAndPopsHaveTheirTurn() {
@@ -32,8 +32,8 @@ class CallGateTest {
     for (int i = 0; i < 4; i++) {
       gate.leave();
     }
-    assertEquals(List.of("ack 1", "ack 2", "push 1", "push 2"), placed);
-    assertEquals(PLACES, gate.running());
+    assertEquals(List.of("ack 1", "ack 2", "push 1", "push 2"), permitted);
+    assertEquals(PERMITS, gate.running());
     assertEquals(0, gate.waiting());
   }
 
@@ -42,13 +42,13 @@ class CallGateTest {
     var running = new AtomicInteger();
     var most = new AtomicInteger();
     try (var callers = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (int i = 0; i < 20 * PLACES; i++) {
+      for (int i = 0; i < 20 * PERMITS; i++) {
         boolean isPush = i % 3 == 0;
         callers.execute(
             () -> {
-              var place = new CompletableFuture<Void>();
-              if (!gate.enter(isPush, () -> place.complete(null), () -> fail("is not late"))) {
-                place.join();
+              var permit = new CompletableFuture<Void>();
+              if (!gate.enter(isPush, () -> permit.complete(null), () -> fail("is not late"))) {
+                permit.join();
               }
               most.accumulateAndGet(running.incrementAndGet(), Math::max);
               LockSupport.parkNanos(1);
@@ -57,17 +57,17 @@ class CallGateTest {
             });
       }
     }
-    assertTrue(most.get() <= PLACES, most + " at once");
+    assertTrue(most.get() <= PERMITS, most + " at once");
     assertEquals(0, gate.running());
   }
 
   private void fill() {
-    for (int i = 0; i < PLACES; i++) {
-      assertTrue(gate.enter(true, () -> fail("has its place already"), () -> fail("is not late")));
+    for (int i = 0; i < PERMITS; i++) {
+      assertTrue(gate.enter(true, () -> fail("has its permit already"), () -> fail("is not late")));
     }
   }
 
   private void waits(boolean isPush, String name) {
-    assertFalse(gate.enter(isPush, () -> placed.add(name), () -> fail("is not late")));
+    assertFalse(gate.enter(isPush, () -> permitted.add(name), () -> fail("is not late")));
   }
 }

@@ -158,7 +158,7 @@ class ShadowModeTest {
     }
   }
 
-  /** The oldest pop that has a place ends in both; what has none ends in the shadow alone. */
+  /** The oldest pop that has a slot ends in both; what has none ends in the shadow alone. */
   private static void leaveBoth(Random random, World enforcing, World shadowing, ClusterView of) {
     if (random.nextInt(3) > 0 || enforcing.parked.isEmpty()) {
       return;

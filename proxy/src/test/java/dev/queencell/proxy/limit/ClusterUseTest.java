@@ -73,7 +73,7 @@ class ClusterUseTest {
   }
 
   @Test
-  void parkedPlacesAreBoundedPerClusterAndPerCell() {
+  void parkedPopsAreBoundedPerClusterAndPerCell() {
     var limits = limits(UNLIMITED, UNLIMITED, 2, UNLIMITED);
     var a = cell.of(cluster("a", limits));
     var b = cell.of(cluster("b", limits));
@@ -87,7 +87,7 @@ class ClusterUseTest {
     assertEquals(4, cell.parked(), "what shadow mode lets in is seen");
     b.unpark(false);
     a.unpark(true);
-    assertTrue(b.park(3), "a place was given back");
+    assertTrue(b.park(3), "a slot was given back");
   }
 
   @Test

@@ -67,7 +67,7 @@ class WaitingRoomTest {
         });
   }
 
-  private WaitingRoom.Place enter(String tenant, String name, boolean needsOwner, long waitMs) {
+  private WaitingRoom.Ticket enter(String tenant, String name, boolean needsOwner, long waitMs) {
     return room.enter(
         new WaitingRoom.Guest(
             address,

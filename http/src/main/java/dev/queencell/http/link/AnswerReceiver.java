@@ -3,8 +3,8 @@ package dev.queencell.http.link;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpFields;
 
-/** The caller of a {@link DirectClient}, told by one thread at a time; it must not block. */
-public interface DirectReceiver {
+/** The caller of an {@link AsyncClient}, told by one thread at a time; it must not block. */
+public interface AnswerReceiver {
   /**
    * The answer has begun.
    *
@@ -18,7 +18,7 @@ public interface DirectReceiver {
   /**
    * That was all that is here now.
    *
-   * @return false to be given no more before {@link DirectClient.Call#resume}
+   * @return false to be given no more before {@link AsyncClient.Call#resume}
    */
   boolean more();
 
@@ -41,7 +41,7 @@ public interface DirectReceiver {
     TIMED_OUT,
     /** The request's own body ended early, see {@link Upload}. */
     CUT_SHORT,
-    /** {@link DirectClient.Call#cancel} */
+    /** {@link AsyncClient.Call#cancel} */
     CANCELLED
   }
 }

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.link.DirectClient;
-import dev.queencell.http.selector.DirectRoutes;
+import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
@@ -24,14 +24,14 @@ import java.util.concurrent.atomic.LongAdder;
  *
  * <p>Thread-safe.
  */
-final class DirectEdge implements DirectRoutes<HttpExchange> {
-  /** What every request carried here works with. */
+final class BrokerRoutes implements AsyncRoutes<HttpExchange> {
+  /** What every request works with. */
   record Parts(
       Gatekeeper gatekeeper,
       CellUse cell,
       LimitCheck quota,
       ManagementBodies management,
-      DirectClient brokers,
+      AsyncClient brokers,
       EdgePolicy policy,
       WaitingRoom room,
       CallGate gate,
@@ -46,29 +46,29 @@ final class DirectEdge implements DirectRoutes<HttpExchange> {
   static final String HEALTH = "/healthz";
 
   private final Parts parts;
-  private final LongAdder carried = new LongAdder();
+  private final LongAdder asyncRequests = new LongAdder();
 
-  DirectEdge(Parts parts) {
+  BrokerRoutes(Parts parts) {
     this.parts = parts;
   }
 
-  /** Requests that were carried here. */
-  long carried() {
-    return carried.sum();
+  /** Requests that took no thread. */
+  long asyncRequests() {
+    return asyncRequests.sum();
   }
 
   @Override
-  public boolean begin(HttpExchange direct) {
-    var path = direct.uri().getPath();
+  public boolean begin(HttpExchange http) {
+    var path = http.uri().getPath();
     if (path == null || !path.startsWith(PREFIX)) {
       return false;
     }
-    var route = RouteClassifier.classify(direct.method(), path);
+    var route = RouteClassifier.classify(http.method(), path);
     if (!isFrequent(route)) {
       return false;
     }
-    var exchange = new Exchange(direct, route, parts.memory.share());
-    long bodyBytes = direct.waitsForGoAhead() ? -1 : exchange.bodyLength();
+    var exchange = new Exchange(http, route, parts.memory.share());
+    long bodyBytes = http.waitsForGoAhead() ? -1 : exchange.bodyLength();
     if (bodyBytes < 0
         || bodyBytes > Relay.ONE_PIECE_BYTES_MAX
         || bodyBytes > parts.policy.bodyBytesMax()) {
@@ -84,19 +84,19 @@ final class DirectEdge implements DirectRoutes<HttpExchange> {
       return false;
     }
     exchange.admittedTo(cluster, parts.cell.of(cluster));
-    carried.increment();
-    new DirectCall(parts, exchange).begin((int) bodyBytes);
+    asyncRequests.increment();
+    new Admission(parts, exchange).begin((int) bodyBytes);
     return true;
   }
 
   @Override
-  public boolean serve(HttpExchange direct) {
-    var path = direct.uri().getPath();
+  public boolean serve(HttpExchange http) {
+    var path = http.uri().getPath();
     if (path.equals(HEALTH) || FrontDoor.carries(path)) {
       return false;
     }
-    var route = RouteClassifier.classify(direct.method(), path);
-    new DirectCall(parts, new Exchange(direct, route, parts.memory.share())).serve();
+    var route = RouteClassifier.classify(http.method(), path);
+    new Admission(parts, new Exchange(http, route, parts.memory.share())).serve();
     return true;
   }
 

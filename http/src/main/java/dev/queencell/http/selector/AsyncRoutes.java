@@ -8,7 +8,7 @@ package dev.queencell.http.selector;
  * @param <E> how they come: over HTTP alone, or also over a link
  */
 @FunctionalInterface
-public interface DirectRoutes<E extends DirectExchange> {
+public interface AsyncRoutes<E extends AsyncExchange> {
   /**
    * Begins a request or leaves it to the routes, untouched. Must not block: other connections wait
    * for this thread.

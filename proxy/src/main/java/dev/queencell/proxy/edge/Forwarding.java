@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.link.DirectClient;
-import dev.queencell.http.link.DirectReceiver;
+import dev.queencell.http.link.AnswerReceiver;
+import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.Upload;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpExchange;
@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Serves one request, one step at a time, on the selector's thread.
  */
-final class DirectForward implements DirectReceiver {
-  private static final Logger LOG = LoggerFactory.getLogger(DirectForward.class);
+final class Forwarding implements AnswerReceiver {
+  private static final Logger LOG = LoggerFactory.getLogger(Forwarding.class);
 
   /** A request that broke off before it could be judged has no code in the contract. */
   private static final String CODE_OF_BROKEN_REQUEST = "bad_request";
@@ -32,8 +32,8 @@ final class DirectForward implements DirectReceiver {
   private static final int NO_CONTENT = 204;
   private static final int SUCCESS = 2;
 
-  private final DirectEdge.Parts parts;
-  private final HttpExchange direct;
+  private final BrokerRoutes.Parts parts;
+  private final HttpExchange http;
   private final Exchange exchange;
   private final String label;
 
@@ -49,21 +49,21 @@ final class DirectForward implements DirectReceiver {
   private byte[] body;
 
   private Upload upload;
-  private WaitingRoom.Place place;
+  private WaitingRoom.Ticket ticket;
   private Trouble trouble;
   private HttpProblem problem;
   private boolean cut;
 
-  private DirectClient.Call call;
+  private AsyncClient.Call call;
 
   /** Null until the broker's answer begins. */
   private Relay answer;
 
   private boolean over;
 
-  DirectForward(DirectEdge.Parts parts, Exchange exchange) {
+  Forwarding(BrokerRoutes.Parts parts, Exchange exchange) {
     this.parts = parts;
-    this.direct = exchange.http();
+    this.http = exchange.http();
     this.exchange = exchange;
     this.label = exchange.route().routeClass().label();
   }
@@ -91,9 +91,9 @@ final class DirectForward implements DirectReceiver {
     attempt();
   }
 
-  /** Sends it, as soon as its broker is there and has a place for it. */
+  /** Sends it, as soon as its broker is there and has a permit for it. */
   private void attempt() {
-    place = null;
+    ticket = null;
     if (!parked) {
       // From here on it may be carried out, whoever waits for it.
       unwatch();
@@ -103,19 +103,19 @@ final class DirectForward implements DirectReceiver {
     } else if (parts.room().isGone(attempts.broker())) {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
     } else if (parked || upload != null) {
-      // Whoever waits for messages, or is paced by its client, would keep others from a place.
+      // Whoever waits for messages, or is paced by its client, would keep others from a permit.
       send();
     } else if (parts
         .gate()
         .enter(
             exchange.pushItems() > 0,
-            () -> direct.execute(() -> guarded(this::placed)),
-            () -> direct.execute(() -> guarded(this::late)))) {
-      placed();
+            () -> http.execute(() -> guarded(this::permitted)),
+            () -> http.execute(() -> guarded(this::late)))) {
+      permitted();
     }
   }
 
-  private void placed() {
+  private void permitted() {
     gated = true;
     send();
   }
@@ -161,7 +161,7 @@ final class DirectForward implements DirectReceiver {
     if (isHead) {
       call.forHead();
     }
-    if (!DirectEdge.isFrequent(exchange.route())) {
+    if (!BrokerRoutes.isFrequent(exchange.route())) {
       call.overHttp();
     }
     call.send();
@@ -180,20 +180,20 @@ final class DirectForward implements DirectReceiver {
       return;
     }
     if (mayWait() && attempts.mayRepeat(how, body)) {
-      place =
+      ticket =
           parts
               .room()
               .enter(
                   attempts.guest(
                       how,
                       body == null ? 0 : body.length,
-                      () -> direct.execute(() -> guarded(this::attempt)),
-                      () -> direct.execute(() -> guarded(this::tooLong))));
+                      () -> http.execute(() -> guarded(this::attempt)),
+                      () -> http.execute(() -> guarded(this::tooLong))));
     }
-    if (place == null) {
+    if (ticket == null) {
       giveUp();
     } else if (watch == null && upload == null && attempts.endsWithClient()) {
-      watch = direct.watch(this::cutSoon);
+      watch = http.watch(this::cutSoon);
     }
   }
 
@@ -206,7 +206,7 @@ final class DirectForward implements DirectReceiver {
 
   /** Its broker was away for as long as it may wait. */
   private void tooLong() {
-    place = null;
+    ticket = null;
     if (parked) {
       nothing();
     } else {
@@ -227,9 +227,9 @@ final class DirectForward implements DirectReceiver {
     new Bill(parts.meter(), parts.notes(), exchange, NO_CONTENT).settle();
     parts.metrics().answered(label, NO_CONTENT, exchange.startedNs());
     if (parts.waiting().isStopping()) {
-      direct.answerHeader("Connection", "close");
+      http.answerHeader("Connection", "close");
     }
-    direct.answerHeader("Cache-Control", "no-store").sendNothing();
+    http.answerHeader("Cache-Control", "no-store").sendNothing();
   }
 
   /** Ends what waits, from any thread. */
@@ -238,7 +238,7 @@ final class DirectForward implements DirectReceiver {
   }
 
   private void cut() {
-    boolean left = place != null && place.leave();
+    boolean left = ticket != null && ticket.leave();
     if (!parked) {
       if (left) {
         Bill.unanswered(parts.meter(), exchange);
@@ -271,7 +271,7 @@ final class DirectForward implements DirectReceiver {
   @Override
   public void lasts() {
     if (parked && watch == null) {
-      watch = direct.watch(this::cutSoon);
+      watch = http.watch(this::cutSoon);
     }
   }
 
@@ -279,7 +279,7 @@ final class DirectForward implements DirectReceiver {
   public void begins(int code, HttpFields headers, long lengthBytes) {
     leaveGate();
     var bill = new Bill(parts.meter(), parts.notes(), exchange, code);
-    answer = new Relay(direct, code, headers, lengthBytes, bill);
+    answer = new Relay(http, code, headers, lengthBytes, bill);
     if (!answer.isInOnePiece()) {
       leave();
     }
@@ -308,7 +308,7 @@ final class DirectForward implements DirectReceiver {
     } catch (RuntimeException e) {
       // Uncounted, so nobody may know of it.
       LOG.error("{} {} failed", exchange.method(), exchange.rawPath(), e);
-      direct.abandon();
+      http.abandon();
       return;
     }
     if (exchange.route() == Route.QUEUE_DELETE && answer.status() / 100 == SUCCESS) {
@@ -326,7 +326,7 @@ final class DirectForward implements DirectReceiver {
   }
 
   @Override
-  public void fails(DirectReceiver.Failure failure) {
+  public void fails(AnswerReceiver.Failure failure) {
     if (over) {
       return;
     }
@@ -368,14 +368,14 @@ final class DirectForward implements DirectReceiver {
   private void gone() {
     finished();
     parts.metrics().clientGone();
-    direct.abandon();
+    http.abandon();
   }
 
   private void refuse(HttpProblem problem) {
     finished();
     parts.metrics().answered(label, problem.status(), exchange.startedNs());
     parts.metrics().refused(problem.code() == null ? CODE_OF_BROKEN_REQUEST : problem.code());
-    direct.send(problem);
+    http.send(problem);
   }
 
   /** Nothing more comes of it. */
@@ -414,7 +414,7 @@ final class DirectForward implements DirectReceiver {
     try {
       step.run();
     } catch (RuntimeException | Error e) {
-      // Also when memory is short: its places and its client wait for an end.
+      // Also when memory is short: what it holds and its client wait for an end.
       end(e);
     }
   }

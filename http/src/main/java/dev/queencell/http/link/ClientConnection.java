@@ -22,12 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of a {@link DirectClient}. Read by the selector's thread alone, which also watches
+ * A connection of an {@link AsyncClient}. Read by the selector's thread alone, which also watches
  * it while it is idle: what comes then, bytes or an end, ends it.
  */
-final class DirectConnection extends AbstractConnection
-    implements HttpParser.ResponseHandler, Carrier {
-  private static final Logger LOG = LoggerFactory.getLogger(DirectConnection.class);
+final class ClientConnection extends AbstractConnection
+    implements HttpParser.ResponseHandler, Transport {
+  private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
   /** In {@link #current} once the connection has ended. */
   private static final Object GONE = new Object();
@@ -41,8 +41,8 @@ final class DirectConnection extends AbstractConnection
   /** Then the selector's thread turns to others, even if there is more to read. */
   private static final int READS_PER_TURN = 8;
 
-  private final DirectClient client;
-  private final DirectClient.Address address;
+  private final AsyncClient client;
+  private final AsyncClient.Address address;
   private final HttpParser parser = new HttpParser(this, HEAD_BYTES_MAX);
   private final Callback fillable =
       Callback.from(InvocationType.NON_BLOCKING, this::onFillable, ignored -> ended());
@@ -69,20 +69,20 @@ final class DirectConnection extends AbstractConnection
   private boolean complete;
   private boolean bad;
 
-  DirectConnection(
-      EndPoint endPoint, Executor executor, DirectClient client, DirectClient.Address address) {
+  ClientConnection(
+      EndPoint endPoint, Executor executor, AsyncClient client, AsyncClient.Address address) {
     super(endPoint, executor);
     this.client = client;
     this.address = address;
     parser.setHeaderCacheSize(0);
   }
 
-  DirectClient.Address address() {
+  AsyncClient.Address address() {
     return address;
   }
 
   /** Has it carry a call; false when it has ended. */
-  boolean begin(DirectClient.Call call) {
+  boolean begin(AsyncClient.Call call) {
     if (!current.compareAndSet(null, call)) {
       return false;
     }
@@ -102,7 +102,7 @@ final class DirectConnection extends AbstractConnection
   }
 
   /** Sends a call whose body is yet to come, on a thread of its own. */
-  private void upload(DirectClient.Call call) {
+  private void upload(AsyncClient.Call call) {
     try {
       boolean whole = call.upload.send(call, getEndPoint());
       client.later(() -> uploaded(call, whole));
@@ -112,7 +112,7 @@ final class DirectConnection extends AbstractConnection
     }
   }
 
-  private void uploaded(DirectClient.Call call, boolean whole) {
+  private void uploaded(AsyncClient.Call call, boolean whole) {
     uploading = false;
     call.uploaded(whole);
     if (whole && isEarly) {
@@ -140,7 +140,7 @@ final class DirectConnection extends AbstractConnection
     }
   }
 
-  private void notSent(DirectClient.Call call) {
+  private void notSent(AsyncClient.Call call) {
     if (current.get() == call) {
       ended();
     }
@@ -152,12 +152,12 @@ final class DirectConnection extends AbstractConnection
   }
 
   @Override
-  public void resume(DirectClient.Call call) {
+  public void resume(AsyncClient.Call call) {
     fillMore();
   }
 
   @Override
-  public void drop(DirectClient.Call call) {
+  public void drop(AsyncClient.Call call) {
     close();
   }
 
@@ -219,7 +219,7 @@ final class DirectConnection extends AbstractConnection
 
   /** Parses what was read; false when nothing more is to be read for now. */
   private boolean take(ByteBuffer buffer) {
-    if (!(current.get() instanceof DirectClient.Call call)) {
+    if (!(current.get() instanceof AsyncClient.Call call)) {
       ended();
       return false;
     }
@@ -237,7 +237,7 @@ final class DirectConnection extends AbstractConnection
     return call.more();
   }
 
-  private void completed(DirectClient.Call call, boolean reusable) {
+  private void completed(AsyncClient.Call call, boolean reusable) {
     complete = false;
     parser.reset();
     if (current.compareAndSet(call, null)) {
@@ -248,7 +248,7 @@ final class DirectConnection extends AbstractConnection
   /** The other side has ended it, which may be the end of an answer. */
   private void atEnd() {
     parser.atEOF();
-    if (current.get() instanceof DirectClient.Call call) {
+    if (current.get() instanceof AsyncClient.Call call) {
       parser.parseNext(BufferUtil.EMPTY_BUFFER);
       if (complete && !bad) {
         completed(call, false);
@@ -260,7 +260,7 @@ final class DirectConnection extends AbstractConnection
 
   private void ended() {
     var was = current.getAndSet(GONE);
-    if (was instanceof DirectClient.Call call) {
+    if (was instanceof AsyncClient.Call call) {
       client.later(() -> call.broke(this));
     } else if (was == null) {
       client.ended(this);
@@ -273,7 +273,7 @@ final class DirectConnection extends AbstractConnection
     status = code;
     headers = HttpFields.build();
     persistent = version == HttpVersion.HTTP_1_1;
-    parser.setHeadResponse(current.get() instanceof DirectClient.Call call && call.isHead);
+    parser.setHeadResponse(current.get() instanceof AsyncClient.Call call && call.isHead);
   }
 
   @Override
@@ -287,7 +287,7 @@ final class DirectConnection extends AbstractConnection
 
   @Override
   public boolean headerComplete() {
-    if (status > INTERIM_STATUS_MAX && current.get() instanceof DirectClient.Call call) {
+    if (status > INTERIM_STATUS_MAX && current.get() instanceof AsyncClient.Call call) {
       call.begins(status, headers, parser.isChunking() ? -1 : parser.getContentLength());
     }
     return false;
@@ -295,7 +295,7 @@ final class DirectConnection extends AbstractConnection
 
   @Override
   public boolean content(ByteBuffer bytes) {
-    if (current.get() instanceof DirectClient.Call call) {
+    if (current.get() instanceof AsyncClient.Call call) {
       call.body(bytes);
     }
     return false;

@@ -3,8 +3,8 @@ package dev.queencell.http.server;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.link.LinkServer;
-import dev.queencell.http.selector.DirectExchange;
-import dev.queencell.http.selector.DirectRoutes;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -17,22 +17,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands before Javalin: lets {@link DirectRoutes} begin a request on the selector's thread, makes
+ * Stands before Javalin: lets {@link AsyncRoutes} begin a request on the selector's thread, makes
  * the connection a link where one is asked for, and gives every other request a virtual thread of
  * its own, on which handlers may block.
  */
-final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler {
-  private static final Logger LOG = LoggerFactory.getLogger(DirectHandler.class);
+final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
   private static final int LOOK_INTERVAL_MS = 5;
 
   /** One for each proxy, and some that are about to end. */
   private static final int LINKS_MAX = 64;
 
   /** Null: none over HTTP. */
-  private final DirectRoutes<? super HttpExchange> direct;
+  private final AsyncRoutes<? super HttpExchange> overHttp;
 
   /** Null: no links. */
-  private final DirectRoutes<DirectExchange> linked;
+  private final AsyncRoutes<AsyncExchange> overLinks;
 
   private final int requestsMax;
 
@@ -48,15 +48,15 @@ final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler 
    * @param requestsMax that may be under way over links, together with those over HTTP
    * @param isEdge whether clients ask here who are not told what only those who ask for others need
    */
-  DirectHandler(
-      DirectRoutes<? super HttpExchange> direct,
-      DirectRoutes<DirectExchange> linked,
+  Dispatcher(
+      AsyncRoutes<? super HttpExchange> overHttp,
+      AsyncRoutes<AsyncExchange> overLinks,
       int requestsMax,
       boolean isEdge,
       Executor virtualThreads) {
     this.undone = isEdge ? null : Done.NO;
-    this.direct = direct;
-    this.linked = linked;
+    this.overHttp = overHttp;
+    this.overLinks = overLinks;
     this.requestsMax = requestsMax;
     this.virtualThreads = virtualThreads;
   }
@@ -70,7 +70,7 @@ final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler 
   @Override
   public boolean handle(Request asSent, Response response, Callback callback) {
     var request = RequestPath.plain(asSent);
-    if (linked != null && LinkServer.isAskedFor(request)) {
+    if (overLinks != null && LinkServer.isAskedFor(request)) {
       if (stopping || links.size() >= LINKS_MAX) {
         Response.writeError(request, response, callback, 503);
       } else {
@@ -90,7 +90,7 @@ final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler 
     }
     boolean begun;
     try {
-      begun = direct != null && !PlainBody.isNeeded(request) && direct.begin(exchange);
+      begun = overHttp != null && !PlainBody.isNeeded(request) && overHttp.begin(exchange);
     } catch (RuntimeException e) {
       LOG.error("{} {} failed", request.getMethod(), request.getHttpURI().getPath(), e);
       Response.writeError(request, response, counted, 500);
@@ -103,11 +103,11 @@ final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler 
   }
 
   @Override
-  public boolean begin(DirectExchange exchange) {
+  public boolean begin(AsyncExchange exchange) {
     underWay.incrementAndGet();
     boolean begun = false;
     try {
-      begun = !stopping && underWay.get() <= requestsMax && linked.begin(exchange);
+      begun = !stopping && underWay.get() <= requestsMax && overLinks.begin(exchange);
     } catch (RuntimeException e) {
       LOG.error("{} {} failed", exchange.method(), exchange.path(), e);
       exchange.send(new HttpProblem(500, "internal error", "internal"));
@@ -121,7 +121,7 @@ final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler 
 
   @Override
   public Runnable burst() {
-    return linked.burst();
+    return overLinks.burst();
   }
 
   @Override
@@ -152,7 +152,7 @@ final class DirectHandler extends Handler.Wrapper implements LinkServer.Handler 
         ended = Callback.from(callback, plain::close);
       }
       boolean served =
-          (direct != null && direct.serve(new HttpExchange(request, response, ended)))
+          (overHttp != null && overHttp.serve(new HttpExchange(request, response, ended)))
               || super.handle(request, response, ended);
       if (!served) {
         Response.writeError(request, response, ended, 404);

@@ -1,6 +1,6 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.selector.Adopted;
+import dev.queencell.http.selector.OutboundConnection;
 import dev.queencell.http.selector.SelectorTurn;
 import dev.queencell.http.selector.WatchedConnector;
 import dev.queencell.http.server.HttpServer;
@@ -39,10 +39,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. Give it to one server.
  */
-public final class DirectClient {
+public final class AsyncClient {
   record Address(String host, int port) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(DirectClient.class);
+  private static final Logger LOG = LoggerFactory.getLogger(AsyncClient.class);
   private static final long LOOK_INTERVAL_MS = 250;
 
   private final IdleConnections idle = new IdleConnections();
@@ -63,7 +63,7 @@ public final class DirectClient {
   /**
    * @param links whether servers are asked for links
    */
-  public DirectClient(boolean links) {
+  public AsyncClient(boolean links) {
     this.links = links ? new Links(this) : null;
   }
 
@@ -86,7 +86,7 @@ public final class DirectClient {
       ByteBuffer request,
       boolean repeatable,
       long timeoutMs,
-      DirectReceiver receiver) {
+      AnswerReceiver receiver) {
     return new Call(new Address(host, port), request, repeatable, timeoutMs, receiver);
   }
 
@@ -111,8 +111,8 @@ public final class DirectClient {
     private final ByteBuffer request;
     private final boolean repeatable;
     private final long timeoutNanos;
-    private final DirectReceiver receiver;
-    private final AtomicReference<Carrier> connection = new AtomicReference<>();
+    private final AnswerReceiver receiver;
+    private final AtomicReference<Transport> connection = new AtomicReference<>();
     private int number;
     private boolean overHttp;
     boolean isHead;
@@ -137,7 +137,7 @@ public final class DirectClient {
         ByteBuffer request,
         boolean repeatable,
         long timeoutMs,
-        DirectReceiver receiver) {
+        AnswerReceiver receiver) {
       this.address = address;
       this.request = request;
       this.repeatable = repeatable;
@@ -176,15 +176,15 @@ public final class DirectClient {
       inUse.incrementAndGet();
       fresh.add(this);
       if (SelectorTurn.isOne()) {
-        DirectClient.this.send(this);
+        AsyncClient.this.send(this);
       } else {
-        later(() -> DirectClient.this.send(this));
+        later(() -> AsyncClient.this.send(this));
       }
     }
 
-    /** Ends it as {@link DirectReceiver.Failure#CANCELLED} soon, unless it has ended before. */
+    /** Ends it as {@link AnswerReceiver.Failure#CANCELLED} soon, unless it has ended before. */
     public void cancel() {
-      later(() -> fail(DirectReceiver.Failure.CANCELLED));
+      later(() -> fail(AnswerReceiver.Failure.CANCELLED));
     }
 
     /** The receiver takes more. */
@@ -202,7 +202,7 @@ public final class DirectClient {
     }
 
     /** A link carries it under this number. */
-    void carriedBy(LinkClient link, int asNumber) {
+    void sentOver(LinkClient link, int asNumber) {
       number = asNumber;
       connection.set(link);
     }
@@ -225,7 +225,7 @@ public final class DirectClient {
       deadlineNanos = System.nanoTime() + timeoutNanos;
       held = false;
       if (!whole) {
-        fail(DirectReceiver.Failure.CUT_SHORT);
+        fail(AnswerReceiver.Failure.CUT_SHORT);
       }
     }
 
@@ -256,7 +256,7 @@ public final class DirectClient {
     }
 
     /** The whole answer was read. */
-    void ends(DirectConnection used, boolean reusable) {
+    void ends(ClientConnection used, boolean reusable) {
       if (reusable) {
         idle.keep(used);
       } else {
@@ -274,7 +274,7 @@ public final class DirectClient {
     }
 
     /** What carried it broke. On the selector's thread. */
-    void broke(Carrier broken) {
+    void broke(Transport broken) {
       if (over || connection.get() != broken) {
         return;
       }
@@ -288,11 +288,11 @@ public final class DirectClient {
         connection.set(null);
         connect(this);
       } else {
-        fail(DirectReceiver.Failure.BROKEN);
+        fail(AnswerReceiver.Failure.BROKEN);
       }
     }
 
-    private void fail(DirectReceiver.Failure failure) {
+    private void fail(AnswerReceiver.Failure failure) {
       if (over) {
         return;
       }
@@ -315,7 +315,7 @@ public final class DirectClient {
         later(
             () -> {
               if (!held && System.nanoTime() - deadlineNanos >= 0) {
-                fail(DirectReceiver.Failure.TIMED_OUT);
+                fail(AnswerReceiver.Failure.TIMED_OUT);
               }
             });
       } else if (!lasts && !answered) {
@@ -338,7 +338,7 @@ public final class DirectClient {
   }
 
   /** An idle connection has ended. */
-  void ended(DirectConnection connection) {
+  void ended(ClientConnection connection) {
     idle.remove(connection);
   }
 
@@ -348,8 +348,8 @@ public final class DirectClient {
   }
 
   /** Has the selector serve a connection that was opened here. */
-  void adopt(SocketChannel channel, Adopted adopted) {
-    server.adopt(channel, adopted);
+  void register(SocketChannel channel, OutboundConnection outbound) {
+    server.register(channel, outbound);
   }
 
   /** On the selector's thread. */
@@ -359,7 +359,7 @@ public final class DirectClient {
     }
     var link = links == null || call.overHttp ? null : links.to(call.address);
     if (link != null && link.isLeaving()) {
-      call.fail(DirectReceiver.Failure.UNREACHABLE);
+      call.fail(AnswerReceiver.Failure.UNREACHABLE);
     } else if (link == null || !link.begin(call)) {
       sendAlone(call);
     }
@@ -377,7 +377,7 @@ public final class DirectClient {
     connect(call);
   }
 
-  private static boolean begin(DirectConnection connection, Call call) {
+  private static boolean begin(ClientConnection connection, Call call) {
     call.connection.set(connection);
     return connection.begin(call);
   }
@@ -388,31 +388,31 @@ public final class DirectClient {
         .name("connect")
         .start(
             () -> {
-              var carrying = new Carrying(call);
+              var connecting = new Connecting(call);
               try {
-                var channel = Adopted.connect(call.address.host, call.address.port);
+                var channel = OutboundConnection.connect(call.address.host, call.address.port);
                 channel.configureBlocking(false);
-                server.adopt(channel, carrying);
+                server.register(channel, connecting);
               } catch (IOException | RuntimeException e) {
                 LOG.debug("no connection to {}: {}", call.address, e.toString());
                 idle.closeAll(call.address);
-                carrying.failed();
+                connecting.failed();
               }
             });
   }
 
   /** A connection that is opened for a call. */
-  private final class Carrying implements Adopted {
+  private final class Connecting implements OutboundConnection {
     private final Call call;
-    private DirectConnection connection;
+    private ClientConnection connection;
 
-    Carrying(Call call) {
+    Connecting(Call call) {
       this.call = call;
     }
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      connection = new DirectConnection(endPoint, executor, DirectClient.this, call.address);
+      connection = new ClientConnection(endPoint, executor, AsyncClient.this, call.address);
       return connection;
     }
 
@@ -425,14 +425,14 @@ public final class DirectClient {
             } else if (begin(connection, call)) {
               connection.fillMore();
             } else {
-              call.fail(DirectReceiver.Failure.UNREACHABLE);
+              call.fail(AnswerReceiver.Failure.UNREACHABLE);
             }
           });
     }
 
     @Override
     public void failed() {
-      later(() -> call.fail(DirectReceiver.Failure.UNREACHABLE));
+      later(() -> call.fail(AnswerReceiver.Failure.UNREACHABLE));
     }
   }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Requests that take no thread, over HTTP: which they are, and what a broken side does to the other
  * one. For the same over links see {@link LinkedEdgeIT}.
  */
-class DirectEdgeIT {
+class AsyncEdgeIT {
   private static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
   private static final String POP = "/api/v1/pop/queue/q";
 
@@ -89,14 +89,14 @@ class DirectEdgeIT {
     return client.call(method, path).host(tenant.host()).key(tenant.key());
   }
 
-  private double direct() {
+  private double asyncRequests() {
     return EdgeBench.metric(proxy, "queencell_proxy_direct_requests");
   }
 
-  private EdgeClient.Answer taken(boolean directly, EdgeClient.Call call) {
-    double before = direct();
+  private EdgeClient.Answer taken(boolean async, EdgeClient.Call call) {
+    double before = asyncRequests();
     var answer = call.send();
-    assertEquals(directly ? before + 1 : before, direct());
+    assertEquals(async ? before + 1 : before, asyncRequests());
     return answer;
   }
 
@@ -231,17 +231,17 @@ class DirectEdgeIT {
     }
     Await.until("the broker notices", Duration.ofSeconds(10), () -> bench.broker.left() == 1);
     Await.until(
-        "place and connection are free",
+        "slot and connection are free",
         () ->
             EdgeBench.metric(proxy, "queencell_proxy_parked_pops") == 0 && connectionsInUse() == 0);
   }
 
   @Test
   void aParkedPopOfARevokedKeyIsCut() throws Exception {
-    double before = direct();
+    double before = asyncRequests();
     try (var socket = call("GET", POP + "?wait=true&timeout=60000").open()) {
       Await.until("the pop is parked", () -> bench.broker.parked() == 1);
-      assertEquals(before + 1, direct());
+      assertEquals(before + 1, asyncRequests());
       bench.state.revoke(tenant);
       assertEquals(401, EdgeClient.read(socket.getInputStream(), "GET").status());
     }

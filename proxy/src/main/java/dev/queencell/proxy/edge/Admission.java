@@ -16,19 +16,19 @@ import java.util.function.Supplier;
  *
  * <p>Serves one request, one step at a time.
  */
-final class DirectCall {
-  private final DirectEdge.Parts parts;
+final class Admission {
+  private final BrokerRoutes.Parts parts;
   private final LimitCheck quota;
   private final HttpExchange http;
   private final Exchange exchange;
-  private final DirectForward forward;
+  private final Forwarding forward;
 
-  DirectCall(DirectEdge.Parts parts, Exchange exchange) {
+  Admission(BrokerRoutes.Parts parts, Exchange exchange) {
     this.parts = parts;
     this.quota = parts.quota();
     this.http = exchange.http();
     this.exchange = exchange;
-    this.forward = new DirectForward(parts, exchange);
+    this.forward = new Forwarding(parts, exchange);
   }
 
   /** Serves an admitted request with a small body, on the selector's thread. */

@@ -9,7 +9,7 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 
 /** A connection to another server, opened here, that a {@link WatchedConnector} is to serve. */
-public interface Adopted {
+public interface OutboundConnection {
   int CONNECT_TIMEOUT_MS = 2_000;
 
   /** Opens one, blocking still. Takes as long as the name and the other side need. */

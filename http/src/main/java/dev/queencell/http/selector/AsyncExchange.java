@@ -5,12 +5,12 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * A request of {@link DirectRoutes} and its one answer. Methods return at once; of {@link #send},
+ * A request of {@link AsyncRoutes} and its one answer. Methods return at once; of {@link #send},
  * {@link #sendNothing} and {@link #abandon} exactly one is called, on any thread. As an executor it
  * is the thread that serves its connection: what one commit has made ready is answered there one
  * after the other, for one wake-up in all.
  */
-public interface DirectExchange extends Executor {
+public interface AsyncExchange extends Executor {
   String method();
 
   /** As it was sent, escapes and all. */
@@ -38,7 +38,7 @@ public interface DirectExchange extends Executor {
   void readBody(int bytes, Consumer<byte[]> whole, Runnable onBroken);
 
   /** Adds a header field to the answer. */
-  DirectExchange answerHeader(String name, String value);
+  AsyncExchange answerHeader(String name, String value);
 
   /**
    * Answers with JSON.

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Timeout;
 
 /** Requests without a thread, driven byte by byte over sockets. */
 @Timeout(60)
-class DirectRoutesTest {
+class AsyncRoutesTest {
   private static final int PIPELINED = 500;
 
-  private final BlockingQueue<DirectExchange> begun = new LinkedBlockingQueue<>();
+  private final BlockingQueue<AsyncExchange> begun = new LinkedBlockingQueue<>();
   private final CountDownLatch gone = new CountDownLatch(1);
   private final CountDownLatch broken = new CountDownLatch(1);
   private final CountDownLatch slowEntered = new CountDownLatch(1);
@@ -47,7 +47,7 @@ class DirectRoutesTest {
                   });
               routes.get("/route", ctx -> HttpServer.json(ctx, 200, ascii("\"route\"")));
             },
-            new HttpServer.Direct(this::begin, null, null));
+            new HttpServer.Async(this::begin, null, null));
   }
 
   @Test
@@ -65,7 +65,7 @@ class DirectRoutesTest {
     server.close();
   }
 
-  private boolean begin(DirectExchange exchange) {
+  private boolean begin(AsyncExchange exchange) {
     switch (exchange.path()) {
       case "/later" -> begun.add(exchange);
       case "/glance" -> {
@@ -93,7 +93,7 @@ class DirectRoutesTest {
     return true;
   }
 
-  private static void answer(DirectExchange exchange, String text) {
+  private static void answer(AsyncExchange exchange, String text) {
     var body = ascii('"' + text + '"');
     exchange.send(200, body, body.length, () -> {});
   }
