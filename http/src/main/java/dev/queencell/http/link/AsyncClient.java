@@ -6,7 +6,6 @@ import dev.queencell.http.selector.WatchedConnector;
 import dev.queencell.http.server.HttpServer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -19,7 +18,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.util.thread.Scheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -342,14 +340,9 @@ public final class AsyncClient {
     idle.remove(connection);
   }
 
-  /** The scheduler of the server whose threads are used. */
-  Scheduler scheduler() {
-    return server.getScheduler();
-  }
-
-  /** Has the selector serve a connection that was opened here. */
-  void register(SocketChannel channel, OutboundConnection outbound) {
-    server.register(channel, outbound);
+  /** The listener whose selector and scheduler are used. */
+  WatchedConnector connector() {
+    return server;
   }
 
   /** On the selector's thread. */

@@ -49,7 +49,7 @@ final class LinkClient extends LinkEnd implements Transport {
   }
 
   LinkClient(EndPoint endPoint, Executor executor, AsyncClient client) {
-    super(endPoint, executor, client::later, client.scheduler());
+    super(endPoint, executor, client::later, client.connector().getScheduler());
     this.client = client;
   }
 

@@ -74,7 +74,7 @@ final class Links {
         var status = asked(channel);
         if (status.startsWith("101 ")) {
           channel.configureBlocking(false);
-          client.register(channel, this);
+          client.connector().register(channel, this);
         } else {
           channel.close();
           long pauseNanos = status.startsWith("503 ") ? AGAIN_NANOS : REFUSED_NANOS;
