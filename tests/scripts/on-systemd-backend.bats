@@ -126,3 +126,13 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   as_up 'systemd_apply_caps; start_unit broker'
   [[ $(<"$HOME_FOLDER/run/broker.backoff") == 0\ * ]]
 }
+
+@test "backend: a secret among the settings reaches the unit unchanged, and systemctl does not show it" {
+  secret='PG_PASSWORD=sesame "a" ${b}\c %n `d` ü'\'
+  printf '%s\n' "$secret" HOME=/mine >"$HOME_FOLDER/conf/broker.local.env"
+  PROGRAM='env; exec sleep 600'
+  as_up 'systemd_apply_caps; start_unit broker'
+  for line in "$secret" HOME=/mine; do eventually 10 grep -qxF -- "$line" "$HOME_FOLDER/log/broker.log"; done
+  run systemctl show --all "$UNIT"
+  lacks sesame
+}

@@ -84,17 +84,25 @@ QUEENCELL_SETTINGS_LINES=RETENTION_INTERVAL:2" ]]
   done
 }
 
-@test "PostgreSQL gets its own settings on its command line, once it takes them" {
+@test "PostgreSQL gets its own settings in a private file, once it takes them" {
   mkdir -p "$FOLDER/conf"
   fake postgres <<'END'
-if [[ $* == *work_memm* ]]; then echo 'FATAL:  unrecognized configuration parameter "work_memm"' >&2; exit 1; fi
+if [[ $* == *work_memm* ]]; then
+  echo 'LOG:  unrecognized configuration parameter "work_memm" in file "pg.unit.conf" line 2' >&2
+  echo 'FATAL:  configuration file "pg.unit.conf" contains errors' >&2
+  exit 1
+fi
 END
-  printf '%s\n' 'work_mem = 16MB' 'TZ=UTC' >"$FOLDER/conf/pg.local.env"
-  run kit_shell "as_account() { \"\$@\"; }; QUEENCELL_HOME='$FOLDER' QUEENCELL_PG_BIN='$FAKES' UNIT_ENV=() UNIT_ARGV=(postgres); add_settings pg; printf '%s\n' \"\${UNIT_ARGV[*]}\" \"\${UNIT_ENV[*]}\""
+  add="as_account() { \"\$@\"; }; ACCOUNT_UID=$EUID ACCOUNT_GID=$(id -g) QUEENCELL_HOME='$FOLDER' QUEENCELL_PG_BIN='$FAKES' UNIT_ENV=() UNIT_ARGV=(postgres); add_settings pg"
+  printf '%s\n' 'work_mem = 16MB' 'TZ=UTC' "primary_conninfo = password='se\\same' port=1" >"$FOLDER/conf/pg.local.env"
+  run kit_shell "$add; printf '%s\n' \"\${UNIT_ARGV[*]}\" \"\${UNIT_ENV[*]}\""
   exits 0
-  [[ $output == $'postgres -c work_mem=16MB\nTZ=UTC' ]]
+  [[ $output == "postgres -c config_file=$FOLDER/conf/pg.unit.conf"$'\nTZ=UTC' ]]
+  printf '%s\n' "include '$FOLDER/pg/postgresql.conf'" "work_mem = '16MB'" "primary_conninfo = 'password=''se\\\\same'' port=1'" | diff - "$FOLDER/conf/pg.unit.conf"
+  [[ $(stat -c %a "$FOLDER/conf/pg.unit.conf") == 600 && $(<"$FAKES/postgres.calls") != *password=* ]]
   printf '\nwork_memm = 16MB\n' >"$FOLDER/conf/pg.local.env"
-  run kit_shell "as_account() { \"\$@\"; }; QUEENCELL_HOME='$FOLDER' QUEENCELL_PG_BIN='$FAKES' UNIT_ENV=() UNIT_ARGV=(postgres); add_settings pg"
+  run kit_shell "$add"
   exits 1
   has 'conf/pg.local.env line 2: unrecognized configuration parameter "work_memm"'
+  lacks pg.unit.conf
 }

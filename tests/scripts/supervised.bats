@@ -52,6 +52,16 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
   done
 }
 
+@test "a secret among the settings reaches the process unchanged, and no command line" {
+  fake setsid <<<"exec $(command -v setsid) \"\$@\""
+  secret='PG_PASSWORD=sesame "a" ${b}\c#'
+  printf '%s\n' "$secret" 'with.dot=' >"$HOME_FOLDER/conf/one.local.env"
+  as_up 'UNIT_ENV=(); add_settings one; launch "$(unit_log one)" "" /usr/bin/env'
+  eventually 10 grep -qx 'with.dot=' "$HOME_FOLDER/log/one.log"
+  grep -qxF -- "$secret" "$HOME_FOLDER/log/one.log"
+  [[ $(<"$FAKES/setsid.calls") != *sesame* && $(<"$HOME_FOLDER/log/one.log") != *PASSED_* ]]
+}
+
 @test "its environment is its own: nothing of the caller's leaks in" {
   LEAK=secret run as_up 'start one sleep 600; wait_until 5000 state_is one running'
   run as_up 'cat "/proc/$(cat "$QUEENCELL_HOME/run/one.pid")/environ" | tr "\0" "\n"'

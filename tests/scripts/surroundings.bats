@@ -75,3 +75,10 @@ END
   exits 1
   [[ ${lines[1]} == *'options of the caller' && ${lines[2]} == *'Connection refused' ]]
 }
+
+@test "the caller's secrets reach the caller's own programs, and no command line" {
+  fake env <<<'exec /usr/bin/env "$@"'
+  PG_PASSWORD='open sesame' run kit_shell 'as_caller printenv PG_PASSWORD'
+  exits 0
+  [[ $output == 'open sesame' && $(<"$FAKES/env.calls") != *sesame* ]]
+}

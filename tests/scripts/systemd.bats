@@ -27,6 +27,7 @@ as_up() {
 
 calls() { cat "$FAKES/$1.calls"; }
 
+broker_gets() { grep -qxF -- "$1=\"$2\"" "$HOME_FOLDER/conf/broker.unit.env"; }
 never_called_with() { [[ $'\n'$(calls "$1")$'\n' != *$'\n'"$2"$'\n'* ]]; }
 
 # called_with NAME WORD: whether WORD was one whole argument of a call.
@@ -71,12 +72,12 @@ called_with() {
   called_with systemd-run --service-type=exec
   called_with systemd-run "--property=StandardOutput=append:$HOME_FOLDER/log/broker.log"
   called_with systemd-run "--property=StandardError=append:$HOME_FOLDER/log/broker.log"
-  called_with systemd-run --setenv=PORT=6632
-  called_with systemd-run --setenv=QUEEN_BIND_ADDR=127.0.0.1
-  called_with systemd-run --setenv=PG_PORT=5466
-  called_with systemd-run "--setenv=PG_PASSWORD_FILE=$HOME_FOLDER/secrets/pg-password"
-  called_with systemd-run --setenv=QUEEN_TENANCY_HEADER=true
-  called_with systemd-run --setenv=QUEEN_KV_TRUSTED_PROXY=true
+  broker_gets PORT 6632
+  broker_gets QUEEN_BIND_ADDR 127.0.0.1
+  broker_gets PG_PORT 5466
+  broker_gets PG_PASSWORD_FILE "$HOME_FOLDER/secrets/pg-password"
+  broker_gets QUEEN_TENANCY_HEADER true
+  broker_gets QUEEN_KV_TRUSTED_PROXY true
   # The program and its arguments come last, in order.
   tail -n 8 "$FAKES/systemd-run.calls" | diff - <(printf '%s\n' -- /opt/jdk/bin/java -Xmx512m -XX:ActiveProcessorCount=2 \
     "-Djava.io.tmpdir=$HOME_FOLDER/run/tmp" "-XX:ErrorFile=$HOME_FOLDER/run/broker-crash.log" -jar "$HOME_FOLDER/lib/broker.jar" '' | tail -n 8)
@@ -181,8 +182,18 @@ since_boot() { awk -v plus="$1" '{printf "%d", $1 + plus}' /proc/uptime; }
   run as_up 'QUEENCELL_HOME="$QUEENCELL_HOME"; ACCOUNT_UID=$EUID ACCOUNT_GID=$(id -g); make_secrets; for unit in "${UNITS[@]}"; do start_unit $unit; done'
   exits 0
   for file in "$HOME_FOLDER"/secrets/*; do
-    [[ $(calls systemd-run) != *"$(cat "$file")"* ]]
+    [[ $(calls systemd-run && cat "$HOME_FOLDER"/conf/*.unit.env) != *"$(cat "$file")"* ]]
   done
+}
+
+@test "a secret among the settings reaches systemd in a private file, which goes with the unit" {
+  printf '%s\n' 'PG_PASSWORD=sesame "a" $b\c=' >"$HOME_FOLDER/conf/broker.local.env"
+  as_up 'start_unit broker'
+  called_with systemd-run "--property=EnvironmentFile=$HOME_FOLDER/conf/broker.unit.env"
+  broker_gets PG_PASSWORD 'sesame \"a\" \$b\\c='
+  [[ $(calls systemd-run) != *sesame* && $(stat -c %a "$HOME_FOLDER/conf/broker.unit.env") == 600 ]]
+  as_up 'stop_unit broker'
+  [[ ! -e $HOME_FOLDER/conf/broker.unit.env ]]
 }
 
 @test "the state of a unit is systemd's, restarts included" {

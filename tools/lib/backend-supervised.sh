@@ -37,7 +37,8 @@ launch() {
     while IFS= read -r file; do
       if [[ -n $file ]]; then printf '%s\n' "$BASHPID" >"$file"; fi
     done <<<"$group_files"
-    exec setsid "${become[@]}" env -i "${UNIT_ENV[@]}" "$@"
+    pass_environment "${UNIT_ENV[@]}"
+    exec setsid "${become[@]}" "${WITH_ENVIRONMENT[@]}" "$@"
   ) </dev/null >>"$log" 2>&1 &
   disown
 }

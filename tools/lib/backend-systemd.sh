@@ -25,6 +25,7 @@ sd() {
 
 systemd_unit() { printf '%s-%s.service' "$QUEENCELL_SLICE" "$1"; }
 systemd_slice() { printf '%s.slice' "$QUEENCELL_SLICE"; }
+systemd_environment_file() { printf '%s/conf/%s.unit.env' "$QUEENCELL_HOME" "$1"; }
 systemd_description() { printf 'Queen Cell %s in %s' "$1" "$QUEENCELL_HOME"; }
 
 # systemd_usable: whether a slice made here would be capped; says why not in CAP_WHY.
@@ -73,7 +74,7 @@ systemd_start() {
   "--description=$(systemd_description "$name")" --service-type=exec)
   if ((EUID == 0)); then run+=("--uid=$ACCOUNT_UID" "--gid=$ACCOUNT_GID"); else run+=(--user); fi
   for property in "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}" \
-    "WorkingDirectory=$QUEENCELL_HOME/run" \
+    "WorkingDirectory=$QUEENCELL_HOME/run" "EnvironmentFile=$(systemd_environment_file "$name")" \
     "ExecStartPre=-/bin/bash \"$QUEENCELL_HOME/lib/backoff.sh\" \"$QUEENCELL_HOME/run\" $name $SYSTEMD_RESTART_MS" \
     "StandardOutput=append:$(unit_log "$name")" "StandardError=append:$(unit_log "$name")"; do
     run+=("--property=$property")
@@ -83,7 +84,9 @@ systemd_start() {
       run+=("--property=$property")
     done
   fi
-  for property in "${UNIT_ENV[@]}"; do run+=("--setenv=$property"); done
+  # Every user can read the properties of a unit, and its environment may hold secrets.
+  printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
+    write_file "$(systemd_environment_file "$name")" 0600 || return 1
   sd reset-failed "$(systemd_unit "$name")" 2>/dev/null || true
   rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait}
   (
@@ -152,6 +155,7 @@ systemd_stop() {
     if wait_until $((${one#*:} * 1000)) systemd_gone "$1"; then break; fi
   done
   sd reset-failed "$(systemd_unit "$1")" 2>/dev/null || true
+  rm -f -- "$(systemd_environment_file "$1")"
 }
 
 systemd_gone() { [[ $(systemd_state "$1") == @(down|failed) ]]; }

@@ -82,10 +82,21 @@ clear_stale_pid() {
     die "a PostgreSQL server runs on $QUEENCELL_HOME/$1 already${process:+ (process $process)}" "$(quoted ps -fp "${process:-1}")"
 }
 
-# check_pg_setting NAME SETTING VALUE: whether that server takes it; says why not in PG_PROBLEM.
-check_pg_setting() {
-  PG_PROBLEM=$(as_account "$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$1" -c "$2=$3" -C "$2" 2>&1 >/dev/null) && return 0
-  PG_PROBLEM=${PG_PROBLEM##*FATAL:  }
+# pg_settings_file NAME: the server's postgresql.conf and, behind it, the settings of the home's owner.
+# Those may hold secrets, which every user could read on a command line.
+pg_settings_file() { printf '%s/conf/%s.unit.conf' "$QUEENCELL_HOME" "$1"; }
+
+# add_pg_setting NAME SETTING VALUE: whether that server takes it; says why not in PG_PROBLEM.
+add_pg_setting() {
+  local file
+  file=$(pg_settings_file "$1")
+  if [[ ! -e $file ]]; then
+    write_secret "$file" <<<"include '$QUEENCELL_HOME/$1/postgresql.conf'"
+    UNIT_ARGV+=(-c "config_file=$file")
+  fi
+  printf '%s\n' "$3" | sed "s/['\\]/&&/g; s/.*/$2 = '&'/" >>"$file"
+  PG_PROBLEM=$(as_account "$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$1" -c "config_file=$file" -C "$2" 2>&1 >/dev/null) && return 0
+  PG_PROBLEM=$(sed -E '/contains errors$/d; s/.*(LOG|FATAL|HINT):  //; s/ in file ".*//' <<<"$PG_PROBLEM")
   return 1
 }
 

@@ -19,8 +19,19 @@ KEPT=${KEPT//$'\n'/}
 # shellcheck disable=SC2046 # names hold no blanks
 unset -f $(compgen -A function)
 
+# pass_environment NAME=VALUE…: sets WITH_ENVIRONMENT to the words that run a command with only these.
+# Every user can read a command line, so the entries reach env in its own environment. For a subshell.
+pass_environment() {
+  local i words=-i
+  for ((i = 1; i <= $#; i++)); do
+    export "PASSED_$i=${!i}"
+    words+=" \${PASSED_$i}"
+  done
+  WITH_ENVIRONMENT=(env -S "$words")
+}
+
 # as_caller COMMAND…: runs a program that is the caller's, Maven for one, with all that he has set.
-as_caller() { env -i "${CALLERS[@]}" "$@"; }
+as_caller() (pass_environment "${CALLERS[@]}" && exec "${WITH_ENVIRONMENT[@]}" "$@")
 mapfile -t -d '' CALLERS </proc/$$/environ
 
 for variable in $(compgen -e); do

@@ -14,13 +14,18 @@ secret_text() {
   printf '%s' "${text%$'\r'}"
 }
 
+# write_secret FILE < TEXT: a file that only the services' user can read.
+write_secret() {
+  write_file "$1" 0600
+  own "$1"
+}
+
 # make_secrets: writes the ones that are missing; those that exist stay, since databases know them.
 make_secrets() {
   local name file
   for name in "${SECRET_NAMES[@]}"; do
     file=$(secret_file "$name")
     if [[ -s $file ]]; then continue; fi
-    od -An -v -tx1 -N "$SECRET_BYTES" /dev/urandom | tr -d ' \n' | write_file "$file" 0600
-    own "$file"
+    od -An -v -tx1 -N "$SECRET_BYTES" /dev/urandom | tr -d ' \n' | write_secret "$file"
   done
 }

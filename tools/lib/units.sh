@@ -57,13 +57,13 @@ build_unit() {
 # each came from, so that it can name the line of one that it does not know.
 add_settings() {
   local file i lines=''
+  rm -f -- "$(pg_settings_file "$1")"
   for file in "$QUEENCELL_HOME/conf/$1.plan.env" "$QUEENCELL_HOME/conf/$1.local.env"; do
     if [[ ! -e $file ]]; then continue; fi
     read_settings "$file"
     for i in "${!SETTING_NAMES[@]}"; do
       if [[ $1 == *pg && ${SETTING_NAMES[i]} == [a-z]* ]]; then
-        check_pg_setting "$1" "${SETTING_NAMES[i]}" "${SETTING_VALUES[i]}" || die "$file line ${SETTING_LINES[i]}: $PG_PROBLEM"
-        UNIT_ARGV+=(-c "${SETTING_NAMES[i]}=${SETTING_VALUES[i]}")
+        add_pg_setting "$1" "${SETTING_NAMES[i]}" "${SETTING_VALUES[i]}" || die "$file line ${SETTING_LINES[i]}: $PG_PROBLEM"
       else
         UNIT_ENV+=("${SETTING_NAMES[i]}=${SETTING_VALUES[i]}")
       fi

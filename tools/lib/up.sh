@@ -160,8 +160,7 @@ check_room() {
 
 keep_external_password() {
   if [[ -n ${PG_EXTERNAL_PASSWORD+set} ]]; then
-    printf '%s' "$PG_EXTERNAL_PASSWORD" | write_file "$QUEENCELL_PG_PASSWORD_FILE" 0600
-    own "$QUEENCELL_PG_PASSWORD_FILE"
+    printf '%s' "$PG_EXTERNAL_PASSWORD" | write_secret "$QUEENCELL_PG_PASSWORD_FILE"
   fi
 }
 
@@ -178,8 +177,7 @@ restore_settings() {
   if [[ -z ${PG_EXTERNAL_PASSWORD+set} ]]; then return 0; fi
   rm -f -- "$(secret_file pg-external-password)"
   if [[ -n $PASSWORD_BEFORE ]]; then
-    printf '%s' "$PASSWORD_BEFORE" | write_file "$(secret_file pg-external-password)" 0600
-    own "$(secret_file pg-external-password)"
+    printf '%s' "$PASSWORD_BEFORE" | write_secret "$(secret_file pg-external-password)"
   fi
 }
 
