@@ -67,6 +67,24 @@ setup() { open_folder; }
   [[ $output == 'none|no systemd; Picked up JAVA_TOOL_OPTIONS: -Dx=y more: a=b no cgroup|1' ]]
 }
 
+@test "whatever a value holds, the cell.env that was written opens again" {
+  for value in "/o'brien/bin" "'a''b'" "a'\\''b" "a' # \"b\" & \$c\\" $'a\nb\ec'; do
+    kit_shell "QUEENCELL_HOME='$FOLDER' QUEENCELL_PG_BIN=${value@Q} QUEENCELL_CAP_WHY=${value@Q}; write_cell_env"
+    for reader in load_cell_env ". '$FOLDER/cell.env'"; do
+      run kit_shell "QUEENCELL_HOME='$FOLDER'; $reader; echo \"\$QUEENCELL_PG_BIN|\$QUEENCELL_CAP_WHY\""
+      exits 0
+      [[ $output == "${value//[[:cntrl:]]/ }|${value//[[:cntrl:]]/ }" ]]
+    done
+  done
+}
+
+@test "a cell.env of an older kit opens, though a path in it has a bare apostrophe" {
+  printf '%s\n' "QUEENCELL_PG_BIN='/o'brien/bin'" "QUEENCELL_JDK='/o'brien's'" >"$FOLDER/cell.env"
+  run kit_shell "QUEENCELL_HOME='$FOLDER'; load_cell_env; echo \"\$QUEENCELL_PG_BIN|\$QUEENCELL_JDK\""
+  exits 0
+  [[ $output == "/o'brien/bin|/o'brien's" ]]
+}
+
 @test "cell.env can be sourced by a shell" {
   run kit_shell "QUEENCELL_HOME='$FOLDER'; QUEENCELL_CELL_CPUS=1.5 QUEENCELL_CAP_WHY='no (a; b) \"c\"'; write_cell_env; (unset QUEENCELL_CAP_WHY; set -u; . '$FOLDER/cell.env'; echo \"\$QUEENCELL_CELL_CPUS|\$QUEENCELL_CAP_WHY\")"
   exits 0

@@ -48,14 +48,14 @@ offer_cap() {
       die "--cap systemd can't be used here: $CAP_WHY"
     fi
   fi
-  QUEENCELL_CAP_WHY=${CAP_WHY//\'/’}
+  QUEENCELL_CAP_WHY=$CAP_WHY
 }
 
 # take_cap: who carries it, as `cell.jar prepare` found it.
 take_cap() {
   local offered=$QUEENCELL_CAP name group
   await_prepared
-  QUEENCELL_CAP=$PREPARED QUEENCELL_CAP_WHY=${STEP_NOTE//\'/’}
+  QUEENCELL_CAP=$PREPARED QUEENCELL_CAP_WHY=$STEP_NOTE
   if [[ $offered == systemd && $QUEENCELL_CAP != systemd ]]; then systemd_remove; fi
   case $QUEENCELL_CAP in
     cgroup) QUEENCELL_CGROUP=$QUEENCELL_SLICE ;;

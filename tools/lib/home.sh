@@ -35,13 +35,15 @@ resolve_home() {
 
 # Homes of older kits may have a value over several lines: what Java said on its own before an answer.
 CELL_ENV_JOINED=":line; /^QUEENCELL_[A-Z_]*='[^']*\$/ {N; s/\\n/ /; b line;}"
+# They may also have a bare apostrophe in a path.
+CELL_ENV_QUOTED="/^QUEENCELL_\\(PG_BIN\\|JDK\\)='.*'\$/ {s/'[\\]''/'/g; s/'/'\\\\''/2g; s/[\\]''\$//;}"
 
 # load_cell_env: takes what the home remembers; returns 1 when there is no cell here.
 # The file is read, not sourced: one that someone else could write never runs as code.
 load_cell_env() {
   local file=$QUEENCELL_HOME/cell.env home=$QUEENCELL_HOME i
   if [[ ! -f $file ]]; then return 1; fi
-  read_settings "$file" "$CELL_ENV_JOINED"
+  read_settings "$file" "$CELL_ENV_JOINED; $CELL_ENV_QUOTED"
   for i in "${!SETTING_NAMES[@]}"; do
     if [[ ${SETTING_NAMES[i]} =~ ^QUEENCELL_[A-Z0-9_]+$ ]]; then printf -v "${SETTING_NAMES[i]}" '%s' "${SETTING_VALUES[i]}"; fi
   done

@@ -25,7 +25,7 @@ read_settings() {
 # read_value TEXT NAME: sets value to what stands behind the `=`; returns 1 and sets VALUE_PROBLEM when
 # that is not clear. Without quotes a comment begins at a # behind a blank, so that a#b is a value.
 read_value() {
-  local text=$1 escaped='^"(([^"\]|\\.)*)"[[:blank:]]*(#.*)?$' plain="^'([^']*)'[[:blank:]]*(#.*)?\$" behind='^(.*)[[:blank:]]#'
+  local text=$1 escaped='^"(([^"\]|\\.)*)"[[:blank:]]*(#.*)?$' plain="^'(([^']|'[\\]'')*)'[[:blank:]]*(#.*)?\$" behind='^(.*)[[:blank:]]#'
   local mark=$'\x01' backslash=\\ one
   if [[ ${text//$'\t'/} == *[[:cntrl:]]* ]]; then
     VALUE_PROBLEM='has a control character in it'
@@ -37,7 +37,7 @@ read_value() {
     for one in '"' '$' '`'; do value=${value//"$backslash$one"/"$one"}; done
     value=${value//"$mark"/"$backslash"}
   elif [[ $value =~ $plain ]]; then
-    value=${BASH_REMATCH[1]}
+    value=${BASH_REMATCH[1]//"'$backslash''"/\'}
   elif [[ $value == [\"\']* ]]; then
     VALUE_PROBLEM='begins with a quote and does not end with it'
     return 1

@@ -208,10 +208,12 @@ await_prepared() {
 }
 
 write_cell_env() {
-  local key variable
+  local key variable value apostrophe="'\\''"
   for key in "${CELL_ENV_KEYS[@]}"; do
-    variable=QUEENCELL_$key
-    printf "%s='%s'\n" "$variable" "${!variable:-}"
+    variable=QUEENCELL_$key value=${!variable:-}
+    # A line that read_settings refuses would keep every command out of this home.
+    value=${value//[[:cntrl:]]/ } value=${value//\'/"$apostrophe"}
+    printf "%s='%s'\n" "$variable" "$value"
   done | write_file "$QUEENCELL_HOME/cell.env" 0644
 }
 

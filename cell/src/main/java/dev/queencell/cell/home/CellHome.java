@@ -23,7 +23,7 @@ public record CellHome(Path folder, Map<String, String> settings) {
   private static final Pattern LINE =
       Pattern.compile(
           "\\uFEFF?\\s*(?:export\\s+)?([A-Z][A-Z0-9_]*)\\s*=\\s*"
-              + "(?:'([^']*)'|\"([^\"]*)\"|([^\\s'\"#]*))\\s*(?:#.*)?");
+              + "(?:'([^']*(?:'\\\\''[^']*)*)'|\"([^\"]*)\"|([^\\s'\"#]*))\\s*(?:#.*)?");
 
   /** The processes of a cell, in the order of their start. */
   public static final List<String> UNITS = List.of("pg", "statepg", "state", "broker", "proxy");
@@ -46,7 +46,7 @@ public record CellHome(Path folder, Map<String, String> settings) {
         if (match.matches()) {
           Stream.of(match.group(2), match.group(3), match.group(4))
               .filter(Objects::nonNull)
-              .forEach(value -> settings.put(match.group(1), value));
+              .forEach(value -> settings.put(match.group(1), value.replace("'\\''", "'")));
         }
       }
       return new CellHome(folder.toAbsolutePath(), settings);

@@ -75,4 +75,9 @@ class CellHomeTest {
     var e = assertThrows(IllegalArgumentException.class, () -> CellHome.read(folder));
     assertTrue(e.getMessage().contains(folder.toString()), e.getMessage());
   }
+
+  @Test
+  void anApostropheIsReadAsTheShellQuotesIt() throws IOException {
+    assertEquals("/o'brien's", home("QUEENCELL_PG_BIN='/o'\\''brien'\\''s'").get("PG_BIN"));
+  }
 }
