@@ -47,7 +47,8 @@ class PackageDirectionsTest {
   @Test
   void eachDutyUsesOnlyWhatItIsMadeOf() {
     uses("plan", "output");
-    uses("cgroup");
+    uses("kernel");
+    uses("cgroup", "kernel");
     uses("prepare", "cgroup", "home", "plan", "postgres", "process");
     uses("postgres", "home", "process");
     uses("sql", "postgres", "output");

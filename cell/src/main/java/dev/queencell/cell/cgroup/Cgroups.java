@@ -1,5 +1,6 @@
 package dev.queencell.cell.cgroup;
 
+import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,7 +143,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
 
   /** The processes in the group itself, not those in groups below it. */
   public List<Long> processes(String group) {
-    return ControlFile.lines(processFolder(group).resolve("cgroup.procs")).stream()
+    return KernelFile.lines(processFolder(group).resolve("cgroup.procs")).stream()
         .map(Long::valueOf)
         .toList();
   }
@@ -174,7 +175,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
     requireCell(cell);
     var folders = tops().stream().flatMap(top -> depthFirst(top.resolve(cell)).stream()).toList();
     for (var folder : folders) {
-      var pids = ControlFile.lines(folder.resolve("cgroup.procs"));
+      var pids = KernelFile.lines(folder.resolve("cgroup.procs"));
       if (!pids.isEmpty()) {
         throw new IllegalStateException(
             "can't remove %s: processes in it: %s".formatted(folder, String.join(", ", pids)));

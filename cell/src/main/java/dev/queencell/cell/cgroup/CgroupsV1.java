@@ -1,5 +1,6 @@
 package dev.queencell.cell.cgroup;
 
+import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +55,7 @@ final class CgroupsV1 extends Cgroups {
   void prepareCell(String cell) throws IOException {
     // Kernels before 5.11 count a parent's memory without its children unless told to.
     var hierarchical = folder("memory", cell).resolve("memory.use_hierarchy");
-    if (ControlFile.firstLine(hierarchical).equals("0")) {
+    if (KernelFile.firstLine(hierarchical).equals("0")) {
       kernel().write(hierarchical, "1");
     }
   }
@@ -87,27 +88,27 @@ final class CgroupsV1 extends Cgroups {
   public Caps caps(String cell) {
     var cpu = folder("cpu", cell);
     // A group that a hierarchy does not have is not capped by it.
-    long quota = ControlFile.number(cpu.resolve("cpu.cfs_quota_us")).orElse(-1);
-    long period = ControlFile.number(cpu.resolve("cpu.cfs_period_us")).orElse(Caps.PERIOD_MICROS);
-    long limit = ControlFile.number(folder("memory", cell).resolve(LIMIT)).orElse(NO_LIMIT_BYTES);
+    long quota = KernelFile.number(cpu.resolve("cpu.cfs_quota_us")).orElse(-1);
+    long period = KernelFile.number(cpu.resolve("cpu.cfs_period_us")).orElse(Caps.PERIOD_MICROS);
+    long limit = KernelFile.number(folder("memory", cell).resolve(LIMIT)).orElse(NO_LIMIT_BYTES);
     return new Caps(Caps.cpusOf(quota, period), limit >= NO_LIMIT_BYTES ? 0 : limit);
   }
 
   @Override
   public GroupUsage usage(String group) {
-    var cpu = ControlFile.keyed(folder("cpu", group).resolve("cpu.stat"));
+    var cpu = KernelFile.keyed(folder("cpu", group).resolve("cpu.stat"));
     var memory = folder("memory", group);
     var io = io(group);
     return new GroupUsage(
-        micros(ControlFile.number(folder("cpuacct", group).resolve("cpuacct.usage"))),
-        micros(ControlFile.get(cpu, "throttled_time")),
-        ControlFile.get(cpu, "nr_periods"),
-        ControlFile.get(cpu, "nr_throttled"),
-        ControlFile.number(memory.resolve("memory.usage_in_bytes")),
-        ControlFile.number(memory.resolve("memory.max_usage_in_bytes")),
+        micros(KernelFile.number(folder("cpuacct", group).resolve("cpuacct.usage"))),
+        micros(KernelFile.get(cpu, "throttled_time")),
+        KernelFile.get(cpu, "nr_periods"),
+        KernelFile.get(cpu, "nr_throttled"),
+        KernelFile.number(memory.resolve("memory.usage_in_bytes")),
+        KernelFile.number(memory.resolve("memory.max_usage_in_bytes")),
         oomKills(memory),
-        ControlFile.get(io, "Read"),
-        ControlFile.get(io, "Write"),
+        KernelFile.get(io, "Read"),
+        KernelFile.get(io, "Write"),
         pressureMicros(group));
   }
 
@@ -122,7 +123,7 @@ final class CgroupsV1 extends Cgroups {
       var counts =
           entries
               .filter(Files::isDirectory)
-              .map(folder -> ControlFile.keyed(folder.resolve("memory.oom_control")))
+              .map(folder -> KernelFile.keyed(folder.resolve("memory.oom_control")))
               .filter(numbers -> numbers.containsKey("oom_kill"))
               .mapToLong(numbers -> numbers.get("oom_kill"))
               .toArray();
@@ -142,7 +143,7 @@ final class CgroupsV1 extends Cgroups {
     }
     var totals = new java.util.HashMap<String, Long>();
     var file = folder.resolve(group).resolve("blkio.throttle.io_service_bytes_recursive");
-    for (var line : ControlFile.lines(file)) {
+    for (var line : KernelFile.lines(file)) {
       var words = line.split(" ", -1);
       if (words.length == 3) {
         totals.merge(words[1], Long.parseLong(words[2]), Long::sum);
@@ -162,10 +163,10 @@ final class CgroupsV1 extends Cgroups {
         .map(top -> top.resolve(group))
         .filter(
             folder ->
-                ControlFile.get(ControlFile.keyed(folder.resolve("cgroup.events")), "populated")
+                KernelFile.get(KernelFile.keyed(folder.resolve("cgroup.events")), "populated")
                         .orElse(0)
                     == 1)
-        .map(ControlFile::pressureMicros)
+        .map(KernelFile::pressureMicros)
         .orElse(Map.of());
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.cell.cgroup;
 
+import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +73,7 @@ final class CgroupsV2 extends Cgroups {
   public Caps caps(String cell) {
     var folder = top.resolve(cell);
     // A group without a controller is not capped by it, and has no file of it.
-    var cpu = ControlFile.firstLine(folder.resolve("cpu.max"));
+    var cpu = KernelFile.firstLine(folder.resolve("cpu.max"));
     int blank = cpu.indexOf(' ');
     boolean hasCpus = blank > 0 && !cpu.startsWith(MAX);
     return new Caps(
@@ -80,25 +81,25 @@ final class CgroupsV2 extends Cgroups {
             ? Caps.cpusOf(
                 Long.parseLong(cpu.substring(0, blank)), Long.parseLong(cpu.substring(blank + 1)))
             : 0,
-        ControlFile.number(folder.resolve("memory.max")).orElse(0));
+        KernelFile.number(folder.resolve("memory.max")).orElse(0));
   }
 
   @Override
   public GroupUsage usage(String group) {
     var folder = top.resolve(group);
-    var cpu = ControlFile.keyed(folder.resolve("cpu.stat"));
+    var cpu = KernelFile.keyed(folder.resolve("cpu.stat"));
     var io = io(folder);
     return new GroupUsage(
-        ControlFile.get(cpu, "usage_usec"),
-        ControlFile.get(cpu, "throttled_usec"),
-        ControlFile.get(cpu, "nr_periods"),
-        ControlFile.get(cpu, "nr_throttled"),
-        ControlFile.number(folder.resolve("memory.current")),
-        ControlFile.number(folder.resolve("memory.peak")),
-        ControlFile.get(ControlFile.keyed(folder.resolve("memory.events")), "oom_kill"),
+        KernelFile.get(cpu, "usage_usec"),
+        KernelFile.get(cpu, "throttled_usec"),
+        KernelFile.get(cpu, "nr_periods"),
+        KernelFile.get(cpu, "nr_throttled"),
+        KernelFile.number(folder.resolve("memory.current")),
+        KernelFile.number(folder.resolve("memory.peak")),
+        KernelFile.get(KernelFile.keyed(folder.resolve("memory.events")), "oom_kill"),
         io.apply("rbytes="),
         io.apply("wbytes="),
-        Map.copyOf(ControlFile.pressureMicros(folder)));
+        Map.copyOf(KernelFile.pressureMicros(folder)));
   }
 
   @Override
@@ -135,13 +136,13 @@ final class CgroupsV2 extends Cgroups {
   }
 
   private static List<String> words(Path file) {
-    return List.of(ControlFile.firstLine(file).split(" ", -1));
+    return List.of(KernelFile.firstLine(file).split(" ", -1));
   }
 
   /** Lines {@code 8:0 rbytes=1 wbytes=2 …}, one a device; no line means that nothing went there. */
   private static Function<String, OptionalLong> io(Path folder) {
     var file = folder.resolve("io.stat");
-    var lines = ControlFile.lines(file);
+    var lines = KernelFile.lines(file);
     return key ->
         Files.exists(file)
             ? OptionalLong.of(

@@ -1,5 +1,6 @@
 package dev.queencell.cell.cgroup;
 
+import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,7 +83,7 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
     }
     return hierarchies
         .v2()
-        .filter(top -> ControlFile.firstLine(top.resolve("cgroup.controllers")).contains("cpu"))
+        .filter(top -> KernelFile.firstLine(top.resolve("cgroup.controllers")).contains("cpu"))
         .map(top -> new CgroupsV2(kernel, top));
   }
 

@@ -2,6 +2,7 @@ package dev.queencell.cell.status;
 
 import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;

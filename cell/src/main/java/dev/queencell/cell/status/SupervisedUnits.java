@@ -1,6 +1,7 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.kernel.ProcessStat;
 import java.nio.file.Path;
 
 /**

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ class CgroupsV1Test {
   void theParentIsCappedInEachHierarchyAndTheChildrenAreNot() throws IOException {
     var cgroups = separate(false);
     cgroups.create("queencell", CHILDREN, new Caps(1.5, 4 * GIB));
-    assertEquals("150000", ControlFile.firstLine(root.resolve("cpu/queencell/cpu.cfs_quota_us")));
+    assertEquals("150000", KernelFile.firstLine(root.resolve("cpu/queencell/cpu.cfs_quota_us")));
     assertEquals(new Caps(1.5, 4 * GIB), cgroups.caps("queencell"));
     assertEquals(Caps.NONE, cgroups.caps("queencell/broker"));
     assertEquals(CHILDREN, cgroups.children("queencell"));
@@ -91,9 +92,9 @@ class CgroupsV1Test {
     if (withSwap) {
       assertEquals(
           Long.toString(GIB),
-          ControlFile.firstLine(root.resolve("memory/queencell/memory.memsw.limit_in_bytes")));
+          KernelFile.firstLine(root.resolve("memory/queencell/memory.memsw.limit_in_bytes")));
       assertEquals(
-          "1", ControlFile.firstLine(root.resolve("memory/queencell/memory.use_hierarchy")));
+          "1", KernelFile.firstLine(root.resolve("memory/queencell/memory.use_hierarchy")));
     }
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,7 +128,7 @@ class CgroupsV2Test {
   }
 
   private String line(String file) {
-    return ControlFile.firstLine(root.resolve("v2").resolve(file)).strip();
+    return KernelFile.firstLine(root.resolve("v2").resolve(file)).strip();
   }
 
   private void set(String file, String text) throws IOException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.cell.output.Json;
 import dev.queencell.cell.postgres.PostgresServer;
 import java.io.IOException;

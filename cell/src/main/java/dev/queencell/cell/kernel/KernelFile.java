@@ -1,4 +1,4 @@
-package dev.queencell.cell.cgroup;
+package dev.queencell.cell.kernel;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /** Reads the few formats of control files; a file that is not there reads as empty. */
-final class ControlFile {
-  private ControlFile() {}
+public final class KernelFile {
+  private KernelFile() {}
 
-  static List<String> lines(Path file) {
+  public static List<String> lines(Path file) {
     try {
       return Files.readAllLines(file);
     } catch (IOException e) {
@@ -20,18 +20,18 @@ final class ControlFile {
     }
   }
 
-  static String firstLine(Path file) {
+  public static String firstLine(Path file) {
     var lines = lines(file);
     return lines.isEmpty() ? "" : lines.getFirst();
   }
 
   /** A file with one number; {@code max} and anything else that is none reads as empty. */
-  static OptionalLong number(Path file) {
+  public static OptionalLong number(Path file) {
     return parse(firstLine(file));
   }
 
   /** Lines {@code key number}. */
-  static Map<String, Long> keyed(Path file) {
+  public static Map<String, Long> keyed(Path file) {
     var numbers = new HashMap<String, Long>();
     for (var line : lines(file)) {
       int blank = line.indexOf(' ');
@@ -42,13 +42,13 @@ final class ControlFile {
     return numbers;
   }
 
-  static OptionalLong get(Map<String, Long> numbers, String key) {
+  public static OptionalLong get(Map<String, Long> numbers, String key) {
     var value = numbers.get(key);
     return value == null ? OptionalLong.empty() : OptionalLong.of(value);
   }
 
   /** The totals {@code some … total=N} of the pressure files that are there. */
-  static Map<String, Long> pressureMicros(Path folder) {
+  public static Map<String, Long> pressureMicros(Path folder) {
     var totals = new HashMap<String, Long>();
     for (var resource : List.of("cpu", "memory", "io")) {
       for (var line : lines(folder.resolve(resource + ".pressure"))) {

@@ -1,4 +1,4 @@
-package dev.queencell.cell.status;
+package dev.queencell.cell.kernel;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param startTicks when it started, in clock ticks since boot; with the pid it names one process
  * @param cpuTicks user and system time so far, in clock ticks, that of its ended children included
  */
-record ProcessStat(long pid, long startTicks, long cpuTicks) {
+public record ProcessStat(long pid, long startTicks, long cpuTicks) {
   /**
    * The kernel's USER_HZ, the unit of times in {@code /proc}: 100 on every Linux that Java runs on.
    */
@@ -24,7 +24,7 @@ record ProcessStat(long pid, long startTicks, long cpuTicks) {
   private static final int FIELD_START_TICKS = 19;
 
   /** Reads a process; empty when there is none with this id or it is a zombie. */
-  static Optional<ProcessStat> read(Path proc, long pid) {
+  public static Optional<ProcessStat> read(Path proc, long pid) {
     var folder = proc.resolve(Long.toString(pid));
     try {
       var text = Files.readString(folder.resolve("stat"));
@@ -44,11 +44,11 @@ record ProcessStat(long pid, long startTicks, long cpuTicks) {
   }
 
   /** How long it has run, given how long the machine has. */
-  long uptimeMs(long machineUptimeMs) {
+  public long uptimeMs(long machineUptimeMs) {
     return Math.max(0, machineUptimeMs - startTicks * 1000 / TICKS_PER_SECOND);
   }
 
-  long cpuMicros() {
+  public long cpuMicros() {
     return cpuTicks * (1_000_000 / TICKS_PER_SECOND);
   }
 }
