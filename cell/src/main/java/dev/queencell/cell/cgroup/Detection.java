@@ -1,7 +1,6 @@
 package dev.queencell.cell.cgroup;
 
 import dev.queencell.cell.kernel.KernelFile;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -109,14 +108,10 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
       return "";
     }
     var top = hierarchies.v2().get();
-    try {
-      boolean isRealRoot = !Files.exists(top.resolve("cgroup.type"));
-      boolean hasProcesses = !Files.readAllLines(top.resolve("cgroup.procs")).isEmpty();
-      return !isRealRoot && hasProcesses
-          ? "; processes sit in %s itself, so it can't hand its controllers down".formatted(top)
-          : "";
-    } catch (IOException e) {
-      return "";
-    }
+    boolean isRealRoot = !Files.exists(top.resolve("cgroup.type"));
+    boolean hasProcesses = !KernelFile.lines(top.resolve("cgroup.procs")).isEmpty();
+    return !isRealRoot && hasProcesses
+        ? "; processes sit in %s itself, so it can't hand its controllers down".formatted(top)
+        : "";
   }
 }

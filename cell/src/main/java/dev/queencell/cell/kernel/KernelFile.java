@@ -7,9 +7,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
-/** Reads the few formats of control files; a file that is not there reads as empty. */
+/** Reads the few formats of the kernel's files; a file that is gone or forbidden reads as empty. */
 public final class KernelFile {
+  private static final Pattern BETWEEN_WORDS = Pattern.compile("[:\\s]+");
+  private static final Pattern NUMBER = Pattern.compile("-?\\d+");
+
   private KernelFile() {}
 
   public static List<String> lines(Path file) {
@@ -30,13 +34,13 @@ public final class KernelFile {
     return parse(firstLine(file));
   }
 
-  /** Lines {@code key number}. */
+  /** Lines {@code key number} or {@code key: number unit}. */
   public static Map<String, Long> keyed(Path file) {
     var numbers = new HashMap<String, Long>();
     for (var line : lines(file)) {
-      int blank = line.indexOf(' ');
-      if (blank > 0) {
-        parse(line.substring(blank + 1)).ifPresent(n -> numbers.put(line.substring(0, blank), n));
+      var words = BETWEEN_WORDS.split(line, 3);
+      if (words.length > 1 && NUMBER.matcher(words[1]).matches()) {
+        parse(words[1]).ifPresent(n -> numbers.put(words[0], n));
       }
     }
     return numbers;

@@ -1,10 +1,8 @@
 package dev.queencell.cell.status;
 
+import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.kernel.ProcessStat;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -15,9 +13,6 @@ import java.util.stream.Stream;
  *     not see it
  */
 record ProcessTree(long cpuMicros, long residentBytes) {
-  private static final String PROPORTIONAL = "Pss:";
-  private static final String RESIDENT = "VmRSS:";
-
   static ProcessTree read(Path proc, long pid) {
     if (pid <= 0) {
       return new ProcessTree(0, 0);
@@ -40,20 +35,10 @@ record ProcessTree(long cpuMicros, long residentBytes) {
 
   private static long residentBytes(Path folder) {
     // An old kernel has no sum of the proportional sizes; what is resident is the next best.
-    return kibibytes(folder.resolve("smaps_rollup"), PROPORTIONAL)
-        .or(() -> kibibytes(folder.resolve("status"), RESIDENT))
-        .map(size -> size * 1024)
-        .orElse(0L);
-  }
-
-  private static Optional<Long> kibibytes(Path file, String key) {
-    try (var lines = Files.lines(file)) {
-      return lines
-          .filter(line -> line.startsWith(key))
-          .map(line -> Long.parseLong(line.substring(key.length()).replace("kB", "").strip()))
-          .findFirst();
-    } catch (IOException | java.io.UncheckedIOException e) {
-      return Optional.empty();
+    var kibibytes = KernelFile.keyed(folder.resolve("smaps_rollup")).get("Pss");
+    if (kibibytes == null) {
+      kibibytes = KernelFile.keyed(folder.resolve("status")).getOrDefault("VmRSS", 0L);
     }
+    return kibibytes * 1024;
   }
 }

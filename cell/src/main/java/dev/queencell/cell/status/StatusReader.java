@@ -2,12 +2,12 @@ package dev.queencell.cell.status;
 
 import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -169,12 +169,8 @@ final class StatusReader {
   }
 
   private static long machineUptimeMs() {
-    try {
-      return (long)
-          (Double.parseDouble(Files.readString(PROC.resolve("uptime")).split(" ", 2)[0]) * 1e3);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    var seconds = KernelFile.firstLine(PROC.resolve("uptime")).split(" ", 2)[0];
+    return (long) (Double.parseDouble(seconds) * 1e3);
   }
 
   private static <T> T answer(Future<T> question) {

@@ -23,7 +23,9 @@ class ProcessStatTest {
   @Test
   void timesOfTheProcessAndOfItsEndedChildrenAreAddedUp() throws IOException {
     proc.process(7, "postgres", 'S', 100, 5000);
-    assertEquals(Optional.of(new ProcessStat(7, 5000, 1500)), ProcessStat.read(root, 7));
+    assertEquals(
+        Optional.of(new ProcessStat("postgres", false, 1, 5000, 3_000_000, 15_000_000)),
+        ProcessStat.read(root, 7));
     assertEquals(15_000_000, ProcessStat.read(root, 7).orElseThrow().cpuMicros());
   }
 
@@ -42,8 +44,8 @@ class ProcessStatTest {
 
   @Test
   void uptimeIsTheMachinesLessTheStart() {
-    assertEquals(58_000, new ProcessStat(7, 4200, 0).uptimeMs(100_000));
-    assertEquals(0, new ProcessStat(7, 4200, 0).uptimeMs(41_999));
+    assertEquals(58_000, new ProcessStat("java", false, 1, 4200, 0, 0).uptimeMs(100_000));
+    assertEquals(0, new ProcessStat("java", false, 1, 4200, 0, 0).uptimeMs(41_999));
   }
 
   @Test
@@ -52,5 +54,11 @@ class ProcessStatTest {
     var stat = ProcessStat.read(Path.of("/proc"), pid).orElseThrow();
     assertTrue(stat.cpuMicros() > 0 && stat.startTicks() > 0, stat.toString());
     assertTrue(ProcessTree.read(Path.of("/proc"), pid).residentBytes() > 10 << 20);
+  }
+
+  @Test
+  void aZombieStillTellsItsTimeWhateverItsName() throws IOException {
+    proc.process(7, "a\nb", 'Z', 1, 42);
+    assertEquals(150_000, ProcessStat.readAlsoZombie(root, 7).orElseThrow().cpuMicros());
   }
 }

@@ -1,5 +1,7 @@
 package dev.queencell.measure.sample;
 
+import dev.queencell.cell.kernel.KernelFile;
+import dev.queencell.cell.kernel.ProcessStat;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;
@@ -22,28 +24,14 @@ import java.util.Set;
  * over a tree does not go down when PostgreSQL ends a backend. Immutable.
  */
 final class ProcFs {
-  /** The unit of times in {@code /proc/PID/stat}: 100 a second on every Linux that runs a JVM. */
-  private static final long MICROS_PER_TICK = 10_000;
-
-  /** Fields of {@code /proc/PID/stat} after the command's name, counted from 0. */
-  private static final int PARENT = 1;
-
-  private static final int USER_TICKS = 11;
-  private static final int SYSTEM_TICKS = 12;
-  private static final int CHILDREN_USER_TICKS = 13;
-  private static final int CHILDREN_SYSTEM_TICKS = 14;
-  private static final int START_TICKS = 19;
-
   /** Fields of the first line of {@code /proc/stat} that are not idle: all but 4 and 5. */
   private static final int[] BUSY_FIELDS = {1, 2, 3, 6, 7, 8};
 
   private final Path root;
-  private final Map<Long, Entry> processes;
+  private final Map<Long, ProcessStat> processes;
   private final Map<Long, List<Long>> children;
 
-  private record Entry(long parent, long ownMicros, long cpuMicros, long startTicks, String name) {}
-
-  private ProcFs(Path root, Map<Long, Entry> processes) {
+  private ProcFs(Path root, Map<Long, ProcessStat> processes) {
     this.root = root;
     this.processes = processes;
     this.children = new HashMap<>();
@@ -54,13 +42,11 @@ final class ProcFs {
 
   /** Reads the state of now. A process that ends meanwhile is left out. */
   static ProcFs read(Path root) {
-    var processes = new HashMap<Long, Entry>();
+    var processes = new HashMap<Long, ProcessStat>();
     try (var entries = Files.newDirectoryStream(root, "[0-9]*")) {
       for (var entry : entries) {
-        var process = process(entry.resolve("stat"));
-        if (process != null) {
-          processes.put(Long.parseLong(entry.getFileName().toString()), process);
-        }
+        long pid = Long.parseLong(entry.getFileName().toString());
+        ProcessStat.readAlsoZombie(root, pid).ifPresent(process -> processes.put(pid, process));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -75,17 +61,13 @@ final class ProcFs {
    * the machine's own host gave to somebody else meanwhile. 0 where the kernel does not tell.
    */
   static long machineMicros(Path root) {
-    var lines = lines(root.resolve("stat"));
-    if (lines.isEmpty()) {
-      return 0;
-    }
     // cpu  user nice system idle iowait irq softirq steal …; a guest's time is in user already.
-    var fields = lines.getFirst().strip().split("\\s+", -1);
+    var fields = KernelFile.firstLine(root.resolve("stat")).strip().split("\\s+", -1);
     long ticks = 0;
     for (int field : BUSY_FIELDS) {
       ticks += field < fields.length ? Long.parseLong(fields[field]) : 0;
     }
-    return ticks * MICROS_PER_TICK;
+    return ticks * ProcessStat.MICROS_PER_TICK;
   }
 
   Set<Long> pids() {
@@ -99,7 +81,7 @@ final class ProcFs {
 
   /** Without its children. */
   long ownCpuMicros(long pid) {
-    return processes.get(pid).ownMicros();
+    return processes.get(pid).ownCpuMicros();
   }
 
   /** The parent's pid; 0 when it can't be seen from here. */
@@ -123,7 +105,7 @@ final class ProcFs {
 
   /** The command line; empty when the process is gone or the kernel's own. */
   List<String> arguments(long pid) {
-    var lines = lines(root.resolve(Long.toString(pid)).resolve("cmdline"));
+    var lines = KernelFile.lines(root.resolve(Long.toString(pid)).resolve("cmdline"));
     return lines.isEmpty() ? List.of() : List.of(lines.getFirst().split("\0"));
   }
 
@@ -176,7 +158,7 @@ final class ProcFs {
     long shared = 0;
     boolean known = false;
     for (var pid : tree) {
-      var status = keyedNumbers(pid, "status");
+      var status = KernelFile.keyed(root.resolve(pid + "/status"));
       known |= status.containsKey("RssAnon");
       own += status.getOrDefault("RssAnon", 0L);
       files = Math.max(files, status.getOrDefault("RssFile", 0L));
@@ -187,49 +169,6 @@ final class ProcFs {
 
   /** What one process read from and wrote to storage; empty when this user may not see it. */
   Map<String, Long> io(long pid) {
-    return keyedNumbers(pid, "io");
-  }
-
-  /** The lines {@code key: number} of a file about a process; none when it is gone or forbidden. */
-  private Map<String, Long> keyedNumbers(long pid, String file) {
-    var numbers = new HashMap<String, Long>();
-    for (var line : lines(root.resolve(Long.toString(pid)).resolve(file))) {
-      int colon = line.indexOf(':');
-      if (colon > 0) {
-        var first = line.substring(colon + 1).strip().split("\\s+", 2)[0];
-        if (first.chars().allMatch(c -> c >= '0' && c <= '9') && !first.isEmpty()) {
-          numbers.put(line.substring(0, colon), Long.parseLong(first));
-        }
-      }
-    }
-    return numbers;
-  }
-
-  private static Entry process(Path stat) {
-    var lines = lines(stat);
-    if (lines.isEmpty()) {
-      return null;
-    }
-    // The command's name, in brackets, may hold spaces and brackets: count from the last one.
-    var text = lines.getFirst();
-    int nameEnd = text.lastIndexOf(')');
-    var fields = text.substring(nameEnd + 2).split(" ", -1);
-    long ownTicks = Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]);
-    long childrenTicks =
-        Long.parseLong(fields[CHILDREN_USER_TICKS]) + Long.parseLong(fields[CHILDREN_SYSTEM_TICKS]);
-    return new Entry(
-        Long.parseLong(fields[PARENT]),
-        ownTicks * MICROS_PER_TICK,
-        (ownTicks + childrenTicks) * MICROS_PER_TICK,
-        Long.parseLong(fields[START_TICKS]),
-        text.substring(text.indexOf('(') + 1, nameEnd));
-  }
-
-  private static List<String> lines(Path file) {
-    try {
-      return Files.readAllLines(file);
-    } catch (IOException e) {
-      return List.of();
-    }
+    return KernelFile.keyed(root.resolve(pid + "/io"));
   }
 }

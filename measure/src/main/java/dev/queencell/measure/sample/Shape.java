@@ -1,7 +1,6 @@
 package dev.queencell.measure.sample;
 
-import java.io.IOException;
-import java.nio.file.Files;
+import dev.queencell.cell.kernel.KernelFile;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -36,11 +35,11 @@ final class Shape {
    */
   String begin(Postgres postgres) {
     title("machine");
-    line("kernel", first(proc.resolve("version")));
+    line("kernel", KernelFile.firstLine(proc.resolve("version")));
     line("cpus", Integer.toString(Runtime.getRuntime().availableProcessors()));
     line("cpu model", keyed(proc.resolve("cpuinfo"), "model name"));
     line("memory", keyed(proc.resolve("meminfo"), "MemTotal"));
-    line("load average before", first(proc.resolve("loadavg")));
+    line("load average before", KernelFile.firstLine(proc.resolve("loadavg")));
     line("neighbours before", neighbours);
     caps();
     units();
@@ -53,7 +52,7 @@ final class Shape {
   /** The whole text, with the state after the run. */
   String end() {
     title("after the run");
-    line("load average after", first(proc.resolve("loadavg")));
+    line("load average after", KernelFile.firstLine(proc.resolve("loadavg")));
     return text.toString();
   }
 
@@ -105,7 +104,9 @@ final class Shape {
   }
 
   private String command(long pid) {
-    var command = first(proc.resolve(Long.toString(pid)).resolve("cmdline")).replace('\0', ' ');
+    var command =
+        KernelFile.firstLine(proc.resolve(Long.toString(pid)).resolve("cmdline"))
+            .replace('\0', ' ');
     return command.substring(0, Math.min(command.length(), COMMAND_CHARACTERS_MAX)).strip();
   }
 
@@ -118,24 +119,11 @@ final class Shape {
   }
 
   private static String keyed(Path file, String key) {
-    for (var line : lines(file)) {
+    for (var line : KernelFile.lines(file)) {
       if (line.startsWith(key)) {
         return line.substring(line.indexOf(':') + 1).strip();
       }
     }
     return "unknown";
-  }
-
-  private static String first(Path file) {
-    var lines = lines(file);
-    return lines.isEmpty() ? "" : lines.getFirst();
-  }
-
-  private static List<String> lines(Path file) {
-    try {
-      return Files.readAllLines(file);
-    } catch (IOException e) {
-      return List.of();
-    }
   }
 }
