@@ -50,7 +50,7 @@ class PackageDirectionsTest {
     uses("kernel");
     uses("cgroup", "kernel");
     uses("prepare", "cgroup", "home", "plan", "postgres", "process");
-    uses("postgres", "home", "process");
+    uses("postgres", "home", "output", "process");
     uses("sql", "postgres", "output");
     uses("home");
   }

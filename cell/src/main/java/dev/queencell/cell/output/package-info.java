@@ -1,5 +1,5 @@
 /**
- * How a subcommand prints: aligned tables for people, JSON for machines.
+ * How a subcommand prints: aligned tables for people, JSON for machines, texts from the jar.
  *
  * <p>Knows nothing about what is printed.
  */

@@ -1,5 +1,6 @@
 package dev.queencell.cell.postgres;
 
+import dev.queencell.cell.output.Resource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
@@ -83,7 +84,7 @@ final class PgEmptyCommand implements Runnable {
 
   private static Facts facts(Connection connected) throws SQLException {
     try (var query = connected.createStatement();
-        var row = query.executeQuery(PgCommand.sql("schema-facts.sql"))) {
+        var row = query.executeQuery(Resource.text(PgEmptyCommand.class, "schema-facts.sql"))) {
       row.next();
       return new Facts(
           row.getBoolean("is_brokers"),
@@ -98,7 +99,7 @@ final class PgEmptyCommand implements Runnable {
   private static void drop(Connection connected) throws SQLException {
     connected.setAutoCommit(false);
     try (var statement = connected.createStatement()) {
-      statement.execute(PgCommand.sql("drop-schema.sql"));
+      statement.execute(Resource.text(PgEmptyCommand.class, "drop-schema.sql"));
     }
     connected.commit();
     connected.setAutoCommit(true);

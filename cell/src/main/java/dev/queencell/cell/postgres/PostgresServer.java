@@ -1,5 +1,6 @@
 package dev.queencell.cell.postgres;
 
+import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.OrphanGuard;
 import dev.queencell.cell.process.ServiceUser;
@@ -79,7 +80,8 @@ public final class PostgresServer implements AutoCloseable {
     user.own(folder);
     this.password = randomPassword();
     this.cluster = new PostgresCluster(PostgresBinaries.install(), user, folder.resolve("data"));
-    this.guard = OrphanGuard.start(user, cleanUpScript(), List.of(folder.toString()));
+    var cleanUp = Resource.text(PostgresServer.class, "clean-up.sh");
+    this.guard = OrphanGuard.start(user, cleanUp, List.of(folder.toString()));
     try {
       cluster.initialise(USER, password, List.of(), sync);
       startOnFreePort();
@@ -333,13 +335,5 @@ public final class PostgresServer implements AutoCloseable {
     var bytes = new byte[PASSWORD_BYTES];
     new SecureRandom().nextBytes(bytes);
     return HexFormat.of().formatHex(bytes);
-  }
-
-  private static String cleanUpScript() {
-    try (var in = PostgresServer.class.getResourceAsStream("clean-up.sh")) {
-      return new String(in.readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -1,9 +1,8 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.home.PasswordFile;
+import dev.queencell.cell.output.Resource;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -55,12 +54,13 @@ record PostgresView(
     long databaseBytes;
     try (var query = connection.createStatement()) {
       query.setQueryTimeout(timeoutSeconds);
-      try (var rows = query.executeQuery(sql("changed-settings.sql"))) {
+      try (var rows =
+          query.executeQuery(Resource.text(PostgresView.class, "changed-settings.sql"))) {
         while (rows.next()) {
           settings.put(rows.getString("name"), rows.getString("value"));
         }
       }
-      try (var rows = query.executeQuery(sql("database-size.sql"))) {
+      try (var rows = query.executeQuery(Resource.text(PostgresView.class, "database-size.sql"))) {
         rows.next();
         databaseBytes = rows.getLong(1);
       }
@@ -74,13 +74,5 @@ record PostgresView(
 
   private static PostgresView unwell(String why) {
     return new PostgresView(Health.unwell(why), "", Map.of(), OptionalLong.empty());
-  }
-
-  private static String sql(String name) {
-    try (var in = PostgresView.class.getResourceAsStream(name)) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

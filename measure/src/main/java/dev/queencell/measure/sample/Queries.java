@@ -1,8 +1,6 @@
 package dev.queencell.measure.sample;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import dev.queencell.cell.output.Resource;
 
 /** The SQL resources of this package, by name. */
 enum Queries {
@@ -19,11 +17,7 @@ enum Queries {
   private final String sql;
 
   Queries(String resource) {
-    try (var in = Queries.class.getResourceAsStream(resource)) {
-      this.sql = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    this.sql = Resource.text(Queries.class, resource);
   }
 
   String sql() {

@@ -1,0 +1,18 @@
+package dev.queencell.cell.output;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+
+/** A text that lies in the jar beside a class: a statement, a script. */
+public final class Resource {
+  private Resource() {}
+
+  public static String text(Class<?> beside, String name) {
+    try (var in = beside.getResourceAsStream(name)) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
