@@ -1,5 +1,6 @@
 package dev.queencell.measure.series;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.point.Point;
 import java.io.IOException;
@@ -77,6 +78,15 @@ public final class BenchCommand extends SeriesCommand {
     }
   }
 
+  /** What {@code bench.json} has behind the plan. */
+  record Findings(List<Case> cases) {}
+
+  /** The points of a shape that count, and their numbers by the metrics' keys. */
+  record Case(
+      @JsonProperty("case") String name,
+      List<String> runIds,
+      Map<String, Spread.Written> metrics) {}
+
   /** Starts or resumes a bench. */
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
   void begin(
@@ -138,24 +148,20 @@ public final class BenchCommand extends SeriesCommand {
 
   private static void write(SeriesFolder folder, Plan plan, Map<String, List<Point>> measured)
       throws IOException {
-    var cases = new ArrayList<Map<String, Object>>();
+    var cases = new ArrayList<Case>();
     var csv = new StringBuilder(Spread.csvHead("case", "metric"));
     measured.forEach(
         (name, points) -> {
           var verified = verified(points);
-          var metrics = new LinkedHashMap<String, Object>();
+          var metrics = new LinkedHashMap<String, Spread.Written>();
           for (var metric : METRICS) {
             var spread = metric.spread(verified);
-            metrics.put(metric.key(), spread.json());
+            metrics.put(metric.key(), spread.written());
             csv.append(spread.csv(name, metric.key()));
           }
-          var one = new LinkedHashMap<String, Object>();
-          one.put("case", name);
-          one.put("runIds", verified.stream().map(Point::runId).toList());
-          one.put("metrics", metrics);
-          cases.add(one);
+          cases.add(new Case(name, verified.stream().map(Point::runId).toList(), metrics));
         });
-    folder.write(plan, Map.of("cases", cases), csv.toString());
+    folder.write(plan, new Findings(cases), csv.toString());
   }
 
   /** A column per case, a line per number. */

@@ -2,6 +2,7 @@ package dev.queencell.measure.series;
 
 import dev.queencell.measure.file.Numbers;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -75,6 +76,17 @@ public final class CompareCommand extends SeriesCommand {
     }
   }
 
+  /** What {@code compare.json} has behind the plan. */
+  record Findings(List<Result> results) {}
+
+  /** The rounds at one rate, and their numbers by the metric's key and the side. */
+  record Result(
+      BigDecimal ratePerSec,
+      int rounds,
+      int discardedRounds,
+      List<Pair> points,
+      Map<String, Map<String, Spread.Written>> metrics) {}
+
   /** Starts or resumes a comparison. */
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
   void begin(
@@ -124,7 +136,7 @@ public final class CompareCommand extends SeriesCommand {
   /** Writes both files anew from the points that are there. */
   private static List<Comparison> write(SeriesFolder folder, Plan plan) throws IOException {
     var comparisons = new ArrayList<Comparison>();
-    var results = new ArrayList<Map<String, Object>>();
+    var results = new ArrayList<Result>();
     var csv = new StringBuilder(Spread.csvHead("ratePerSec", "metric", "side"));
     for (double rate : plan.rates()) {
       var rounds = new ArrayList<Comparison.Round>();
@@ -139,46 +151,37 @@ public final class CompareCommand extends SeriesCommand {
       comparisons.add(one);
       results.add(result(one, csv));
     }
-    folder.write(plan, Map.of("results", results), csv.toString());
+    folder.write(plan, new Findings(results), csv.toString());
     return comparisons;
   }
 
-  private static Map<String, Object> result(Comparison one, StringBuilder csv) {
-    var metrics = new LinkedHashMap<String, Object>();
+  private static Result result(Comparison one, StringBuilder csv) {
+    var metrics = new LinkedHashMap<String, Map<String, Spread.Written>>();
     for (var metric : METRICS) {
       var sides = new LinkedHashMap<String, Spread>();
       sides.put("a", one.a(metric));
       sides.put("b", one.b(metric));
       sides.put("difference", one.difference(metric));
-      put(metrics, csv, one, metric.key(), sides);
+      metrics.put(metric.key(), written(csv, one, metric.key(), sides));
     }
     var ofRequest = Map.of("difference", one.cellCpuPerProxyRequest());
-    put(metrics, csv, one, "cellCpuMicrosPerProxyRequest", ofRequest);
-    var result = new LinkedHashMap<String, Object>();
-    result.put("ratePerSec", Numbers.exact(one.ratePerSec()));
-    result.put("rounds", one.rounds().size());
-    result.put("discardedRounds", one.discarded());
-    result.put(
-        "points",
-        one.rounds().stream()
-            .map(round -> new Pair(round.a().runId(), round.b().runId()))
-            .toList());
-    result.put("metrics", metrics);
-    return result;
+    var key = "cellCpuMicrosPerProxyRequest";
+    metrics.put(key, written(csv, one, key, ofRequest));
+    var pairs =
+        one.rounds().stream().map(round -> new Pair(round.a().runId(), round.b().runId())).toList();
+    return new Result(
+        Numbers.exact(one.ratePerSec()), pairs.size(), one.discarded(), pairs, metrics);
   }
 
-  private static void put(
-      Map<String, Object> metrics,
-      StringBuilder csv,
-      Comparison one,
-      String metric,
-      Map<String, Spread> sides) {
-    var json = new LinkedHashMap<String, Object>();
+  /** A metric's sides as the document has them; adds their lines to the CSV. */
+  private static Map<String, Spread.Written> written(
+      StringBuilder csv, Comparison one, String metric, Map<String, Spread> sides) {
+    var json = new LinkedHashMap<String, Spread.Written>();
     sides.forEach(
         (side, spread) -> {
-          json.put(side, spread.json());
+          json.put(side, spread.written());
           csv.append(spread.csv(Rates.plain(one.ratePerSec()), metric, side));
         });
-    metrics.put(metric, json);
+    return json;
   }
 }

@@ -5,6 +5,7 @@ import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +32,13 @@ record LadderFolder(SeriesFolder folder) {
           Metric.COMMITS,
           Metric.WAL_BYTES,
           Metric.LOADER_CORES);
+
+  /** What {@code ladder.json} has behind the plan; a rung has the columns of {@code ladder.csv}. */
+  record Findings(boolean finished, Ceiling ceiling, List<Map<String, Object>> rungs) {}
+
+  /** The highest step that passed and the one above it; null where there is no such step. */
+  record Ceiling(
+      BigDecimal ratePerSec, String runId, String limitedBy, String limitRunId, String text) {}
 
   /** Starts a ladder here, or goes on with the one that is here when the plan is the same. */
   void begin(LadderPlan plan, boolean resume) throws IOException {
@@ -81,18 +89,15 @@ record LadderFolder(SeriesFolder folder) {
   }
 
   private void write(Ladder ladder) throws IOException {
-    var ceiling = new LinkedHashMap<String, Object>();
-    ceiling.put(
-        "ratePerSec", ladder.ceiling().map(rung -> Numbers.exact(rung.ratePerSec())).orElse(null));
-    ceiling.put("runId", ladder.ceiling().map(rung -> rung.point().runId()).orElse(null));
-    ceiling.put("limitedBy", ladder.limitedBy().isEmpty() ? null : ladder.limitedBy());
-    ceiling.put("limitRunId", ladder.limit().map(rung -> rung.point().runId()).orElse(null));
-    ceiling.put("text", LadderText.ceiling(ladder));
-    var findings = new LinkedHashMap<String, Object>();
-    findings.put("finished", ladder.next().isEmpty());
-    findings.put("ceiling", ceiling);
+    var ceiling =
+        new Ceiling(
+            ladder.ceiling().map(rung -> Numbers.exact(rung.ratePerSec())).orElse(null),
+            ladder.ceiling().map(rung -> rung.point().runId()).orElse(null),
+            ladder.limitedBy().isEmpty() ? null : ladder.limitedBy(),
+            ladder.limit().map(rung -> rung.point().runId()).orElse(null),
+            LadderText.ceiling(ladder));
     var rows = ladder.rungs().stream().map(LadderFolder::row).toList();
-    findings.put("rungs", rows);
+    var findings = new Findings(ladder.next().isEmpty(), ceiling, rows);
     var head = row(new Rung(0, Point.of("", Json.object()), "")).keySet();
     var csv = new StringBuilder(Csv.line(List.copyOf(head)));
     rows.forEach(row -> csv.append(Csv.line(new ArrayList<>(row.values()))));

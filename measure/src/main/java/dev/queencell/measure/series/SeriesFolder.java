@@ -1,13 +1,12 @@
 package dev.queencell.measure.series;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.point.Point;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.MapperFeature;
@@ -29,6 +28,8 @@ record SeriesFolder(Path path, Kind kind) {
           .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
           .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .build();
+
+  private record Document(String kind, Record plan, @JsonUnwrapped Record findings) {}
 
   /** What a series is. */
   enum Kind {
@@ -122,7 +123,7 @@ record SeriesFolder(Path path, Kind kind) {
    * @throws IllegalArgumentException saying what is in the way
    * @throws IOException when what is there can't be read
    */
-  void checkPlan(Object plan, boolean resume) throws IOException {
+  void checkPlan(Record plan, boolean resume) throws IOException {
     if (!isBegun()) {
       return;
     }
@@ -144,13 +145,9 @@ record SeriesFolder(Path path, Kind kind) {
   }
 
   /** Writes both files, the document with these findings behind its plan. */
-  void write(Object plan, Map<String, Object> findings, String csv) throws IOException {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("kind", kind.word());
-    document.put("plan", PLANS.valueToTree(plan));
-    document.putAll(findings);
+  void write(Record plan, Record findings, String csv) throws IOException {
     Files.createDirectories(path);
-    JsonFile.write(path.resolve(kind.json()), document);
+    JsonFile.write(path.resolve(kind.json()), new Document(kind.word(), plan, findings));
     JsonFile.replace(path.resolve(kind.stem + ".csv"), csv);
   }
 }

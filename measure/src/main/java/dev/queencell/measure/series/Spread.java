@@ -2,11 +2,11 @@ package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.Csv;
 import dev.queencell.measure.file.Numbers;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
@@ -39,14 +39,11 @@ public record Spread(double median, double min, double max, int rounds) {
     return "%s (%s..%s)".formatted(metric.text(median), metric.text(min), metric.text(max));
   }
 
-  /** As a series' document has it. */
-  Map<String, Object> json() {
-    var json = new LinkedHashMap<String, Object>();
-    json.put("median", Numbers.exact(median));
-    json.put("min", Numbers.exact(min));
-    json.put("max", Numbers.exact(max));
-    json.put("rounds", rounds);
-    return json;
+  /** A spread as a series' files have it; a number that is not known is null. */
+  record Written(BigDecimal median, BigDecimal min, BigDecimal max, int rounds) {}
+
+  Written written() {
+    return new Written(Numbers.exact(median), Numbers.exact(min), Numbers.exact(max), rounds);
   }
 
   /** The head of a file that has a {@link #csv} line for each number. */
@@ -58,7 +55,8 @@ public record Spread(double median, double min, double max, int rounds) {
   /** A line that says what this is of, and then the numbers. */
   String csv(Object... what) {
     var cells = new ArrayList<>(List.of(what));
-    cells.addAll(json().values());
+    var written = written();
+    Collections.addAll(cells, written.median(), written.min(), written.max(), rounds);
     return Csv.line(cells);
   }
 }

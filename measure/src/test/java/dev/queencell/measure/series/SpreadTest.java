@@ -19,7 +19,7 @@ class SpreadTest {
     var none = Spread.of(DoubleStream.of(Double.NaN, Double.POSITIVE_INFINITY));
     assertEquals(0, none.rounds());
     assertEquals("?", none.text(Metric.P50));
-    assertTrue(none.json().get("median") == null);
+    assertTrue(none.written().median() == null);
   }
 
   @Test
