@@ -4,6 +4,7 @@ import static dev.queencell.measure.figure.Series.Mark.AREA;
 import static dev.queencell.measure.figure.Series.Mark.BAR;
 import static dev.queencell.measure.figure.Series.Mark.LINE;
 
+import dev.queencell.cell.home.CellHome;
 import dev.queencell.measure.figure.Figure.Axis;
 import dev.queencell.measure.figure.Figure.Pane;
 import dev.queencell.measure.figure.Figure.Unit;
@@ -23,7 +24,7 @@ import java.util.function.ToDoubleFunction;
 /** What one point did over time. */
 final class TimeFigures {
   /** From the bottom of a stack to its top, as processes are named everywhere. */
-  static final List<String> UNITS = List.of("pg", "statepg", "state", "broker", "proxy");
+  static final List<String> UNITS = CellHome.UNITS;
 
   private static final int WAITS_SHOWN = 5;
   private static final double MICROS_PER_CPU_SECOND = 1e-6;

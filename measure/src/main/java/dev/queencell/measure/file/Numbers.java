@@ -2,6 +2,7 @@ package dev.queencell.measure.file;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.Arrays;
 
 /** How measured numbers are written: never in scientific form, unknown ones as such. */
 public final class Numbers {
@@ -30,5 +31,11 @@ public final class Numbers {
     var number = BigDecimal.valueOf(value).setScale(FILE_DECIMALS, RoundingMode.HALF_UP);
     var stripped = number.stripTrailingZeros();
     return stripped.scale() < 0 ? stripped.setScale(0, RoundingMode.UNNECESSARY) : stripped;
+  }
+
+  /** The median of at least one value. */
+  public static double median(double[] values) {
+    var sorted = Arrays.stream(values).sorted().toArray();
+    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }
 }

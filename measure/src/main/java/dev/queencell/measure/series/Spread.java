@@ -4,7 +4,6 @@ import dev.queencell.cell.output.Csv;
 import dev.queencell.measure.file.Numbers;
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.DoubleStream;
@@ -22,13 +21,7 @@ public record Spread(double median, double min, double max, int rounds) {
     if (known.length == 0) {
       return new Spread(Double.NaN, Double.NaN, Double.NaN, 0);
     }
-    return new Spread(median(known), known[0], known[known.length - 1], known.length);
-  }
-
-  private static double median(double[] ascending) {
-    int upper = ascending.length / 2;
-    int lower = (ascending.length - 1) / 2;
-    return Arrays.stream(ascending, lower, upper + 1).average().orElseThrow();
+    return new Spread(Numbers.median(known), known[0], known[known.length - 1], known.length);
   }
 
   /** {@code 58.1 (55.0..61.3)}; a single round has no spread to show. */

@@ -1,5 +1,6 @@
 package dev.queencell.measure.soak;
 
+import dev.queencell.cell.home.CellHome;
 import dev.queencell.measure.file.Numbers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,7 +22,7 @@ record Check(Map<String, Double> values) {
   static final String RESIDENT_BYTES = "ResidentBytes";
 
   /** The cell's processes, as {@code status} calls them. */
-  static final List<String> PROCESSES = List.of("pg", "statepg", "state", "broker", "proxy");
+  static final List<String> PROCESSES = CellHome.UNITS;
 
   static final List<String> COLUMNS = columns();
 

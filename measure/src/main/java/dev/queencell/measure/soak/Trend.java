@@ -1,5 +1,6 @@
 package dev.queencell.measure.soak;
 
+import dev.queencell.measure.file.Numbers;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +51,8 @@ record Trend(double change, double perHour, double z) {
     double sign = rule.upwards() ? 1 : -1;
     double[] values = series.stream().mapToDouble(at -> sign * at.value()).toArray();
     double z = score(values);
-    double material = Math.max(rule.changeMin(), rule.shareMin() * Math.abs(median(values)));
+    double material =
+        Math.max(rule.changeMin(), rule.shareMin() * Math.abs(Numbers.median(values)));
     double perSecond = slope(series, values);
     double change = perSecond * (series.getLast().seconds() - series.getFirst().seconds());
     if (z < Z_MIN || change < material || !lasts(values, THIRDS_SHARE * material)) {
@@ -98,7 +100,7 @@ record Trend(double change, double perHour, double z) {
         }
       }
     }
-    return count == 0 ? 0 : median(Arrays.copyOf(slopes, count));
+    return count == 0 ? 0 : Numbers.median(Arrays.copyOf(slopes, count));
   }
 
   private static boolean lasts(double[] values, double step) {
@@ -111,12 +113,5 @@ record Trend(double change, double perHour, double z) {
 
   private static double lowest(double[] values, int from, int to) {
     return Arrays.stream(values, from, to).min().orElseThrow();
-  }
-
-  private static double median(double[] values) {
-    var sorted = values.clone();
-    Arrays.sort(sorted);
-    int middle = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 }
