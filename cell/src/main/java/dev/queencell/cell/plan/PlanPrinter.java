@@ -9,12 +9,7 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The plan in the words of each of its readers. */
-final class PlanPrinter {
-  private final CellPlan plan;
-
-  PlanPrinter(CellPlan plan) {
-    this.plan = plan;
-  }
+record PlanPrinter(CellPlan plan) {
 
   /** Lines for {@code postgresql.conf}. */
   static String postgres(PostgresPlan server) {

@@ -27,23 +27,12 @@ import java.util.concurrent.locks.LockSupport;
  * Looks at every part of a cell at once: two readings of the processor time with a moment between
  * them, while the health questions are asked.
  */
-final class StatusReader {
+record StatusReader(
+    CellHome home, UnitRuns runs, Optional<Cgroups> cgroups, Duration answerDeadline) {
   /** Long enough for a percentage of whole clock ticks, short enough to wait for. */
   private static final long CPU_WINDOW_MS = 400;
 
   private static final Path PROC = Path.of("/proc");
-
-  private final CellHome home;
-  private final UnitRuns runs;
-  private final Optional<Cgroups> cgroups;
-  private final Duration answerDeadline;
-
-  StatusReader(CellHome home, UnitRuns runs, Optional<Cgroups> cgroups, Duration answerDeadline) {
-    this.home = home;
-    this.runs = runs;
-    this.cgroups = cgroups;
-    this.answerDeadline = answerDeadline;
-  }
 
   CellStatus read() {
     try (var http = new HttpHealth(answerDeadline);

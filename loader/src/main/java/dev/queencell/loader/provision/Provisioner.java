@@ -21,39 +21,21 @@ import java.util.function.Consumer;
  * the file soon after they are made, also when a later step fails. A key whose plain text was lost
  * can't be had again, so its tenant gets another one.
  */
-public final class Provisioner {
+public record Provisioner(
+    ControlPlane control,
+    Path file,
+    String prefix,
+    String plan,
+    String cell,
+    Consumer<String> progress,
+    BooleanSupplier interrupted) {
   private static final String KEY_NAME = "loader";
 
   /** Writing the file after each of thousands of keys would cost more than making them. */
   private static final long SAVE_EVERY_NANOS = 200_000_000;
 
-  private final ControlPlane control;
-  private final Path file;
-  private final String prefix;
-  private final String plan;
-  private final String cell;
-  private final Consumer<String> progress;
-  private final BooleanSupplier interrupted;
-
   /** What a run did, in tenants. */
   public record Outcome(int created, int rekeyed, int kept) {}
-
-  public Provisioner(
-      ControlPlane control,
-      Path file,
-      String prefix,
-      String plan,
-      String cell,
-      Consumer<String> progress,
-      BooleanSupplier interrupted) {
-    this.control = control;
-    this.file = file;
-    this.prefix = prefix;
-    this.plan = plan;
-    this.cell = cell;
-    this.progress = progress;
-    this.interrupted = interrupted;
-  }
 
   /**
    * Makes tenants {@code prefix0 … prefix(count-1)} usable.

@@ -20,7 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <p>Immutable.
  */
-final class Neighbours {
+record Neighbours(
+    double seconds, double cpus, double othersCpus, List<Busy> busiest, List<Point> points) {
   /** Above this part of the machine's CPUs, others make a point's numbers their own. */
   static final double OTHERS_SHARE_MAX = 0.10;
 
@@ -52,21 +53,6 @@ final class Neighbours {
 
   /** A measured point of another cell. */
   record Point(long pid, String command) {}
-
-  private final double seconds;
-  private final double cpus;
-  private final double othersCpus;
-  private final List<Busy> busiest;
-  private final List<Point> points;
-
-  private Neighbours(
-      double seconds, double cpus, double othersCpus, List<Busy> busiest, List<Point> points) {
-    this.seconds = seconds;
-    this.cpus = cpus;
-    this.othersCpus = othersCpus;
-    this.busiest = busiest;
-    this.points = points;
-  }
 
   /** Looks now. The total and its instant come first: on a busy machine the rest takes its time. */
   static Look look(Path proc, SampledCell cell, Groups groups, long pointPid, long nanos) {

@@ -9,17 +9,9 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
 /** Makes a check of what lies there: the loader's intervals, the samples, the cell's status. */
-final class Look {
+record Look(Path folder, String runId) {
   /** Enough for the lines of one check, whatever the run's length. */
   private static final int TAIL_BYTES = 512 * 1024;
-
-  private final Path folder;
-  private final String runId;
-
-  Look(Path folder, String runId) {
-    this.folder = folder;
-    this.runId = runId;
-  }
 
   /**
    * @param sinceSeconds of the load, where the check before ended
