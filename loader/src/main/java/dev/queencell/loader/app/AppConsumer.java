@@ -76,7 +76,6 @@ final class AppConsumer extends PollingWorker {
    */
   private void account(PopResult popped, int from, int to) {
     long received = bench.now();
-    boolean steady = bench.window().contains(received);
     places.clear();
     for (int i = from; i < to; i++) {
       var message = popped.message(i);
@@ -87,13 +86,8 @@ final class AppConsumer extends PollingWorker {
       places.add(new Failures.Place(stamp.partition, stamp.sequence));
       // The stamp names the orders' account; every group has one of its own.
       stamp.tenant = member.index();
-      if (!bench.ledger().deliver(member.index(), stamp).isFirst()) {
-        bench.counters().add(Counter.REPEATED, 1, steady);
-        continue;
-      }
-      bench.counters().add(Counter.DELIVERED, 1, steady);
-      bench.counters().add(Counter.PAYLOAD_BYTES_DELIVERED, message.payloadLength(), steady);
-      bench.arrived(stamp, received);
+      boolean first = bench.ledger().deliver(member.index(), stamp).isFirst();
+      bench.delivered(stamp, first, message.payloadLength(), received);
     }
   }
 

@@ -7,7 +7,6 @@ import dev.queencell.client.PopResult;
 import dev.queencell.client.PushBatch;
 import dev.queencell.client.PushStatus;
 import dev.queencell.client.QueenException;
-import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.Member;
 import dev.queencell.loader.run.PollingWorker;
@@ -89,21 +88,15 @@ final class StageWorker extends PollingWorker {
   }
 
   private void account(long received, int bytes) {
-    var counters = bench().counters();
     var stageAccount = pipeline.account(stage);
     if (!stageAccount.accepts(stamp.partition, stamp.sequence)) {
-      counters.error("consumer", "never_issued");
+      bench().counters().error("consumer", "never_issued");
       return;
     }
     boolean first = stageAccount.deliver(stamp.partition, stamp.sequence);
     pipeline.logs().get(stage.name()).delivered(stamp.partition, stamp.sequence);
-    boolean steady = bench().window().contains(received);
-    if (!first) {
-      counters.add(Counter.REPEATED, 1, steady);
-    } else if (stage.counts()) {
-      counters.add(Counter.DELIVERED, 1, steady);
-      counters.add(Counter.PAYLOAD_BYTES_DELIVERED, bytes, steady);
-      bench().arrived(stamp, received);
+    if (!first || stage.counts()) {
+      bench().delivered(stamp, first, bytes, received);
     }
   }
 

@@ -7,8 +7,6 @@ import dev.queencell.client.PopResult;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenStatusException;
 import dev.queencell.loader.account.TenantAccount;
-import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Series;
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
@@ -117,14 +115,8 @@ final class Acks {
 
   private void ack(Unit unit, int popSize) {
     for (int attempt = 1; ; attempt++) {
-      long sent = bench.now();
-      boolean steady = bench.window().contains(sent);
-      bench.counters().add(Counter.ACK_REQUESTS, 1, steady);
       try {
-        var result = member.client().ack(unit.batch);
-        bench.latencies().record(Series.ACK, bench.now() - sent, steady);
-        bench.counters().add(Counter.ACKED, result.succeeded(), steady);
-        settle(unit, result, popSize);
+        settle(unit, bench.ack(member, unit.batch), popSize);
         return;
       } catch (QueenException e) {
         bench.counters().error("ack", e.kind());

@@ -1,8 +1,11 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.client.AckBatch;
+import dev.queencell.client.AckResult;
 import dev.queencell.loader.account.Ledger;
 import dev.queencell.loader.fault.FaultPlan;
 import dev.queencell.loader.fault.Judge;
+import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.measure.Counters;
 import dev.queencell.loader.measure.Latencies;
 import dev.queencell.loader.measure.Series;
@@ -103,5 +106,26 @@ public record Bench(
     return pushes.transactionIds()
         ? run + "-" + stamp.tenant + "-" + stamp.partition + "-" + stamp.sequence
         : null;
+  }
+
+  /** Counts a delivery to a consumer, and times it when it is the message's first. */
+  public void delivered(Stamp stamp, boolean isFirst, int payloadBytes, long receivedNanos) {
+    boolean steady = window.contains(receivedNanos);
+    counters.add(isFirst ? Counter.DELIVERED : Counter.REPEATED, 1, steady);
+    if (isFirst) {
+      counters.add(Counter.PAYLOAD_BYTES_DELIVERED, payloadBytes, steady);
+      arrived(stamp, receivedNanos);
+    }
+  }
+
+  /** Sends acks once, and counts and times the request. */
+  AckResult ack(Member member, AckBatch acks) {
+    long sent = now();
+    boolean steady = window.contains(sent);
+    counters.add(Counter.ACK_REQUESTS, 1, steady);
+    var result = member.client().ack(acks);
+    latencies.record(Series.ACK, now() - sent, steady);
+    counters.add(Counter.ACKED, result.succeeded(), steady);
+    return result;
   }
 }

@@ -8,7 +8,6 @@ import dev.queencell.client.PoppedMessage;
 import dev.queencell.client.QueenException;
 import dev.queencell.loader.account.TenantAccount;
 import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Series;
 import dev.queencell.loader.payload.PayloadReader;
 import dev.queencell.loader.payload.Stamp;
 import java.util.concurrent.ThreadLocalRandom;
@@ -228,13 +227,8 @@ public abstract class PollingWorker {
    * @param messages how many may come again then
    */
   protected final AckResult ack(AckBatch acks, int messages) {
-    long sent = bench.now();
-    boolean steady = bench().window().contains(sent);
-    bench().counters().add(Counter.ACK_REQUESTS, 1, steady);
     try {
-      var result = member.client().ack(acks);
-      bench().latencies().record(Series.ACK, bench.now() - sent, steady);
-      bench().counters().add(Counter.ACKED, result.succeeded(), steady);
+      var result = bench().ack(member, acks);
       if (result.allSucceeded()) {
         return result;
       }
