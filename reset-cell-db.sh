@@ -47,9 +47,7 @@ start_stopped() {
 
 began=$(now_ms)
 STARTED_UNITS=()
-resolve_home "$OPT_HOME"
-need_cell
-need_up
+need_running_cell "$OPT_HOME"
 lock_home
 refuse_other_users_cell
 set_backend

@@ -44,11 +44,8 @@ END
 }
 
 parse_options() {
-  take_options 'home= force --' 2 "$@"
+  take_point_options '' "$@"
   if [[ ${QUEENCELL_FORCE_POINT:-0} != 0 ]]; then OPT_FORCE=1; fi
-  if ((${#WORDS[@]} != 2)); then wrong_use "it takes OUTDIR and RUN-ID, and got ${#WORDS[@]} of them"; fi
-  if ((${#AFTER[@]} == 0)); then wrong_use "the loader's options are missing; they come after --"; fi
-  OUT=${WORDS[0]} RUN_ID=${WORDS[1]}
   if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
   check_loader_options
 }
@@ -65,9 +62,7 @@ check_loader_options() {
 prepare_folder() {
   local -a there
   if [[ ! -e $OUT ]]; then MADE_OUT=true; fi
-  mkdir -p -- "$OUT" 2>/dev/null || die "can't make the folder $OUT"
-  OUT=$(cd -- "$OUT" && pwd -P)
-  if [[ ! -w $OUT ]]; then die "can't write in $OUT"; fi
+  make_out "$OUT"
   shopt -s nullglob
   there=("$OUT/$RUN_ID".*)
   shopt -u nullglob
@@ -146,13 +141,7 @@ run_loader() {
     </dev/null >"$WORK/output" 2>&1 &
   LOADER=$!
   printf '%s\n' "$LOADER" >"$WORK/loader.pid"
-  # A signal ends `wait` early; the loader's own end is an answer, the signal is not.
-  while :; do
-    SIGNALLED=false
-    STATUS=0
-    wait "$LOADER" || STATUS=$?
-    if ! $SIGNALLED; then break; fi
-  done
+  await_status "$LOADER"
   # A loader that does not listen ends by the signal itself.
   if ((SIGNALS > 0 && STATUS > 128)); then STATUS=130; fi
   LOADER=''
@@ -211,9 +200,7 @@ clean_up() {
 
 POINT_LOCK='' WORK='' SAMPLER='' LOADER='' STATUS='' SIGNALS=0 SIGNALLED=false MADE_OUT=false
 parse_options "$@"
-resolve_home "$OPT_HOME"
-need_cell
-need_up
+need_running_cell "$OPT_HOME"
 find_jdk
 need_built measure
 prepare_folder

@@ -103,9 +103,7 @@ cmd_psql() {
     statepg) prefix=QUEENCELL_STATEPG ;;
     *) wrong_use "psql takes pg or statepg, not '$which'" ;;
   esac
-  resolve_home "$OPT_HOME"
-  need_cell
-  need_up
+  need_running_cell "$OPT_HOME"
   url=${prefix}_JDBC_URL url=${!url#jdbc:}
   user=${prefix}_USER user=${!user}
   password_file=${prefix}_PASSWORD_FILE password_file=${!password_file}

@@ -84,9 +84,7 @@ check_options() {
 }
 
 prepare_out() {
-  OPT_OUT=${OPT_OUT:-chaos-$EPOCHSECONDS}
-  mkdir -p -- "$OPT_OUT" 2>/dev/null || die "can't make the folder $OPT_OUT"
-  OUT=$(cd -- "$OPT_OUT" && pwd -P)
+  make_out "${OPT_OUT:-chaos-$EPOCHSECONDS}"
   if compgen -G "$OUT/${RUN_ID}[.-]*" >/dev/null || [[ -e $OUT/events.csv ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already; take another --out"; fi
   EVENTS=$OUT/events.csv
   printf 'epochMs,fault,event,ms,note\n' >"$EVENTS"
@@ -162,8 +160,7 @@ start_relay() {
 
 # take_cell: reads what the home says, as those who change a cell do.
 take_cell() {
-  need_cell
-  need_up
+  need_running_cell "$QUEENCELL_HOME"
   refuse_other_users_cell
   set_backend
   find_jdk
@@ -287,14 +284,12 @@ unwell() {
 
 # A server that was told to stop, however rudely, is not started again by itself: somebody does it.
 start_what_was_stopped() {
-  wait_until "$FAULT_GONE_MS" fault_gone || true
+  wait_until "$FAULT_GONE_MS" is_gone "$FAULT_PID" || true
   if [[ $("${BACKEND}_state" pg) != @(running|restarting) ]]; then
     "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --no-build --force </dev/null >>"$OUT/up.txt" 2>&1 || true
     event stop-pg started '' 'it stays down after a stop; vm-cell.sh up started it'
   fi
 }
-
-fault_gone() { [[ ! -d /proc/$FAULT_PID ]]; }
 
 fixed_schedule() {
   local one
@@ -361,9 +356,7 @@ remove_own_cell() {
 RELAY_PID='' DISK_MOUNTED='' MADE_CELL='' MADE_HOME='' FAULT='' LOAD_PIDS=() NOT_RECOVERED=() KEEP_LOGS='' EVENTS_JSON=()
 parse_options "$@"
 if [[ -z $OWN_CELL ]]; then
-  resolve_home "$OPT_HOME"
-  need_cell
-  need_up
+  need_running_cell "$OPT_HOME"
 fi
 prepare_out
 trap clean_up EXIT

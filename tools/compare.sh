@@ -85,9 +85,7 @@ check_other_home() {
     HOME_B=$home
     return 0
   fi
-  resolve_home "$HOME_B"
-  need_cell
-  need_up
+  need_running_cell "$HOME_B"
   HOME_B=$QUEENCELL_HOME
   use_home "$home"
 }

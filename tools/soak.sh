@@ -41,13 +41,10 @@ END
 }
 
 parse_options() {
-  take_options 'home= every= warm-up= force --' 2 "$@"
+  take_point_options 'every= warm-up=' "$@"
   EVERY_S=${OPT_EVERY:-$EVERY_S} WARM_UP_CHECKS=${OPT_WARM_UP:-$WARM_UP_CHECKS}
-  if ((${#WORDS[@]} != 2)); then wrong_use "it takes OUTDIR and RUN-ID, and got ${#WORDS[@]} of them"; fi
-  if ((${#AFTER[@]} == 0)); then wrong_use "the loader's options are missing; they come after --"; fi
   check_whole --every "$EVERY_S" "$EVERY_S_MIN" "$EVERY_S_MAX"
   check_whole --warm-up "$WARM_UP_CHECKS" 0 "$WARM_UP_CHECKS_MAX"
-  OUT=${WORDS[0]} RUN_ID=${WORDS[1]}
 }
 
 # check [--last]: one row. Exit status 4: something grows for good. A check that fails is told and
@@ -110,9 +107,7 @@ watch_run() {
 
 POINT='' WORK='' STATUS='' TREND=false INTERRUPTED=false
 parse_options "$@"
-resolve_home "$OPT_HOME"
-need_cell
-need_up
+need_running_cell "$OPT_HOME"
 find_jdk
 WORK=$(mktemp -d)
 trap clean_up EXIT

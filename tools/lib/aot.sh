@@ -49,8 +49,6 @@ train_unit() {
   TRAINED_PIDS+=($!)
 }
 
-is_gone() { [[ ! -d /proc/$1 ]]; }
-
 # Once more than healthy: the second answer takes the path that the first one loaded.
 trained_or_gone() {
   local unit

@@ -56,8 +56,10 @@ need_cell() {
   load_cell_env || die "no cell in $QUEENCELL_HOME" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME")"
 }
 
-# need_up: for what only makes sense while its processes run.
-need_up() {
+# need_running_cell [DIR]: reads the home, for what only makes sense while its processes run.
+need_running_cell() {
+  resolve_home "$@"
+  need_cell
   if [[ ! -e $QUEENCELL_HOME/up ]]; then die "the cell in $QUEENCELL_HOME is down" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME")"; fi
 }
 

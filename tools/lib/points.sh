@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2317 # traps call functions by name
+# shellcheck shell=bash disable=SC2153,SC2317 # other parts set variables; traps call functions by name
 # What the scripts that measure several points share: a cell to measure, tenants, one point after the
 # other, and an end that leaves what there is. Sourced after say.sh, home.sh, jdk.sh, account.sh,
 # jars.sh and shapes.sh.
@@ -70,10 +70,7 @@ check_loader_words() {
 
 # take_out NAME: sets OUT to the folder asked for, else to a new one below out/.
 take_out() {
-  OUT=${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}
-  mkdir -p -- "$OUT" 2>/dev/null || die "can't make the folder $OUT"
-  OUT=$(cd -- "$OUT" && pwd -P)
-  if [[ ! -w $OUT ]]; then die "can't write in $OUT"; fi
+  make_out "${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}"
   POINT_LOG=$OUT/$1.log
   printf '%s %s\n' "$(date -u +%FT%TZ)" "$SAY_AS begins" >>"$POINT_LOG" || die "can't write $POINT_LOG"
 }
@@ -153,12 +150,7 @@ child() {
   "$@" </dev/null >>"$POINT_LOG" 2>&1 9>&- &
   CHILD=$!
   set +m
-  while :; do
-    SIGNALLED=false
-    STATUS=0
-    wait "$CHILD" || STATUS=$?
-    if ! $SIGNALLED; then break; fi
-  done
+  await_status "$CHILD"
   CHILD=''
 }
 

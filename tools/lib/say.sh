@@ -84,6 +84,17 @@ wait_until() {
   done
 }
 
+is_gone() { [[ ! -d /proc/$1 ]]; }
+
+# await_status PID: sets STATUS to the child's. A signal ends `wait` early; its trap sets SIGNALLED.
+await_status() {
+  SIGNALLED=true
+  while $SIGNALLED; do
+    SIGNALLED=false STATUS=0
+    wait "$1" || STATUS=$?
+  done
+}
+
 # quoted TEXT…: the words as a person can paste them into a shell.
 quoted() {
   local word out=''
