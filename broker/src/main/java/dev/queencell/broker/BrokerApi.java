@@ -62,7 +62,7 @@ public final class BrokerApi implements AutoCloseable {
   /**
    * Starts serving on a port that is open already; whoever has asked there is answered.
    *
-   * @param calls the way to the writers, for what is not asked of the engine
+   * @param calls the way to the writer, for what is not asked of the engine
    */
   public static BrokerApi start(
       ServerSocketChannel socket,

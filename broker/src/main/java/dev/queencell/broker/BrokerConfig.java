@@ -23,10 +23,9 @@ record BrokerConfig(
   private static final int PORT = 6632;
   private static final int PG_PORT = 5466;
   private static final int PORT_MAX = 65_535;
-  private static final int WRITERS_MAX = 64;
+  private static final int LANES_MAX = 64;
   private static final long MIB = 1024 * 1024;
   private static final long BYTES_MAX = 1L << 40;
-  private static final int CPUS_PER_WRITER = 2;
   private static final int BODY_BYTES_MIN = 1024;
   private static final int POP_TIMEOUT_MS = 30_000;
   private static final int SPOOL_RECORDS_PER_FILE_MAX = 10_000_000;
@@ -122,16 +121,14 @@ record BrokerConfig(
     var user = settings.text("PG_USER", "queencell");
     var password = settings.secret("PG_PASSWORD");
     var database = settings.text("PG_DB", "queencell");
-    int cpus = Runtime.getRuntime().availableProcessors();
-    int writers =
-        settings.integer("QUEENCELL_LANES", Math.max(1, cpus / CPUS_PER_WRITER), 1, WRITERS_MAX);
+    // Accepted and without effect: a broker has one writer.
+    settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
     long heap = Runtime.getRuntime().maxMemory();
     return new EngineConfig(
             "jdbc:postgresql://%s:%d/%s".formatted(inUrl(host), port, database),
             user,
             password,
             ownUrl,
-            writers,
             settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
             settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX))
         .with(cipher(settings))

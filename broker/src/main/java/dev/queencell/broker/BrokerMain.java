@@ -2,7 +2,6 @@ package dev.queencell.broker;
 
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.maintenance.DatabaseSwitches;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -38,24 +37,19 @@ public final class BrokerMain implements AutoCloseable {
 
   private BrokerMain() {}
 
-  public static void main(String[] arguments) throws InterruptedException {
-    LastWords.of("queencell-broker");
-    run(CommitWatch.NONE);
-  }
-
   /** Runs until the process is told to stop. */
   @SuppressWarnings("SystemOut")
-  static void run(CommitWatch watch) throws InterruptedException {
+  public static void main(String[] arguments) throws InterruptedException {
+    LastWords.of("queencell-broker");
+
     try {
       var settings = new Settings(System.getenv());
       LogBound.keep(settings);
       var config = BrokerConfig.read(settings);
       System.out.println(settings.describe());
-      var broker = start(config.with(watch));
+      var broker = start(config);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(broker::stop));
-      while (broker.engine.role() == Engine.Role.LOADING || !broker.maintenance.known()) {
-        Thread.sleep(READY_POLL_MS);
-      }
+      broker.awaitReady();
       System.out.printf("ready on http://%s:%d%n", config.api().bindAddr(), broker.port());
     } catch (IllegalStateException e) {
       System.err.println("queencell-broker: " + e.getMessage());
@@ -111,6 +105,13 @@ public final class BrokerMain implements AutoCloseable {
   private <T extends AutoCloseable> T started(T part) {
     started.push(part);
     return part;
+  }
+
+  /** Waits until the broker owns its database, or stands by. */
+  void awaitReady() throws InterruptedException {
+    while (engine.role() == Engine.Role.LOADING || !maintenance.known()) {
+      Thread.sleep(READY_POLL_MS);
+    }
   }
 
   /** The port that is listened on. */

@@ -125,7 +125,7 @@ public final class ApiFixture implements AutoCloseable {
             BUILD);
   }
 
-  /** The way to the writers; to none for an engine that has no database. */
+  /** The way to the writer; to none for an engine that has no database. */
   private static WriterCalls calls(Engine engine) {
     return engine instanceof OwnerEngine cell
         ? cell.calls()
@@ -141,7 +141,6 @@ public final class ApiFixture implements AutoCloseable {
                 database.user(),
                 database.password(),
                 OWN_URL,
-                2,
                 8 << 20,
                 8 << 20));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);

@@ -25,7 +25,6 @@ class BrokerConfigTest {
     assertEquals("jdbc:postgresql://127.0.0.1:5466/queencell", config.engine().jdbcUrl());
     assertEquals("queencell", config.engine().user());
     assertNull(config.engine().password());
-    assertTrue(config.engine().writers() >= 1);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -18,7 +19,9 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -26,9 +29,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -42,8 +47,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * way at each, and started again. What was answered must be there; what was not must be there whole
  * or not at all; and asking again must lead to what asking once would have.
  *
- * <p>Every operation has a lane to itself, which is stopped at the point; when all stand there, the
- * process gets its SIGKILL. A second tenant has queues of the same names, which must not change.
+ * <p>Every operation has a broker and a database to itself, whose writer is stopped at the point;
+ * when all stand there, the process of these brokers gets its SIGKILL. A second tenant has queues
+ * of the same names, which must not change.
  */
 @Timeout(240)
 class CrashMatrixIT {
@@ -53,8 +59,11 @@ class CrashMatrixIT {
   private static final UUID NEIGHBOUR = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");
   private static final CrashOperation[] OPERATIONS = CrashOperation.values();
 
-  /** One for each operation, one for the queue that a transaction reaches over to. */
-  private static final int LANES = OPERATIONS.length + 1;
+  /** Operations that one kill hits; the sessions of so many brokers fit into a default server. */
+  private static final int BROKERS = 6;
+
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+  private static final List<Cell> CELLS = IntStream.range(0, BROKERS).mapToObj(Cell::new).toList();
 
   /** Each operation writes to one of these; checkpoints, which the clock writes, to none. */
   private static final String WRITTEN_TABLES =
@@ -67,12 +76,6 @@ class CrashMatrixIT {
   @TempDir static Path spool;
   @TempDir static Path holds;
   private static JavaProcess broker;
-  private static URI url;
-
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final CrashClient client = new CrashClient(http, () -> url, TENANT);
-  private final CrashClient neighbour = new CrashClient(http, () -> url, NEIGHBOUR);
-  private Connection connection;
 
   enum Point {
     /** All is decided in memory. */
@@ -102,30 +105,60 @@ class CrashMatrixIT {
   }
 
   /** An operation that the broker is killed at. */
-  private record Crashed(CrashOperation operation, String queue, String other, Request request) {}
+  private record Crashed(
+      Cell cell, CrashOperation operation, String queue, String other, Request request) {}
+
+  /** A database, and the broker that serves it now. */
+  private static final class Cell {
+    final String database;
+    URI url;
+
+    Cell(int number) {
+      database = "crash_" + number;
+    }
+
+    CrashClient client(UUID tenant) {
+      return new CrashClient(HTTP, () -> url, tenant);
+    }
+
+    Connection connect() throws SQLException {
+      var jdbcUrl =
+          "jdbc:postgresql://%s:%d/%s".formatted(DATABASE.host(), DATABASE.port(), database);
+      return DriverManager.getConnection(jdbcUrl, DATABASE.user(), DATABASE.password());
+    }
+  }
+
+  @BeforeAll
+  static void createDatabases() throws SQLException {
+    onEveryDatabase("CREATE DATABASE %s");
+  }
+
+  private static void onEveryDatabase(String sql) throws SQLException {
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      for (var cell : CELLS) {
+        statement.execute(sql.formatted(cell.database));
+      }
+    }
+  }
 
   @BeforeEach
-  void connect() throws SQLException {
-    connection = DATABASE.connect();
+  void start() {
     if (broker == null || !broker.isAlive()) {
       launch();
       awaitOwner();
     }
   }
 
-  @AfterEach
-  void disconnect() throws SQLException {
-    connection.close();
-  }
-
   @AfterAll
-  static void stop() {
+  static void stop() throws SQLException {
     broker.close();
+    onEveryDatabase("DROP DATABASE %s WITH (FORCE)");
   }
 
   private static void launch() {
     broker =
-        JavaProcess.ofClass("dev.queencell.broker.HeldBroker")
+        JavaProcess.ofClass(HeldBrokers.class.getName())
             .argument(holds.toString())
             .env("PORT", "0")
             .env("QUEENCELL_BROKER_URL", "http://127.0.0.1:1")
@@ -133,25 +166,43 @@ class CrashMatrixIT {
             .env("PG_PORT", Integer.toString(DATABASE.port()))
             .env("PG_USER", DATABASE.user())
             .env("PG_PASSWORD", DATABASE.password())
-            .env("PG_DB", DATABASE.database())
+            .env("DATABASES", CELLS.stream().map(cell -> cell.database).collect(joining(",")))
             .env("QUEEN_TENANCY_HEADER", "true")
             .env("QUEEN_KV_TRUSTED_PROXY", "true")
             .env("FILE_BUFFER_DIR", spool.toString())
-            .env("QUEENCELL_LANES", Integer.toString(LANES))
             .start();
   }
 
   private void awaitOwner() {
-    url = broker.awaitReady();
-    Await.until(
-        "it owns the database",
-        () -> client.send(Request.get("/health")).body().contains("\"role\":\"owner\""));
+    var line = broker.awaitLine(Pattern.compile("^" + HeldBrokers.PORTS), Duration.ofMinutes(2));
+    var ports = line.substring(HeldBrokers.PORTS.length()).split(",", -1);
+    for (int i = 0; i < BROKERS; i++) {
+      CELLS.get(i).url = URI.create("http://127.0.0.1:" + ports[i]);
+      var client = CELLS.get(i).client(TENANT);
+      Await.until(
+          "the broker owns its database",
+          () -> client.send(Request.get("/health")).body().contains("\"role\":\"owner\""));
+    }
   }
 
   @ParameterizedTest
   @EnumSource
   void everyOperationIsWholeOrNotAtAllAndNeverTwice(Point point) throws Exception {
-    var crashed = prepare(point);
+    var operations = new ArrayList<>(List.of(OPERATIONS));
+    if (point == Point.SENT_IN_PART) {
+      // They write to one table.
+      operations.remove(CrashOperation.CONFIGURE);
+      operations.remove(CrashOperation.CONFIGURE_A_NEW_QUEUE);
+    }
+    for (var some : operations.stream().gather(Gatherers.windowFixed(BROKERS)).toList()) {
+      crashAndCheck(point, prepare(point, some));
+    }
+    for (var cell : CELLS) {
+      assertOffsetsWithoutGapOrRepeat(cell);
+    }
+  }
+
+  private void crashAndCheck(Point point, List<Crashed> crashed) throws Exception {
     crash(point, crashed);
     var checks = new ArrayList<Executable>();
     for (var one : crashed) {
@@ -160,51 +211,34 @@ class CrashMatrixIT {
       checks.add(() -> check(point, one, seen));
     }
     assertAll(checks);
-    assertTrue(
-        isTrue(
+  }
+
+  private static void assertOffsetsWithoutGapOrRepeat(Cell cell) {
+    assertEquals(
+        "t",
+        value(
+            cell,
             """
             NOT EXISTS (SELECT FROM (
               SELECT base_offset, lag(base_offset + message_count, 1, 0::bigint)
                 OVER (PARTITION BY partition_id ORDER BY base_offset) AS expected
               FROM queen.segments) s WHERE base_offset <> expected)
-            """),
-        "offsets without gap or repeat");
+            """));
   }
 
-  private List<Crashed> prepare(Point point) {
+  private List<Crashed> prepare(Point point, List<CrashOperation> operations) {
     var crashed = new ArrayList<Crashed>();
-    var operations = new ArrayList<>(List.of(OPERATIONS));
-    if (point == Point.SENT_IN_PART) {
-      // They write to one table.
-      operations.remove(CrashOperation.CONFIGURE);
-      operations.remove(CrashOperation.CONFIGURE_A_NEW_QUEUE);
-    }
     for (var operation : operations) {
-      int lane = crashed.size();
-      var name = (operation + "-" + point).toLowerCase(Locale.ROOT).replace('_', '-');
-      var queue = queueOn(lane, name);
-      var other =
-          switch (operation) {
-            case TRANSACTION -> queueOn(lane, name + "-other");
-            case TRANSACTION_OVER_TWO_LANES -> queueOn(LANES - 1, name + "-other");
-            default -> "";
-          };
-      neighbour.pushNew(queue, "n");
-      var request = operation.prepare(client, queue, other);
-      var one = new Crashed(operation, queue, other, request);
+      var cell = CELLS.get(crashed.size());
+      var queue = (operation + "-" + point).toLowerCase(Locale.ROOT).replace('_', '-');
+      var other = operation == CrashOperation.TRANSACTION ? queue + "-other" : "";
+      cell.client(NEIGHBOUR).pushNew(queue, "n");
+      var request = operation.prepare(cell.client(TENANT), queue, other);
+      var one = new Crashed(cell, operation, queue, other, request);
       assertEquals(operation.before, view(one).toString(), operation.toString());
       crashed.add(one);
     }
     return crashed;
-  }
-
-  /** A name that the broker gives to this lane. */
-  private static String queueOn(int lane, String name) {
-    return IntStream.iterate(0, i -> i + 1)
-        .mapToObj(i -> name + "-" + i)
-        .filter(queue -> Math.floorMod(31 * TENANT.hashCode() + queue.hashCode(), LANES) == lane)
-        .findFirst()
-        .orElseThrow();
   }
 
   /** Kills the broker with all operations at the point; there is a new one afterwards. */
@@ -244,7 +278,7 @@ class CrashMatrixIT {
     try {
       var answers = ask(crashed);
       Await.value(
-          "all lanes are held",
+          "all writers are held",
           () -> broker.output().stream().filter(CommitHold.line(point)::equals).count(),
           held -> held == answers.size());
       killUnanswered(answers);
@@ -262,13 +296,26 @@ class CrashMatrixIT {
   }
 
   /** Has all who write to these tables wait until it is closed. */
-  private static Connection lock(String tables) throws SQLException {
-    var lock = DATABASE.connect();
-    lock.setAutoCommit(false);
-    try (var statement = lock.createStatement()) {
-      statement.execute("LOCK TABLE " + tables + " IN EXCLUSIVE MODE");
+  private static Locks lock(String tables) throws SQLException {
+    var sessions = new ArrayList<Connection>();
+    for (var cell : CELLS) {
+      var session = cell.connect();
+      sessions.add(session);
+      session.setAutoCommit(false);
+      try (var statement = session.createStatement()) {
+        statement.execute("LOCK TABLE " + tables + " IN EXCLUSIVE MODE");
+      }
     }
-    return lock;
+    return new Locks(sessions);
+  }
+
+  private record Locks(List<Connection> sessions) implements AutoCloseable {
+    @Override
+    public void close() throws SQLException {
+      for (var session : sessions) {
+        session.close();
+      }
+    }
   }
 
   private void killWaiting(List<Crashed> crashed) throws Exception {
@@ -280,12 +327,13 @@ class CrashMatrixIT {
   private int waitingCommits() {
     return Integer.parseInt(
         value(
-            "count(*) FROM pg_stat_activity WHERE datname = current_database()"
-                + " AND application_name LIKE 'queencell-journal-%' AND wait_event_type = 'Lock'"));
+            CELLS.getFirst(),
+            "count(*) FROM pg_stat_activity WHERE datname LIKE 'crash%'"
+                + " AND application_name = 'queencell-journal' AND wait_event_type = 'Lock'"));
   }
 
   private List<CompletableFuture<HttpResponse<String>>> ask(List<Crashed> crashed) {
-    return crashed.stream().map(one -> client.sendAsync(one.request())).toList();
+    return crashed.stream().map(one -> one.cell().client(TENANT).sendAsync(one.request())).toList();
   }
 
   private static void killUnanswered(List<CompletableFuture<HttpResponse<String>>> answers) {
@@ -298,6 +346,8 @@ class CrashMatrixIT {
 
   private void check(Point point, Crashed one, CrashView seen) {
     var operation = one.operation();
+    var client = one.cell().client(TENANT);
+    var neighbour = one.cell().client(NEIGHBOUR);
     boolean happened = seen.toString().equals(operation.after);
     if (!happened) {
       assertEquals(operation.before, seen.toString(), operation + " is there in part");
@@ -338,8 +388,8 @@ class CrashMatrixIT {
   }
 
   private CrashView view(Crashed one) {
-    try {
-      return CrashView.of(connection, client, one.queue(), one.other());
+    try (var connection = one.cell().connect()) {
+      return CrashView.of(connection, one.cell().client(TENANT), one.queue(), one.other());
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -351,12 +401,9 @@ class CrashMatrixIT {
         "%-16s %-27s %-36s -> %s%n", point, one.operation(), one.operation().before, seen);
   }
 
-  private boolean isTrue(String condition) {
-    return value(condition).equals("t");
-  }
-
-  private String value(String expression) {
-    try (var statement = connection.createStatement();
+  private static String value(Cell cell, String expression) {
+    try (var connection = cell.connect();
+        var statement = connection.createStatement();
         var row = statement.executeQuery("SELECT " + expression)) {
       row.next();
       return row.getString(1);

@@ -93,12 +93,7 @@ enum CrashOperation {
       return transaction(client, queue, other);
     }
   },
-  TRANSACTION_OVER_TWO_LANES("[a, b] @-1 leased", "[a, b] @0 other=[o]") {
-    @Override
-    Request prepare(CrashClient client, String queue, String other) {
-      return transaction(client, queue, other);
-    }
-  },
+
   CONFIGURE("[a]", "[a] leaseTime=77") {
     @Override
     Request prepare(CrashClient client, String queue, String other) {

@@ -63,7 +63,6 @@ class EncryptionIT {
                     DATABASE.user(),
                     DATABASE.password(),
                     ApiFixture.OWN_URL,
-                    2,
                     1 << 20,
                     1 << 20)
                 .with(cipher));

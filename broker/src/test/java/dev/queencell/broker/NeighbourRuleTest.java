@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 class NeighbourRuleTest {
   private static final Map<String, String> ALONE_WITH_REASON =
       Map.of(
-          "CheckpointIT", "needs lanes in which nobody does anything",
           "HotStatementsIT", "explains statements on rows of partitions; nobody has them",
           "SilentClientIT", "parks pops at an engine without messages; nobody could see another's");
 

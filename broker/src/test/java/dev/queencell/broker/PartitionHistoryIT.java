@@ -101,7 +101,6 @@ class PartitionHistoryIT {
     }
   }
 
-  /** Two queues, on two commit lanes. */
   private static String queueOf(String partition) {
     return partition.equals("s") ? "annals" : "history";
   }

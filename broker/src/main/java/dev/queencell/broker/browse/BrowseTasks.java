@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** What a writer tells the browser: which partitions there are, and how far their readers are. */
+/** What the writer tells the browser: which partitions there are, and how far their readers are. */
 final class BrowseTasks {
-  /** Partitions of one writer that one question walks over. */
+  /** Partitions that one question walks over. */
   private static final int VISITED_MAX = 100_000;
 
   private BrowseTasks() {}
@@ -29,7 +29,7 @@ final class BrowseTasks {
   record Candidate(
       Place place, long partitionId, long firstOffset, long nextOffset, long newestMicros) {}
 
-  /** What one writer has. */
+  /** The partitions that were written last, and the groups of their queues. */
   record Candidates(List<Candidate> all, Set<String> groups, boolean complete) {}
 
   /**

@@ -20,12 +20,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -35,7 +31,7 @@ import java.util.UUID;
  * asking. Its work is bounded by the limits here, whatever is stored: a page that ends at a limit
  * says so. Thread-safe.
  *
- * <p>Browses beside the writers: they tell which partitions there are and how far their readers
+ * <p>Browses beside the writer, which tells which partitions there are and how far their readers
  * are; the segments are read on a session for reads. A message's fate follows from its offset
  * alone, so that what a filter leaves out is never read.
  */
@@ -156,24 +152,15 @@ public final class MessageBrowser {
   private record Wanted(Step step, State state, long offset, boolean dead) {}
 
   Page list(UUID tenant, Filter filter) {
-    var parts = calls.onEvery(tenant, writer -> BrowseTasks.candidates(writer, tenant, filter));
-    var groups = new HashSet<String>();
-    var candidates = new ArrayList<Candidate>();
-    boolean complete = true;
-    for (var part : parts) {
-      groups.addAll(part.groups());
-      candidates.addAll(part.all());
-      complete &= part.complete();
-    }
-    candidates.sort(Comparator.comparingLong(Candidate::newestMicros).reversed());
-    complete &= candidates.size() <= PARTITIONS_MAX;
-    var newest = candidates.subList(0, Math.min(candidates.size(), PARTITIONS_MAX));
+    var candidates =
+        calls.onWriter(tenant, writer -> BrowseTasks.candidates(writer, tenant, filter));
+    var groups = candidates.groups();
+    var newest = candidates.all();
     boolean queueMode = groups.remove(PopRequest.QUEUE_MODE);
     var readers = new Readers(queueMode, groups.size());
     if (newest.isEmpty() || filter.limit() == 0) {
-      return new Page(List.of(), readers, complete);
+      return new Page(List.of(), readers, candidates.complete());
     }
-    boolean allSeen = complete;
     return calls.read(
         session -> {
           var reader = new BrowseReader(session);
@@ -182,7 +169,9 @@ public final class MessageBrowser {
           boolean ended = selection.fill(walk, reader);
           var messages = read(session, selection.wanted);
           return new Page(
-              messages, readers, allSeen && ended && messages.size() == selection.wanted.size());
+              messages,
+              readers,
+              candidates.complete() && ended && messages.size() == selection.wanted.size());
         });
   }
 
@@ -223,10 +212,7 @@ public final class MessageBrowser {
     private void select(List<Step> chunk, BrowseReader reader) throws SQLException {
       Set<Candidate> asked = new LinkedHashSet<>();
       chunk.forEach(step -> asked.add(step.candidate()));
-      Map<Long, State> states = new HashMap<>();
-      calls
-          .onEvery(tenant, writer -> BrowseTasks.states(writer, tenant, asked))
-          .forEach(states::putAll);
+      var states = calls.onWriter(tenant, writer -> BrowseTasks.states(writer, tenant, asked));
       var dead = reader.deadOffsets(chunk.stream().map(Step::head).toList());
       for (var step : chunk) {
         var state = states.get(step.head().partitionId());
@@ -359,7 +345,7 @@ public final class MessageBrowser {
       return Optional.empty();
     }
     return calls
-        .onQueue(tenant, queue.key.name(), writer -> known(writer, tenant, queue.key.name(), id))
+        .onWriter(tenant, writer -> known(writer, tenant, queue.key.name(), id))
         .flatMap(known -> calls.read(session -> find(session, known, transactionId)));
   }
 

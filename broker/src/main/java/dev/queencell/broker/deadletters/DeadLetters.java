@@ -16,21 +16,18 @@ import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.WriterTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Messages that a group gave up on. They stay until somebody deletes them, moves them back or
  * deletes their queue. Thread-safe.
  *
- * <p>Reads dead letters beside the writers, and removes them through the writer of their queue. One
- * removal at a time per term: so what was read of a row is still true when its writer decides, and
- * no row is moved twice.
+ * <p>Reads dead letters beside the writer, and removes them through it. One removal at a time per
+ * term: so what was read of a row is still true when the writer decides, and no row is moved twice.
  */
 public final class DeadLetters {
   /**
@@ -187,7 +184,7 @@ public final class DeadLetters {
       throw new NotMovedException("its partition is gone; name a destination");
     }
     var transactionId = "dlq:" + row.id();
-    var payload = term.writers().getFirst().commit.sealing.opened(Slice.of(row.payload()));
+    var payload = term.writer.commit.sealing.opened(Slice.of(row.payload()));
     var producer = row.producer() == null ? null : Slice.of(row.producer());
     var item = new PushItem(queue, partition, Slice.utf8(transactionId), producer, payload);
     var request = new Request(tenant, List.of(new Push(item, row.traceId())), List.of());
@@ -245,24 +242,20 @@ public final class DeadLetters {
   }
 
   private static int purge(Term term, UUID tenant, String name, List<Place> places) {
-    var task =
-        new WriterTask<>(
+    return WriterCalls.joined(
+        term.ask(
             tenant,
             writer -> {
               var queue = writer.directory.find(tenant, name);
               return queue == null ? 0 : remove(writer, queue, places);
-            });
-    term.post(term.writerOf(tenant, name), task);
-    return WriterCalls.joined(task.future);
+            }));
   }
 
   private static int remove(Term term, Queue queue, List<Place> places) {
-    var task =
-        new WriterTask<>(
+    return WriterCalls.joined(
+        term.ask(
             queue.key.tenant(),
-            writer -> writer.queues.find(queue.id) == null ? 0 : remove(writer, queue, places));
-    term.post(term.writerOf(queue), task);
-    return WriterCalls.joined(task.future);
+            writer -> writer.queues.find(queue.id) == null ? 0 : remove(writer, queue, places)));
   }
 
   private static int remove(Writer writer, Queue queue, List<Place> places) {
@@ -299,10 +292,7 @@ public final class DeadLetters {
         turns.release();
       } else {
         // Nobody knows whether it will still happen: whoever comes next comes behind it.
-        var behind = WriterCalls.post(term, tenant, writer -> true);
-        var _ =
-            CompletableFuture.allOf(behind.toArray(CompletableFuture[]::new))
-                .whenComplete((done, failure) -> turns.release());
+        var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turns.release());
       }
     }
   }

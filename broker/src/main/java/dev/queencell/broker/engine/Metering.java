@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What the metrics pages show beside {@link EngineStats}. Thread-safe; never waits for a writer.
+ * What the metrics pages show beside {@link EngineStats}. Thread-safe; never waits for the writer.
  */
 public interface Metering {
   /** A tenant's counters since the start of the process. */
@@ -18,11 +18,11 @@ public interface Metering {
       long acksFailed,
       long deadLetters) {}
 
-  /** A queue in the newest minute that its writer has written. */
+  /** A queue in the newest minute that the writer has written. */
   record QueueMinute(UUID tenant, String queue, QueueCounts counts) {}
 
   /**
-   * The newest minutes of all writers.
+   * The newest minute that was written.
    *
    * @param ageSeconds since the end of the oldest of them; -1 when there is none
    */

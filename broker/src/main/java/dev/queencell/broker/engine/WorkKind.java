@@ -6,6 +6,6 @@ public enum WorkKind {
   PUSH,
   POP,
   ACK,
-  /** Management, and what writers do for themselves. */
+  /** Management, and what the writer does for itself. */
   MAINT
 }

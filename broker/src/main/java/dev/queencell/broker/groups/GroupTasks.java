@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What management asks of consumer groups, run on a writer. Counts come from watermarks: their cost
- * follows the number of places, never the number of messages.
+ * What management asks of consumer groups, run on the writer. Counts come from watermarks: their
+ * cost follows the number of places, never the number of messages.
  */
 final class GroupTasks {
   private GroupTasks() {}
@@ -56,7 +56,7 @@ final class GroupTasks {
       List<Place> places) {}
 
   /**
-   * The groups of a tenant on one writer.
+   * The groups of a tenant.
    *
    * @param groupName null for all of them
    */
@@ -187,7 +187,7 @@ final class GroupTasks {
     writer.delivery.ready(cursor);
   }
 
-  /** Removes a group's places on the writer's queues; see {@code Groups.delete}. */
+  /** Removes a group's places; see {@code Groups.delete}. */
   static int delete(
       Writer writer, UUID tenant, String groupName, String queueName, boolean deleteMetadata)
       throws SQLException {

@@ -8,7 +8,6 @@ import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.writer.GroupStart;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.WriterTask;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -25,9 +24,9 @@ import java.util.UUID;
  * is one tenant's; a group or queue of another is as good as missing. Thread-safe; throws like
  * {@link Engine}.
  *
- * <p>Asks the writers about groups and has them moved. What a writer does not have in memory, the
+ * <p>Asks the writer about groups and has them moved. What the writer does not have in memory, the
  * age of an old message or where an instant lies in a partition, is read on the request's thread,
- * so that no writer waits for it. Thread-safe.
+ * so that the writer does not wait for it.
  */
 public final class Groups {
   /** Ages that one statement reads. */
@@ -80,11 +79,7 @@ public final class Groups {
   }
 
   private List<State> states(UUID tenant, String group) {
-    var states = new ArrayList<State>();
-    calls
-        .onEvery(tenant, writer -> GroupTasks.states(writer, tenant, group))
-        .forEach(states::addAll);
-    return states;
+    return calls.onWriter(tenant, writer -> GroupTasks.states(writer, tenant, group));
   }
 
   private static GroupView view(State state, Map<Place, Long> times) {
@@ -206,8 +201,7 @@ public final class Groups {
    * @return the number of queues
    */
   public int resubscribe(UUID tenant, String group, Instant from) {
-    return sum(
-        calls.onEvery(tenant, writer -> GroupTasks.resubscribe(writer, tenant, group, from)));
+    return calls.onWriter(tenant, writer -> GroupTasks.resubscribe(writer, tenant, group, from));
   }
 
   /**
@@ -218,7 +212,7 @@ public final class Groups {
    * @return the number of partitions; empty when the queue is missing or has none
    */
   public OptionalInt seek(UUID tenant, String group, String queue, Instant from) {
-    var ends = calls.onQueue(tenant, queue, writer -> GroupTasks.ends(writer, tenant, queue, null));
+    var ends = calls.onWriter(tenant, writer -> GroupTasks.ends(writer, tenant, queue, null));
     var starts = new HashMap<>(ends.nextOffsets());
     if (from != null && !starts.isEmpty()) {
       starts.putAll(
@@ -231,8 +225,7 @@ public final class Groups {
   /** Like {@link #seek} on one partition; false when it is missing. */
   public boolean seekPartition(
       UUID tenant, String group, String queue, String partition, Instant from) {
-    var ends =
-        calls.onQueue(tenant, queue, writer -> GroupTasks.ends(writer, tenant, queue, partition));
+    var ends = calls.onWriter(tenant, writer -> GroupTasks.ends(writer, tenant, queue, partition));
     var starts = new HashMap<>(ends.nextOffsets());
     if (from != null) {
       starts.replaceAll(
@@ -258,8 +251,7 @@ public final class Groups {
       if (some.size() == PARTITIONS_PER_MOVE || !left.hasNext()) {
         var next = Map.copyOf(some);
         moved +=
-            calls.onQueue(
-                tenant, queue, writer -> GroupTasks.seek(writer, tenant, queue, group, next));
+            calls.onWriter(tenant, writer -> GroupTasks.seek(writer, tenant, queue, group, next));
         some.clear();
       }
     }
@@ -274,13 +266,8 @@ public final class Groups {
    * @return the number of places
    */
   public int delete(UUID tenant, String group, String queue, boolean deleteMetadata) {
-    WriterTask.Body<Integer> task =
-        writer -> GroupTasks.delete(writer, tenant, group, queue, deleteMetadata);
-    return queue == null ? sum(calls.onEvery(tenant, task)) : calls.onQueue(tenant, queue, task);
-  }
-
-  private static int sum(List<Integer> values) {
-    return values.stream().mapToInt(Integer::intValue).sum();
+    return calls.onWriter(
+        tenant, writer -> GroupTasks.delete(writer, tenant, group, queue, deleteMetadata));
   }
 
   private <T> T read(Reading<T> reading) {

@@ -22,11 +22,10 @@ import java.util.UUID;
 
 /**
  * What happened to queues, and what is in them now. History comes from counts per minute, never
- * from counting rows; answers include what the writers have counted but not written yet.
- * Thread-safe.
+ * from counting rows; answers include what the writer has counted but not written yet. Thread-safe.
  *
- * <p>Reads history beside the writers and adds what they have not written yet. A writer that writes
- * between the two readings would make a minute count twice or not at all: then both are done again.
+ * <p>Reads history beside the writer and adds what it has not written yet. A write between the two
+ * readings would make a minute count twice or not at all: then both are done again.
  */
 public final class Analytics {
   /**
@@ -78,7 +77,7 @@ public final class Analytics {
       List<Map<String, Object>> activity,
       Map<String, String> settings) {}
 
-  /** Writers write once a minute: two in a row are chance enough. */
+  /** The writer writes once a minute: two in a row are chance enough. */
   private static final int ATTEMPTS_MAX = 4;
 
   private final WriterCalls calls;
@@ -102,7 +101,7 @@ public final class Analytics {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       written = calls.read(session -> new HistoryReader(session).buckets(scope, span, key));
       var after = unwritten(scope);
-      boolean same = flushes(after).equals(flushes(unwritten));
+      boolean same = after.flushes() == unwritten.flushes();
       unwritten = after;
       if (same) {
         break;
@@ -112,12 +111,11 @@ public final class Analytics {
     for (var bucket : written) {
       all.put(new BucketKey(bucket.minute(), bucket.key()), bucket.counts());
     }
-    for (var writer : unwritten) {
-      if (span.holds(writer.minute())) {
-        for (var entry : writer.queues()) {
-          var place = new BucketKey(span.bucketOf(writer.minute()), keyOf(entry.queue(), key));
-          all.computeIfAbsent(place, ignored -> new QueueCounts()).fold(entry.counts());
-        }
+
+    if (span.holds(unwritten.minute())) {
+      for (var entry : unwritten.queues()) {
+        var place = new BucketKey(span.bucketOf(unwritten.minute()), keyOf(entry.queue(), key));
+        all.computeIfAbsent(place, ignored -> new QueueCounts()).fold(entry.counts());
       }
     }
     var buckets = new ArrayList<Bucket>(all.size());
@@ -125,14 +123,10 @@ public final class Analytics {
     return buckets;
   }
 
-  private List<Unwritten> unwritten(Scope scope) {
-    return calls.onEvery(
+  private Unwritten unwritten(Scope scope) {
+    return calls.onWriter(
         scope.tenant(),
         writer -> writer.history.snapshot(queue -> AnalyticsTasks.matches(queue, scope)));
-  }
-
-  private static List<Long> flushes(List<Unwritten> writers) {
-    return writers.stream().map(Unwritten::flushes).toList();
   }
 
   private static String keyOf(QueueMinutes.Named queue, GroupBy key) {
@@ -146,8 +140,7 @@ public final class Analytics {
 
   /** The queues of a scope. */
   List<QueueNow> now(Scope scope) {
-    var all = new ArrayList<QueueNow>();
-    calls.onEvery(scope.tenant(), writer -> AnalyticsTasks.now(writer, scope)).forEach(all::addAll);
+    var all = calls.onWriter(scope.tenant(), writer -> AnalyticsTasks.now(writer, scope));
     all.sort(Comparator.comparing(QueueNow::queue).thenComparing(QueueNow::tenant));
     return all;
   }
@@ -155,9 +148,8 @@ public final class Analytics {
   /** The dead letters of a queue; empty when there is no such queue. */
   Optional<DeadLetters> deadLetters(UUID tenant, String queue, int sampleMax) {
     return calls
-        .onQueue(
+        .onWriter(
             tenant,
-            queue,
             writer ->
                 Optional.ofNullable(writer.directory.find(tenant, queue)).map(found -> found.id))
         .map(id -> calls.read(session -> new HistoryReader(session).deadLetters(id, sampleMax)));
@@ -165,11 +157,7 @@ public final class Analytics {
 
   /** How alive partitions are, per queue of a scope. */
   List<Liveness> liveness(Scope scope) {
-    var all = new ArrayList<Liveness>();
-    calls
-        .onEvery(scope.tenant(), writer -> AnalyticsTasks.liveness(writer, scope))
-        .forEach(all::addAll);
-    return all;
+    return calls.onWriter(scope.tenant(), writer -> AnalyticsTasks.liveness(writer, scope));
   }
 
   /** What the broker used, oldest first. */
@@ -189,10 +177,7 @@ public final class Analytics {
 
   /** Writes what is counted so far, though the minute is not over. */
   Refreshed refresh() {
-    int queues = 0;
-    for (int written : calls.onEvery(null, writer -> writer.history.flush())) {
-      queues += written;
-    }
+    int queues = calls.onWriter(null, writer -> writer.history.flush());
     return new Refreshed(queues, calls.term().partitionCount());
   }
 }

@@ -118,27 +118,6 @@ public final class Commit {
     deletedGroups.add(groupId);
   }
 
-  /** Takes over the rows of another writer's commit, which shares none with this one. */
-  public void addAll(Commit other) {
-    queues.addAll(other.queues);
-    partitions.addAll(other.partitions);
-    groups.addAll(other.groups);
-    segments.addAll(other.segments);
-    hashes.addAll(other.hashes);
-    newCursors.addAll(other.newCursors);
-    changedCursors.addAll(other.changedCursors);
-    deadLetters.addAll(other.deadLetters);
-    deadLettersGone.addAll(other.deadLettersGone);
-    traces.addAll(other.traces);
-    minutes.addAll(other.minutes);
-    contents.addAll(other.contents);
-    deletedQueues.addAll(other.deletedQueues);
-    deletedGroups.addAll(other.deletedGroups);
-    deletedPartitions.addAll(other.deletedPartitions);
-    cellMinute = other.cellMinute == null ? cellMinute : other.cellMinute;
-    segmentBytes += other.segmentBytes;
-  }
-
   public boolean isEmpty() {
     return segments.isEmpty() && newCursors.isEmpty() && changedCursors.isEmpty() && isPlain();
   }

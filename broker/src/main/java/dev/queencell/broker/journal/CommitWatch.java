@@ -1,8 +1,8 @@
 package dev.queencell.broker.journal;
 
 /**
- * Sees a writer's commits go by, on the writer's thread: for tests that end the process at a named
- * point of a commit's way.
+ * Sees the writer's commits go by, on the writer's thread: for tests that end the process at a
+ * named point of a commit's way.
  */
 public interface CommitWatch {
   /** Looks at nothing. */

@@ -45,25 +45,22 @@ public final class Journal implements AutoCloseable {
 
   private final Connection connection;
   private final Arrays arrays;
-  private final int writer;
   private final CommitWatch watch;
   private final Map<Integer, String> compounds = new HashMap<>();
   private final Map<String, String> statements = new HashMap<>();
 
-  private Journal(Connection connection, int writer, CommitWatch watch) throws SQLException {
+  private Journal(Connection connection, CommitWatch watch) throws SQLException {
     this.connection = connection;
     this.arrays = new Arrays(connection);
-    this.writer = writer;
     this.watch = watch;
   }
 
-  /** Opens the session of a writer in the given epoch. */
-  public static Journal open(Database database, int writer, long epoch, CommitWatch watch)
-      throws SQLException {
-    var connection = FencedSession.enter(database, "journal-" + writer, epoch);
+  /** Opens the session of the writer in the given epoch. */
+  public static Journal open(Database database, long epoch, CommitWatch watch) throws SQLException {
+    var connection = FencedSession.enter(database, "journal", epoch);
     try (var statement = connection.createStatement()) {
       statement.execute(SESSION_SETTINGS);
-      return new Journal(connection, writer, watch);
+      return new Journal(connection, watch);
     } catch (SQLException e) {
       connection.close();
       throw e;
@@ -169,7 +166,7 @@ public final class Journal implements AutoCloseable {
     if (!commit.deletedGroups.isEmpty()) {
       run("delete_groups", s -> arrays.bindIds(s, commit.deletedGroups));
     }
-    RareRows.write(connection, this::statement, commit, writer);
+    RareRows.write(connection, this::statement, commit);
     if (!commit.partitions.isEmpty()) {
       run("insert_partitions", s -> arrays.bindPartitions(s, commit.partitions));
     }
@@ -221,10 +218,5 @@ public final class Journal implements AutoCloseable {
     } catch (SQLException e) {
       // The session is gone, which is what was wanted.
     }
-  }
-
-  /** The session, for reads that must see what this writer has written. */
-  public Connection connection() {
-    return connection;
   }
 }

@@ -14,7 +14,7 @@ import org.postgresql.PGConnection;
 final class RareRows {
   private RareRows() {}
 
-  static void write(Connection connection, UnaryOperator<String> sql, Commit commit, int writer)
+  static void write(Connection connection, UnaryOperator<String> sql, Commit commit)
       throws SQLException {
     if (!commit.queues.isEmpty()) {
       writeQueues(connection, sql.apply("insert_queue"), commit);
@@ -42,9 +42,8 @@ final class RareRows {
       writeCellMinute(connection, sql.apply("insert_cell_minute"), commit.cellMinute);
     }
     if (commit.checkpointMicros != 0) {
-      try (var statement = connection.prepareStatement(sql.apply("checkpoint_lane"))) {
-        statement.setInt(1, writer);
-        statement.setLong(2, commit.checkpointMicros);
+      try (var statement = connection.prepareStatement(sql.apply("checkpoint_mark"))) {
+        statement.setLong(1, commit.checkpointMicros);
         statement.execute();
       }
     }

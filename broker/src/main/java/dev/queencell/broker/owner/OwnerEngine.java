@@ -25,10 +25,7 @@ import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -36,8 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The engine over one database: hands every request to the writer that owns its queue, in the term
- * that lives now, and waits for the answer. Between terms it refuses, see {@link OwnerLoop}.
+ * The engine over one database: hands every request to the writer of the term that lives now, and
+ * waits for the answer. Between terms it refuses, see {@link OwnerLoop}.
  */
 public final class OwnerEngine implements Engine {
   /** A database that says nothing for so long does not answer. */
@@ -77,7 +74,7 @@ public final class OwnerEngine implements Engine {
     return engine;
   }
 
-  /** The way to the writers, for all that is not asked of the engine itself. */
+  /** The way to the writer, for all that is not asked of the engine itself. */
   public WriterCalls calls() {
     return calls;
   }
@@ -112,8 +109,8 @@ public final class OwnerEngine implements Engine {
     if (term == null) {
       return () -> {};
     }
-    term.writers().forEach(writer -> writer.inbox.holdOn());
-    return () -> term.writers().forEach(writer -> writer.inbox.goOn());
+    term.writer.inbox.holdOn();
+    return term.writer.inbox::goOn;
   }
 
   @Override
@@ -146,15 +143,7 @@ public final class OwnerEngine implements Engine {
       return new ExtendOutcome(0, null);
     }
     int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
-    int renewed = 0;
-    long earliestNanos = Long.MAX_VALUE;
-    for (var part :
-        calls.onEvery(tenant, writer -> writer.delivery.leases().renew(tenant, id, bounded))) {
-      renewed += part.renewed();
-      earliestNanos = Math.min(earliestNanos, part.earliestNanos());
-    }
-    return new ExtendOutcome(
-        renewed, renewed == 0 ? null : Instant.now().plus(Duration.ofNanos(earliestNanos)));
+    return calls.onWriter(tenant, writer -> writer.delivery.leases().renew(tenant, id, bounded));
   }
 
   @Override
@@ -165,33 +154,31 @@ public final class OwnerEngine implements Engine {
       String task,
       ObjectNode options,
       boolean replace) {
-    return calls.onQueue(
+    return calls.onWriter(
         tenant,
-        queue,
         writer -> QueueTasks.configure(writer, tenant, queue, namespace, task, options, replace));
   }
 
   @Override
   public List<QueueView> queues(UUID tenant) {
-    var views = new ArrayList<QueueView>();
-    calls.onEvery(tenant, writer -> QueueTasks.views(writer, tenant)).forEach(views::addAll);
-    views.sort(java.util.Comparator.comparing(QueueView::name));
-    return Collections.unmodifiableList(views);
+    return calls.onWriter(tenant, writer -> QueueTasks.views(writer, tenant)).stream()
+        .sorted(Comparator.comparing(QueueView::name))
+        .toList();
   }
 
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onQueue(tenant, queue, writer -> QueueTasks.detail(writer, tenant, queue, group));
+    return calls.onWriter(tenant, writer -> QueueTasks.detail(writer, tenant, queue, group));
   }
 
   @Override
   public boolean isUsed(UUID tenant, String queue) {
-    return calls.onQueue(tenant, queue, writer -> QueueTasks.isUsed(writer, tenant, queue));
+    return calls.onWriter(tenant, writer -> QueueTasks.isUsed(writer, tenant, queue));
   }
 
   @Override
   public boolean deleteQueue(UUID tenant, String queue) {
-    return calls.onQueue(tenant, queue, writer -> QueueTasks.delete(writer, tenant, queue));
+    return calls.onWriter(tenant, writer -> QueueTasks.delete(writer, tenant, queue));
   }
 
   @Override

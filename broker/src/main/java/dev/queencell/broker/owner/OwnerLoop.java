@@ -155,7 +155,7 @@ final class OwnerLoop implements Runnable {
         term.awaitEnd();
       }
       terms.become(Role.LOADING, null, null);
-      doubts.addAll(ownership.end());
+      ownership.end().ifPresent(doubts::add);
     } finally {
       // All that it had in memory goes before the next one is loaded.
       serving = null;

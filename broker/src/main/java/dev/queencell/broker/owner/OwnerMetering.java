@@ -7,14 +7,12 @@ import dev.queencell.broker.store.PostgresReader;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Reads what the writers publish, of the term that lives now. */
+/** Reads what the writer publishes, of the term that lives now. */
 final class OwnerMetering implements Metering {
   /** Settings change with a restart, or by hand: they need not be read for every page. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;
@@ -68,24 +66,16 @@ final class OwnerMetering implements Metering {
   @Override
   public LastMinute lastMinute() {
     var term = living.get();
-    long oldest = Long.MAX_VALUE;
-    List<QueueMinute> queues = new ArrayList<>();
-    for (var writer : term == null ? List.<Writer>of() : term.writers()) {
-      var minute = writer.history.lastMinute();
-      if (minute.minute() > 0) {
-        oldest = Math.min(oldest, minute.minute());
-        for (var entry : minute.queues()) {
-          var key = entry.key();
-          queues.add(new QueueMinute(key.tenant(), key.name(), entry.counts()));
-        }
-      }
-    }
-    if (oldest == Long.MAX_VALUE) {
+    var last = term == null ? null : term.writer.history.lastMinute();
+    if (last == null || last.minute() == 0) {
       return new LastMinute(-1, List.of());
     }
-    long endSeconds = (oldest + 1) * 60;
-    return new LastMinute(
-        Math.max(0, System.currentTimeMillis() / 1_000 - endSeconds), List.copyOf(queues));
+    var queues =
+        last.queues().stream()
+            .map(queue -> new QueueMinute(queue.key().tenant(), queue.key().name(), queue.counts()))
+            .toList();
+    long endSeconds = (last.minute() + 1L) * 60;
+    return new LastMinute(Math.max(0, System.currentTimeMillis() / 1_000 - endSeconds), queues);
   }
 
   @Override

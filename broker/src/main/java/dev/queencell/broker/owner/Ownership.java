@@ -12,13 +12,14 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One uninterrupted ownership of the database: runs the threads of a term that was loaded, and ends
- * it in order or with the first failure. Nothing outlives it but the commits whose outcome is in
+ * it in order or with the first failure. Nothing outlives it but a commit whose outcome is in
  * doubt, and the works that the next one repeats. Thread-safe.
  */
 final class Ownership {
@@ -29,10 +30,10 @@ final class Ownership {
 
   private final Retention retention;
   private final RepeatedWorks carried;
-  private final List<Thread> threads = new ArrayList<>();
-  private final List<Doubt> doubts = new ArrayList<>();
+  private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopWork> leftPops = new LinkedHashSet<>();
   private volatile boolean refusal;
+  private volatile Doubt doubt;
 
   /**
    * A commit that may or may not have happened, and who waits for the answer.
@@ -57,35 +58,31 @@ final class Ownership {
 
   void start() {
     retention.start();
-    for (var writer : term.writers()) {
-      threads.add(Thread.ofPlatform().name("lane-" + writer.number).start(() -> run(writer)));
-    }
+    thread.start();
   }
 
-  private void run(Writer writer) {
+  private void run() {
     try {
-      writer.run();
+      term.writer.run();
     } catch (SQLException | RuntimeException | InterruptedException e) {
-      failed(writer, e);
+      failed(e);
     }
   }
 
-  /** A writer's thread ends with a failure; the term ends with it. */
-  private void failed(Writer writer, Exception cause) {
+  /** The writer's thread ends with a failure; the term ends with it. */
+  private void failed(Exception cause) {
     if (!term.isOver()) {
-      LOG.warn("lane {} of epoch {} failed, reloading: {}", writer.number, term.epoch, text(cause));
+      LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
       LOG.debug("cause", cause);
     }
-    var left = writer.unfinished();
+    var left = term.writer.unfinished();
     if (cause instanceof SQLException e && Database.rowsRefused(e)) {
-      repeat(writer, left);
+      repeat(left);
     } else {
       boolean inDoubt =
           cause instanceof SQLException e && Database.sessionLost(e) && !left.answers().isEmpty();
       if (inDoubt) {
-        synchronized (doubts) {
-          doubts.add(new Doubt(left.commit(), left.answers(), System.nanoTime()));
-        }
+        doubt = new Doubt(left.commit(), left.answers(), System.nanoTime());
       } else {
         left.answers().forEach(this::leave);
       }
@@ -98,7 +95,7 @@ final class Ownership {
     term.end();
   }
 
-  private void repeat(Writer writer, Writer.Unfinished left) {
+  private void repeat(Writer.Unfinished left) {
     var works = left.works();
     var inCommit = new ArrayList<>(left.answers());
     if (left.turn() < works.size() && !inCommit.contains(works.get(left.turn()))) {
@@ -108,7 +105,7 @@ final class Ownership {
     var behind = new ArrayList<>(works.subList(next, works.size()));
     inCommit.removeIf(this::isLeftPop);
     behind.removeIf(this::isLeftPop);
-    carried.refused(writer, inCommit, behind);
+    carried.refused(inCommit, behind);
     refusal = true;
   }
 
@@ -119,7 +116,8 @@ final class Ownership {
   }
 
   /**
-   * Keeps a pop until every writer has ended, since it may stand on several; false for the rest.
+   * Keeps a pop until the writer has ended, since it may be both gathered and parked; false for the
+   * rest.
    */
   private boolean isLeftPop(Work work) {
     if (work instanceof PopWork pop) {
@@ -139,43 +137,32 @@ final class Ownership {
   }
 
   /**
-   * Ends the term: writers finish the commit they are at; everybody else is left to the next term,
-   * in their order when it ends for a commit that PostgreSQL refused.
+   * Ends the term: the writer finishes the commit it is at; everybody else is left to the next
+   * term, in their order when it ends for a commit that PostgreSQL refused.
    *
-   * @return the commits in doubt
+   * @return the commit in doubt
    */
-  List<Doubt> end() throws InterruptedException {
+  Optional<Doubt> end() throws InterruptedException {
+    var writer = term.writer;
     term.end();
-    for (var writer : term.writers()) {
-      writer.stop();
-    }
-    join();
+    writer.stop();
+    thread.join(JOIN_MS);
     // A writer that still waits for its commit waits for a server that does not answer.
-    term.writers().forEach(writer -> writer.journal().close());
-    join();
+    writer.journal().close();
+    thread.join(JOIN_MS);
     retention.close();
-    for (var writer : term.writers()) {
-      writer.reader.close();
-      var left = new ArrayList<>(writer.notRepeated());
-      left.addAll(writer.waiting());
-      left.addAll(writer.inbox.close());
-      for (var work : left) {
-        if (!refusal) {
-          leave(work);
-        } else if (!isLeftPop(work)) {
-          carried.waits(writer, work);
-        }
+    writer.reader.close();
+    var left = new ArrayList<>(writer.notRepeated());
+    left.addAll(writer.waiting());
+    left.addAll(writer.inbox.close());
+    for (var work : left) {
+      if (!refusal) {
+        leave(work);
+      } else if (!isLeftPop(work)) {
+        carried.waits(work);
       }
     }
     leftPops.forEach(PopWork::waitForTerm);
-    synchronized (doubts) {
-      return List.copyOf(doubts);
-    }
-  }
-
-  private void join() throws InterruptedException {
-    for (var thread : threads) {
-      thread.join(JOIN_MS);
-    }
+    return Optional.ofNullable(doubt);
   }
 }

@@ -3,7 +3,6 @@ package dev.queencell.broker.owner;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Work;
-import dev.queencell.broker.writer.Writer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,18 +15,16 @@ import java.util.Set;
  * those that only waited go on waiting. Pops see to themselves. Thread-safe.
  */
 final class RepeatedWorks {
-  private final Set<Place> repeated = new LinkedHashSet<>();
-  private final Set<Place> waiting = new LinkedHashSet<>();
-
-  private record Place(int writer, Work work) {}
+  private final Set<Work> repeated = new LinkedHashSet<>();
+  private final Set<Work> waiting = new LinkedHashSet<>();
 
   /**
-   * A writer's commit was refused.
+   * A commit was refused.
    *
    * @param inCommit whose work was in it
    * @param behind who had not had their turn yet
    */
-  synchronized void refused(Writer writer, List<Work> inCommit, List<Work> behind) {
+  synchronized void refused(List<Work> inCommit, List<Work> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes > 0) {
       // It was alone with itself, and has had its second try.
       inCommit.getFirst().fail();
@@ -35,32 +32,28 @@ final class RepeatedWorks {
       for (var work : inCommit) {
         work.strikes++;
         if (work.again()) {
-          repeated.add(new Place(writer.number, work));
+          repeated.add(work);
         } else {
           work.fail();
         }
       }
     }
-    behind.forEach(work -> waits(writer, work));
+    behind.forEach(this::waits);
   }
 
   /** A work waited in a term that ends. */
-  synchronized void waits(Writer writer, Work work) {
+  synchronized void waits(Work work) {
     if (work.again()) {
-      waiting.add(new Place(writer.number, work));
+      waiting.add(work);
     } else {
       work.refuse(EngineUnavailableException.termOver());
     }
   }
 
-  /** Gives each writer of a new term what is its own; before their threads are started. */
+  /** Gives the works to a new term, before the writer's thread is started. */
   synchronized void handOver(Term term) {
-    for (var place : repeated) {
-      term.writers().get(place.writer()).repeat(place.work());
-    }
-    for (var place : waiting) {
-      term.post(term.writers().get(place.writer()), place.work());
-    }
+    repeated.forEach(term.writer::repeat);
+    waiting.forEach(term::post);
     repeated.clear();
     waiting.clear();
   }
@@ -71,6 +64,6 @@ final class RepeatedWorks {
     all.addAll(waiting);
     repeated.clear();
     waiting.clear();
-    all.forEach(place -> place.work().refuse(EngineUnavailableException.termOver()));
+    all.forEach(work -> work.refuse(EngineUnavailableException.termOver()));
   }
 }

@@ -1,7 +1,6 @@
 package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.retention.Retention;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.Database;
@@ -17,11 +16,7 @@ import dev.queencell.broker.writer.MessageClock;
 import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.Writer;
 import java.sql.SQLException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -46,14 +41,15 @@ final class TermLoader {
     this.config = config;
   }
 
-  /** Loads; the writers' threads are not started yet. */
+  /** Loads; the writer's thread is not started yet. */
   Ownership load(long epoch, EngineCounters counters) throws SQLException {
     try (var connection = database.open("loader")) {
       var loader = new StateLoader(connection);
       var ids = loader.highestIds();
-      term = new Term(epoch, database, counters, ids);
-      openWriters(epoch, ids.createdAtMicros());
-      retention = Retention.open(term, database, config.retention(), clock(ids.createdAtMicros()));
+      term = new Term(epoch, database, counters, ids, config);
+      retention =
+          Retention.open(
+              term, database, config.retention(), MessageClock.behind(ids.createdAtMicros()));
       loader.queues(this::add);
       loader.groups(
           row -> {
@@ -64,8 +60,7 @@ final class TermLoader {
               groups.put(row.id(), group);
             }
           });
-      var checkpoint = loader.checkpoint(config.writers());
-      loader.partitions(checkpoint, this::add);
+      loader.partitions(this::add);
       loader.cursors(Limits.LEASE_SECONDS_MAX * 1_000L, this::add);
       loader.deadLetters(
           row -> {
@@ -75,15 +70,11 @@ final class TermLoader {
             }
           });
       loader.end();
-      if (!checkpoint.settled()) {
-        StateLoader.settle(
-            term.writers().getFirst().journal().connection(), config.writers(), checkpoint);
-      }
       placeMissingCursors();
       return new Ownership(term, retention, carried);
     } catch (SQLException | RuntimeException e) {
       if (term != null) {
-        term.writers().forEach(writer -> writer.journal().close());
+        term.writer.journal().close();
       }
       if (retention != null) {
         retention.close();
@@ -92,30 +83,8 @@ final class TermLoader {
     }
   }
 
-  private void openWriters(long epoch, long newestMicros) throws SQLException {
-    var writers = new ArrayList<Writer>();
-    // One instant for all: writers that read the time apart would differ by what opening them
-    // takes.
-    long wallMicros = wallMicros();
-    long nanoTime = System.nanoTime();
-    for (int number = 0; number < config.writers(); number++) {
-      var clock = new MessageClock(wallMicros, newestMicros, nanoTime);
-      var journal = Journal.open(database, number, epoch, config.watch());
-      writers.add(new Writer(number, term, journal, clock, config));
-      term.setWriters(writers);
-    }
-  }
-
-  private static MessageClock clock(long newestMicros) {
-    return new MessageClock(wallMicros(), newestMicros, System.nanoTime());
-  }
-
-  private static long wallMicros() {
-    return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
-  }
-
   private void add(QueueRow row) {
-    var writer = term.writerOf(row.tenant(), row.name());
+
     var queue =
         new Queue(
             row.id(),
@@ -124,14 +93,13 @@ final class TermLoader {
             row.task(),
             OptionsJson.read(row.optionsJson()),
             row.createdAtMicros(),
-            writer.number,
             term.counters.tenants.of(row.tenant()));
     queue.mayBeIn(row.bucketMax(), row.hashBucketMax());
     queue.awaited = row.awaited();
     if (queue.awaited) {
-      writer.directory.awaited.add(queue);
+      term.writer.directory.awaited.add(queue);
     } else {
-      writer.directory.add(queue);
+      term.writer.directory.add(queue);
     }
     queues.put(row.id(), queue);
   }
@@ -141,12 +109,12 @@ final class TermLoader {
     if (queue != null) {
       var partition =
           new Partition(queue, row.id(), row.name(), row.createdAtMicros(), row.contents());
-      term.writerOf(queue).directory.add(queue, partition);
-      term.writerOf(queue).expiry.watch(partition);
+      term.writer.directory.add(queue, partition);
+      term.writer.expiry.watch(partition);
       partitions.put(row.id(), partition);
       if (row.rolledForward()) {
         // Its next offset came from segments that the next checkpoint's mark will cover.
-        term.writerOf(queue).commit.checkpointDue(partition);
+        term.writer.commit.checkpointDue(partition);
       }
     }
   }
@@ -168,7 +136,7 @@ final class TermLoader {
               new UUID(row.leaseHigh(), row.leaseLow()),
               row.leaseEnd(),
               System.nanoTime() + row.leaseMs() * 1_000_000);
-      term.writerOf(group.queue).delivery.leases().watch(cursor);
+      term.writer.delivery.leases().watch(cursor);
     }
   }
 
@@ -181,7 +149,7 @@ final class TermLoader {
           cursor = partition.addCursor(group, partition.firstOffset - 1);
         }
         if (cursor != null) {
-          term.writerOf(group.queue).delivery.ready(cursor);
+          term.writer.delivery.ready(cursor);
         }
       }
     }

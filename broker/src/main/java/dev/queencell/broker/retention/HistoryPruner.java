@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes history that is older than it is kept, beside the writers and in small batches: at most
- * once an hour, when a writer has just written some, so that an idle cell does nothing. What it
+ * Deletes history that is older than it is kept, beside the writer and in small batches: at most
+ * once an hour, when the writer has just written some, so that an idle cell does nothing. What it
  * deletes nobody writes any more, so that it needs no fence. Thread-safe.
  */
 final class HistoryPruner {

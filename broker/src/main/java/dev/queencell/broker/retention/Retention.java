@@ -9,7 +9,6 @@ import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.RetentionDue;
 import dev.queencell.broker.writer.RetentionDue.Dead;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;
 import java.sql.Connection;
@@ -21,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes away what nobody is to keep, beside the writers: reads for them what has become too old,
- * deletes what they have given up, empties slots of the rings, and cleans up after partitions that
- * are gone. One thread and one session of its own, inside the fence like a journal's, so that a
- * deposed owner deletes nothing; every statement is bounded, so that it never holds anybody up.
+ * Takes away what nobody is to keep, beside the writer: reads for it what has become too old,
+ * deletes what it has given up, empties slots of the rings, and cleans up after partitions that are
+ * gone. One thread and one session of its own, inside the fence like a journal's, so that a deposed
+ * owner deletes nothing; every statement is bounded, so that it never holds anybody up.
  *
- * <p>It deletes only what is dead by what is durable: rows below the first offset that a writer has
- * committed, rows of partitions that are gone. So a crash at any moment leaves at worst dead rows,
- * and those are found again.
+ * <p>It deletes only what is dead by what is durable: rows below the first offset that the writer
+ * has committed, rows of partitions that are gone. So a crash at any moment leaves at worst dead
+ * rows, and those are found again.
  */
 public final class Retention implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -72,7 +71,7 @@ public final class Retention implements Runnable {
     this.pruner = new HistoryPruner(database);
   }
 
-  /** Opens the session of a term that is being loaded, and tells its writers where to write. */
+  /** Opens the session of a term that is being loaded, and tells the writer where to write. */
   public static Retention open(
       Term term, Database database, RetentionConfig config, MessageClock clock)
       throws SQLException {
@@ -134,11 +133,9 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    for (var writer : term.writers()) {
-      while (!isClosing(0) && writer.expiry.nextMicros() <= slots.nowMicros()) {
-        if (!expire(store, writer)) {
-          break;
-        }
+    while (!isClosing(0) && term.writer.expiry.nextMicros() <= slots.nowMicros()) {
+      if (!expire(store)) {
+        break;
       }
     }
     if (System.nanoTime() - nextCleanupNanos >= 0) {
@@ -160,22 +157,21 @@ public final class Retention implements Runnable {
     }
   }
 
-  /** Takes away what is due of some partitions of a writer; false when there were none. */
-  private boolean expire(RetentionStore store, Writer writer)
-      throws SQLException, InterruptedException {
-    var due = on(writer, l -> l.expiry.take(PARTITIONS_MAX));
+  /** Takes away what is due of some partitions; false when there were none. */
+  private boolean expire(RetentionStore store) throws SQLException, InterruptedException {
+    var due = onWriter(writer -> writer.expiry.take(PARTITIONS_MAX));
     if (due.isEmpty()) {
       return false;
     }
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var heads = store.heads(due.stream().map(RetentionDue::start).toList(), headsMax);
-      var dead = on(writer, l -> l.expiry.expire(due, heads));
+      var dead = onWriter(writer -> writer.expiry.expire(due, heads));
       sweep(store, dead.stream().map(Dead::start).toList());
-      on(writer, l -> l.expiry.swept(dead));
+      onWriter(writer -> writer.expiry.swept(dead));
       return true;
     } catch (SQLException e) {
-      on(writer, l -> l.expiry.putBack(due));
+      onWriter(writer -> writer.expiry.putBack(due));
       throw e;
     }
   }
@@ -190,18 +186,16 @@ public final class Retention implements Runnable {
   }
 
   private void cleanUp(RetentionStore store) throws SQLException {
-    for (var writer : term.writers()) {
-      if (writer.expiry.unusedWaits()) {
-        var unused = on(writer, l -> l.expiry.takeUnused(config.batchSize()));
-        var ids = unused.stream().map(partition -> partition.id).toList();
-        try {
-          var kept = store.withDeadLetters(ids);
-          int removed = on(writer, l -> l.expiry.removeUnused(unused, kept));
-          LOG.info("removed {} partitions that were empty and unused", removed);
-        } catch (SQLException e) {
-          on(writer, l -> l.expiry.putBack(unused));
-          throw e;
-        }
+    if (term.writer.expiry.unusedWaits()) {
+      var unused = onWriter(writer -> writer.expiry.takeUnused(config.batchSize()));
+      var ids = unused.stream().map(partition -> partition.id).toList();
+      try {
+        var kept = store.withDeadLetters(ids);
+        int removed = onWriter(writer -> writer.expiry.removeUnused(unused, kept));
+        LOG.info("removed {} partitions that were empty and unused", removed);
+      } catch (SQLException e) {
+        onWriter(writer -> writer.expiry.putBack(unused));
+        throw e;
       }
     }
   }
@@ -223,15 +217,9 @@ public final class Retention implements Runnable {
     return true;
   }
 
-  private <T> T on(Writer writer, WriterTask.Body<T> body) {
-    return on(term, writer, body);
-  }
-
-  /** Runs on a writer; returns after what it changed is durable. */
-  static <T> T on(Term term, Writer writer, WriterTask.Body<T> body) {
-    var task = new WriterTask<>(null, body);
-    term.post(writer, task);
-    return WriterCalls.joined(task.future);
+  /** Runs on the writer; returns after what it changed is durable. */
+  private <T> T onWriter(WriterTask.Body<T> body) {
+    return WriterCalls.joined(term.ask(null, body));
   }
 
   /** Ends what is under way. */

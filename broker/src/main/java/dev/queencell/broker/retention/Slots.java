@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Ring.Kind;
 import dev.queencell.broker.writer.MessageClock;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns the rings: has the writers write to the next slot when the current one has had its period,
+ * Turns the rings: has the writer write to the next slot when the current one has had its period,
  * and empties those in which nothing is wanted any more. A slot is emptied only when the database
  * says of every partition in it that it is gone or begins behind it; a slot of transaction keys,
  * when it is older than any window that its ring is for. What must outlive its slot is moved on,
@@ -59,7 +60,7 @@ final class Slots {
     return clock.stamp(System.nanoTime());
   }
 
-  /** Finds out which slots are in use, and tells the writers, which do not run yet. */
+  /** Finds out which slots are in use, and tells the writer, which does not run yet. */
   void load(Connection connection) throws SQLException {
     var store = new SlotStore(connection);
     for (var kind : Kind.values()) {
@@ -94,12 +95,9 @@ final class Slots {
       open(store, ring);
     }
     short current = open.get(ring).bucket();
-    boolean used = store.isUsed(ring.kind(), current);
-    for (var writer : term.writers()) {
-      writer.buckets.moveOn(ring, current);
-      if (used) {
-        writer.buckets.bucket(ring);
-      }
+    term.writer.buckets.moveOn(ring, current);
+    if (store.isUsed(ring.kind(), current)) {
+      term.writer.buckets.bucket(ring);
     }
   }
 
@@ -140,38 +138,28 @@ final class Slots {
       return;
     }
     var before = open.get(ring);
-    // Until every writer has moved on, nobody knows how new what is in it may be.
+    // Until the writer has moved on, nobody knows how new what is in it may be.
     var waiting = new Closed(before.bucket(), Long.MAX_VALUE);
     closed.get(ring).add(waiting);
     store.close(ring.kind(), before.bucket(), Long.MAX_VALUE);
     open(store, ring);
     short next = open.get(ring).bucket();
-    long newest = 0;
-    for (var writer : term.writers()) {
-      // What went to the slot before is durable when this returns, and older than what it returns.
-      newest =
-          Math.max(
-              newest,
-              Retention.on(
-                  term,
-                  writer,
-                  l -> {
-                    l.buckets.moveOn(ring, next);
-                    return l.commit.createdAtMicros();
-                  }));
-    }
+    // What went to the slot before is durable when this returns, and older than what it returns.
+    long newest =
+        WriterCalls.joined(
+            term.ask(
+                null,
+                writer -> {
+                  writer.buckets.moveOn(ring, next);
+                  return writer.commit.createdAtMicros();
+                }));
     store.close(ring.kind(), before.bucket(), newest);
     closed.get(ring).remove(waiting);
     closed.get(ring).add(new Closed(before.bucket(), newest));
   }
 
   private boolean isWritten(Ring ring) {
-    for (var writer : term.writers()) {
-      if (Retention.on(term, writer, l -> l.buckets.isWritten(ring))) {
-        return true;
-      }
-    }
-    return false;
+    return WriterCalls.joined(term.ask(null, writer -> writer.buckets.isWritten(ring)));
   }
 
   private void empty(SlotStore store, Ring ring, long now) throws SQLException {

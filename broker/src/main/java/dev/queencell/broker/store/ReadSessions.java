@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A few sessions for reads that people ask for: they run on the request's own thread, beside the
- * writers, and at most {@link #SESSIONS_MAX} at a time, so that they can neither hold a writer up
+ * writer, and at most {@link #SESSIONS_MAX} at a time, so that they can neither hold the writer up
  * nor take PostgreSQL away from it. Every read has a time limit. Sessions are opened when they are
  * first needed and kept. Thread-safe.
  */

@@ -84,46 +84,20 @@ public final class StateLoader {
                     row.getLong(9))));
   }
 
-  /**
-   * How far checkpoints reach.
-   *
-   * @param createdAtMicros what was written before is in the partitions' rows
-   * @param settled there is a mark for each writer, and no other
-   */
-  public record Checkpoint(long createdAtMicros, boolean settled) {}
-
-  /** How far the checkpoints of so many writers reach. */
-  public Checkpoint checkpoint(int writers) throws SQLException {
-    try (var query = connection.prepareStatement(Sql.read(StateLoader.class, "load_checkpoint"))) {
-      query.setInt(1, writers);
-      try (var row = query.executeQuery()) {
-        row.next();
-        return new Checkpoint(row.getLong(1), row.getBoolean(2));
-      }
-    }
-  }
-
-  /**
-   * Gives each of so many writers the same mark; after a load by it, and before they write.
-   *
-   * @param fenced a session of the owner that has loaded
-   */
-  public static void settle(Connection fenced, int writers, Checkpoint reached)
-      throws SQLException {
-    try (var statement =
-        fenced.prepareStatement(Sql.read(StateLoader.class, "settle_checkpoints"))) {
-      statement.setInt(1, writers);
-      statement.setLong(2, reached.createdAtMicros());
-      statement.setInt(3, writers);
-      statement.execute();
+  /** The instant before which every segment is counted in its partition's row. */
+  private long checkpointMicros() throws SQLException {
+    try (var query = connection.prepareStatement(Sql.read(StateLoader.class, "load_checkpoint"));
+        var row = query.executeQuery()) {
+      row.next();
+      return row.getLong(1);
     }
   }
 
   /** The partitions, each with its next offset as its segments say. */
-  public void partitions(Checkpoint reached, Consumer<PartitionRow> each) throws SQLException {
+  public void partitions(Consumer<PartitionRow> each) throws SQLException {
     rows(
         "load_partitions",
-        query -> query.setLong(1, reached.createdAtMicros()),
+        query -> query.setLong(1, checkpointMicros()),
         row ->
             each.accept(
                 new PartitionRow(

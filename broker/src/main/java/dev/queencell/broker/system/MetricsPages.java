@@ -198,13 +198,13 @@ public final class MetricsPages {
         () -> maintenance.pushSwitch() ? 1 : 0);
   }
 
-  /** What waits for its writer, and how works share commits; what autopilot chooses. */
+  /** What waits for the writer, and how works share commits; what autopilot chooses. */
   private void workMeters() {
     var metering = engine.metering();
     for (var kind : WorkKind.values()) {
       var name = kind.name().toLowerCase(Locale.ROOT);
       Gauge.builder("queen.admission.waiting", metering, m -> m.works(kind).waiting())
-          .description("Works that wait for their commit lane")
+          .description("Works that wait for the writer")
           .tag("lane", name)
           .register(registry);
       of(name, "queen.admission.admitted", "lane", m -> m.works(kind).admitted());

@@ -74,7 +74,7 @@ public final class QueueSeries {
         count, MultiGauge.builder(name).description("In the newest minute").register(registry));
   }
 
-  /** Takes over what the writers have published; the next page shows it. */
+  /** Takes over what the writer has published; the next page shows it. */
   synchronized void show(Metering metering) {
     metering.tenants().forEach(this::show);
     show(metering.deadLetters());

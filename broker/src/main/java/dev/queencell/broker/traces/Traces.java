@@ -8,7 +8,6 @@ import dev.queencell.broker.traces.TraceReader.Place;
 import dev.queencell.broker.traces.TraceReader.StoredTrace;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.WriterTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +19,7 @@ import java.util.UUID;
  * the message and its queue, and are read by the tenant that wrote them only; when their queue is
  * deleted, they can be found by message only. Thread-safe.
  *
- * <p>Writes traces with the shared commit of their queue's writer, or of the first writer when no
- * queue is known; reads them beside the writers.
+ * <p>Writes traces with the shared commit and reads them beside the writer.
  */
 public final class Traces {
   static final int DATA_BYTES_MAX = 256 * 1024;
@@ -91,18 +89,13 @@ public final class Traces {
     if (owned && !known) {
       return Optional.empty();
     }
-    var writer = known ? term.writerOf(queue) : term.writers().getFirst();
-    var task =
-        new WriterTask<Optional<UUID>>(
+    return WriterCalls.joined(
+        term.ask(
             tenant,
-            l -> {
-              if (owned && !queue.partitionsById.containsKey(place.partition())) {
-                return Optional.empty();
-              }
-              return Optional.of(write(l, tenant, trace, known ? queue.id : 0));
-            });
-    term.post(writer, task);
-    return WriterCalls.joined(task.future);
+            writer ->
+                owned && !queue.partitionsById.containsKey(place.partition())
+                    ? Optional.empty()
+                    : Optional.of(write(writer, tenant, trace, known ? queue.id : 0))));
   }
 
   private static UUID write(Writer writer, UUID tenant, NewTrace trace, long queueId) {

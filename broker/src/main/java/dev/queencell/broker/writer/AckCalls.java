@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Brings the acknowledgements of a call to the writers that hold their leases and joins what they
- * answer. Those of one partition and lease are decided together; each of the others for itself.
+ * Brings the acknowledgements of a call to the writer and joins the outcomes. Those of one
+ * partition and lease are decided together; each of the others for itself.
  */
 public final class AckCalls {
   private final WriterCalls calls;
@@ -115,7 +115,7 @@ public final class AckCalls {
       return CompletableFuture.completedFuture(all);
     }
     var work = new AckWork(tenant, group, partitionId, items, counters);
-    term.post(term.writerOf(queue), work);
+    term.post(work);
     return work.future;
   }
 

@@ -146,14 +146,10 @@ final class AckGroup {
     return Step.REFUSED;
   }
 
-  /**
-   * The queue that the partition's id names, if it is this tenant's and on this writer; or null.
-   */
+  /** The queue that the partition's id names, if it is this tenant's and on the writer; or null. */
   Queue queue(Writer writer) {
     var queue = writer.queues.find(partitionId.queue());
-    return queue == null || queue.writer != writer.number || !queue.key.tenant().equals(tenant)
-        ? null
-        : queue;
+    return queue == null || !queue.key.tenant().equals(tenant) ? null : queue;
   }
 
   private Partition partition(Writer writer) {

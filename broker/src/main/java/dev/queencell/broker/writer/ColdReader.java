@@ -20,11 +20,12 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Reads for a writer what is not in its memory, beside it: the writer goes on, and the result comes
- * back as work of its own. A read begins only after the commit that was open when it was asked for,
- * so that it sees everything the writer's memory knew then: what is not found is truly gone.
+ * Reads for the writer what is not in its memory, beside it: the writer goes on, and the result
+ * comes back as work of its own. A read begins only after the commit that was open when it was
+ * asked for, so that it sees everything the writer's memory knew then: what is not found is truly
+ * gone.
  *
- * <p>Asked by the writer's thread; one session and one thread per writer, one read at a time.
+ * <p>Asked by the writer's thread; one session and one thread, one read at a time.
  */
 public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
@@ -45,14 +46,13 @@ public final class ColdReader {
   private volatile Connection connection;
 
   /**
-   * The reader of a writer.
+   * The reader of the writer.
    *
    * @param opener opens its session when it is first needed
    * @param failed ends the term
    * @param later runs something on the writer's thread
    */
   ColdReader(
-      int number,
       Opener opener,
       Consumer<Exception> failed,
       Executor later,
@@ -64,8 +64,7 @@ public final class ColdReader {
     this.cache = cache;
     this.counters = counters;
     this.executor =
-        Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().daemon().name("reader-" + number).factory());
+        Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("reader").factory());
   }
 
   /** Opens a session inside the fence. */

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What is read of one partition's window, beside its writer. The keys behind the index come whole
+ * What is read of one partition's window, beside the writer. The keys behind the index come whole
  * where they are no more than wanted; else the index takes some more of them, and whoever asked
  * asks again. So each key goes into the index once at most, and a read touches no more than it
  * brings.

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The deduplication windows of one writer's partitions under one byte budget. What is not in memory
+ * The deduplication windows of the writer's partitions under one byte budget. What is not in memory
  * is read before whoever asks for it can append. Once in a term a window is read whole, where it
  * fits half of the budget: so a broker that starts anew asks once per partition. Over budget, the
  * window that was used longest ago is forgotten. Where it does not fit, or was forgotten, its keys

@@ -8,9 +8,8 @@ import java.util.function.Consumer;
  * What an engine is made of.
  *
  * @param ownUrl where this broker serves; a standby sends clients to the owner's
- * @param writers threads that decide; each has one session and at most one transaction in flight
- * @param tailCacheBytes recent segments kept unpacked in memory, over all writers
- * @param dedupBytes transaction keys kept in memory, over all writers
+ * @param tailCacheBytes recent segments kept unpacked in memory
+ * @param dedupBytes transaction keys kept in memory
  * @param cipher seals payloads of queues that ask for it
  * @param retention how messages leave
  * @param watch sees every commit
@@ -21,7 +20,6 @@ public record EngineConfig(
     String user,
     String password,
     String ownUrl,
-    int writers,
     long tailCacheBytes,
     long dedupBytes,
     PayloadCipher cipher,
@@ -35,7 +33,6 @@ public record EngineConfig(
       String user,
       String password,
       String ownUrl,
-      int writers,
       long tailCacheBytes,
       long dedupBytes) {
     this(
@@ -43,7 +40,6 @@ public record EngineConfig(
         user,
         password,
         ownUrl,
-        writers,
         tailCacheBytes,
         dedupBytes,
         PayloadCipher.NONE,
@@ -59,7 +55,6 @@ public record EngineConfig(
         user,
         password,
         ownUrl,
-        writers,
         tailCacheBytes,
         dedupBytes,
         other,
@@ -75,7 +70,6 @@ public record EngineConfig(
         user,
         password,
         ownUrl,
-        writers,
         tailCacheBytes,
         dedupBytes,
         cipher,
@@ -91,7 +85,6 @@ public record EngineConfig(
         user,
         password,
         ownUrl,
-        writers,
         tailCacheBytes,
         dedupBytes,
         cipher,
@@ -107,7 +100,6 @@ public record EngineConfig(
         user,
         password,
         ownUrl,
-        writers,
         tailCacheBytes,
         dedupBytes,
         cipher,

@@ -44,7 +44,7 @@ public final class Group {
   /** How often that began in this term: a read that comes late must not pass for the newest. */
   int seedings;
 
-  /** Writers with something to deliver, in turn. May hold some that are not any more. */
+  /** Cursors with something to deliver, in turn. May hold some that are not any more. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
   /** Pops on the whole queue, in order of arrival. */

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.ExtendOutcome;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -7,10 +9,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The live leases of one writer by id: their ends, renewals and returns. One id may cover cursors
- * of many partitions. A queue whose leases are relaxed has them written only when they have reached
- * an age that most never do: an acknowledgement that comes before saves a row and often a commit,
- * and a crash before frees what was leased. Used by the writer's thread.
+ * The live leases by id: their ends, renewals and returns. One id may cover cursors of many
+ * partitions. A queue whose leases are relaxed has them written only when they have reached an age
+ * that most never do: an acknowledgement that comes before saves a row and often a commit, and a
+ * crash before frees what was leased. Used by the writer's thread.
  */
 public final class Leases {
   /** The age at which a relaxed lease is written. */
@@ -94,12 +96,8 @@ public final class Leases {
     return held;
   }
 
-  /**
-   * Moves the ends of a lease on, never back.
-   *
-   * @return the number of leases renewed and what the first of them to end has left; in nanoseconds
-   */
-  public Renewal renew(UUID tenant, UUID leaseId, int seconds) {
+  /** Moves the ends of a lease on, never back. */
+  public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
     long now = System.nanoTime();
     long wished = now + seconds * 1_000_000_000L;
     int renewed = 0;
@@ -116,11 +114,8 @@ public final class Leases {
       renewed++;
       earliest = Math.min(earliest, lease.deadlineNanos - now);
     }
-    return new Renewal(renewed, earliest);
+    return new ExtendOutcome(renewed, renewed == 0 ? null : Instant.now().plusNanos(earliest));
   }
-
-  /** What a renewal did on one writer. */
-  public record Renewal(int renewed, long earliestNanos) {}
 
   /** Ends all leases of a queue that is being deleted. */
   void drop(Queue queue) {

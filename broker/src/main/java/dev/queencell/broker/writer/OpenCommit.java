@@ -30,7 +30,7 @@ public final class OpenCommit {
   private long createdAtMicros;
 
   /**
-   * The first commit of a writer.
+   * The first commit of the writer.
    *
    * @param later runs something with a commit that comes later, when others have had their turn
    */
@@ -145,13 +145,6 @@ public final class OpenCommit {
   /** A queue is going: nothing of it may be written any more. */
   void drop(Queue queue) {
     checkpointDue.removeIf(partition -> partition.queue == queue);
-  }
-
-  /** Takes over what another writer has decided, whose rows are closed. */
-  void takeOver(OpenCommit other) {
-    rows.addAll(other.rows);
-    messagesAppended += other.messagesAppended;
-    other.begin();
   }
 
   /** Begins the next commit. */

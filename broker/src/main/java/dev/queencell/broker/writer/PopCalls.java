@@ -6,10 +6,9 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopTicket;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
- * Brings pops to the writers of the term that serves now, or of the next one, and takes back what
+ * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
  * did not reach its consumer. Thread-safe.
  */
 public final class PopCalls implements PopWork.Door {
@@ -53,14 +52,12 @@ public final class PopCalls implements PopWork.Door {
   }
 
   @Override
-  public void lookAgain(UUID tenant) {
-    postToAll(tenant, writer -> writer.delivery.discovery().touch(tenant));
-  }
-
-  @Override
   public void forget(PopWork pop) {
     pop.leavePlace();
-    postToAll(pop.tenant, writer -> writer.delivery.leave(pop));
+    var term = terms.now();
+    if (term != null) {
+      var _ = term.ask(pop.tenant, writer -> leave(writer, pop));
+    }
   }
 
   @Override
@@ -68,11 +65,7 @@ public final class PopCalls implements PopWork.Door {
     if (leaseId != null) {
       var _ =
           calls.start(
-              pop.tenant,
-              term ->
-                  CompletableFuture.allOf(
-                      WriterCalls.post(term, pop.tenant, writer -> giveBack(writer, pop, leaseId))
-                          .toArray(CompletableFuture[]::new)));
+              pop.tenant, term -> term.ask(pop.tenant, writer -> giveBack(writer, pop, leaseId)));
     }
   }
 
@@ -81,17 +74,8 @@ public final class PopCalls implements PopWork.Door {
     return null;
   }
 
-  /** Tells every writer something; between terms there is nobody to tell. */
-  private void postToAll(UUID tenant, Consumer<Writer> what) {
-    var now = terms.now();
-    if (now != null) {
-      WriterCalls.post(
-          now,
-          tenant,
-          writer -> {
-            what.accept(writer);
-            return null;
-          });
-    }
+  private static Void leave(Writer writer, PopWork pop) {
+    writer.delivery.leave(pop);
+    return null;
   }
 }

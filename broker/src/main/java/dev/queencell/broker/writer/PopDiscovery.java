@@ -13,14 +13,11 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The pops of one writer that name no queue but a namespace or a task. Such a pop waits on every
- * writer; the first that has something takes it. Among the queues that have something for it the
- * higher {@code priority} comes first, and of equal ones that which was served longest ago. Over
- * several writers a {@link PopRanking} finds where the highest is. Used by the writer's thread.
+ * Discovery pops name no queue but a namespace or a task. Among the queues that have something for
+ * such a pop the higher {@code priority} comes first, and of equal ones that which was served
+ * longest ago. Used by the writer's thread.
  */
 public final class PopDiscovery {
-  /** When to look again for a pop that another writer is looking for at this moment. */
-  private static final long LOOK_AGAIN_NANOS = 100_000;
 
   private static final Comparator<Group> BY_RANK =
       Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
@@ -28,14 +25,11 @@ public final class PopDiscovery {
 
   private final PopMatch match;
 
-  /** Who waits, by tenant, each with a timer of its own on this writer; null: without one. */
+  /** Who waits, by tenant, each with a timer of its own; null: without one. */
   private final Map<UUID, Map<PopWork, Timers.Timer>> waiting = new HashMap<>();
 
   /** What the next pass has to look after, of tenants with pops that wait. */
   private final Map<UUID, Due> due = new TreeMap<>();
-
-  /** The priority that this writer said it has, for the ranking of those that wait. */
-  private final Map<PopWork, Integer> announced = new HashMap<>();
 
   private long servings;
 
@@ -113,7 +107,6 @@ public final class PopDiscovery {
     if (pops == null || !pops.containsKey(pop)) {
       return false;
     }
-    announced.remove(pop);
     var timer = pops.remove(pop);
     if (timer != null) {
       timer.cancel();
@@ -181,11 +174,8 @@ public final class PopDiscovery {
   private void look(PopWork pop, long nanoTime) {
     if (pop.take()) {
       serve(pop, nanoTime);
-    } else if (pop.isOver()) {
-      match.leave(pop);
     } else {
-      // Another writer is looking, or was a moment ago.
-      match.timers.at(nanoTime + LOOK_AGAIN_NANOS, () -> look(pop));
+      match.leave(pop);
     }
   }
 
@@ -205,12 +195,6 @@ public final class PopDiscovery {
       }
     }
     candidates.sort(BY_RANK);
-    if (!mayServe(pop, candidates)) {
-      if (!pop.untake()) {
-        match.leave(pop);
-      }
-      return;
-    }
     var serving = new ArrayList<Queue>();
     for (var group : candidates) {
       int before = claims.messages();
@@ -233,28 +217,5 @@ public final class PopDiscovery {
     }
     match.finish(pop, claims);
     match.endIfImpatient(pop, fetching);
-    if (pop.ranking != null && !pop.ranking.wasTried()) {
-      pop.ranking.tried();
-      pop.lookAgain();
-    }
-  }
-
-  /** Whether no other writer has something of a higher priority, as far as its ranking says. */
-  private boolean mayServe(PopWork pop, List<Group> candidates) {
-    if (pop.ranking == null || pop.ranking.wasTried()) {
-      return true;
-    }
-    int priority =
-        candidates.isEmpty() ? PopRanking.NOTHING : candidates.getFirst().queue.options.priority();
-    var said = announced.putIfAbsent(pop, priority);
-    if (said == null && pop.ranking.announce(priority)) {
-      pop.lookAgain();
-    }
-    if (said != null && priority < said && pop.ranking.isBest(said)) {
-      // Others have taken what made it the best.
-      pop.ranking.tried();
-      pop.lookAgain();
-    }
-    return pop.ranking.lets(priority);
   }
 }

@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Brings ready partitions and waiting consumers of one writer together, once per pass: whoever
- * waits longest gets the partitions that have been ready longest. Nothing polls; a push, an
- * acknowledgement, an expired lease or a finished read makes a partition ready, a pop makes a
- * consumer wait, and the pass that follows matches them. Used by the writer's thread.
+ * Brings ready partitions and waiting consumers together, once per pass: whoever waits longest gets
+ * the partitions that have been ready longest. Nothing polls; a push, an acknowledgement, an
+ * expired lease or a finished read makes a partition ready, a pop makes a consumer wait, and the
+ * pass that follows matches them. Used by the writer's thread.
  */
 public final class PopMatch {
   /** So many messages need not wait for the end of a window. */
@@ -363,7 +363,7 @@ public final class PopMatch {
       return;
     }
     leave(pop);
-    if (pop.nothingAnywhere() && pop.take()) {
+    if (pop.take()) {
       pop.serve(pop.nothing());
       countEmpty(pop);
       commit.answer(pop);
@@ -411,7 +411,7 @@ public final class PopMatch {
     }
   }
 
-  /** Everybody who waits on this writer. */
+  /** Everybody who waits for messages. */
   List<PopWork> allParked() {
     var all = new ArrayList<>(discovery.all());
     directory.queues().forEach(queue -> all.addAll(queue.waiting()));

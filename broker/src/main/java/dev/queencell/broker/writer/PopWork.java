@@ -8,12 +8,11 @@ import dev.queencell.broker.engine.WorkKind;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A pop, waiting or served. A discovery pop may wait on several writers; the first one that has
- * something takes it.
+ * A pop, waiting or served. The writer serves it while its client may end or cancel it: one atomic
+ * state decides who was first.
  */
 public final class PopWork extends Work implements PopTicket {
   /** How long before the client's own deadline it is answered. */
@@ -29,9 +28,6 @@ public final class PopWork extends Work implements PopTicket {
     /** Gives it to the term that serves now, or has it wait for the next one. */
     void enter(PopWork pop);
 
-    /** Something has changed for the discovery pops of a tenant. */
-    void lookAgain(UUID tenant);
-
     /** Its consumer went away while it waited. */
     void forget(PopWork pop);
 
@@ -41,7 +37,7 @@ public final class PopWork extends Work implements PopTicket {
 
   private enum State {
     WAITING,
-    /** A writer is looking whether it has something, for the length of that look. */
+    /** The writer is looking whether it has something, for the length of that look. */
     TAKEN,
     SERVED,
     DONE
@@ -52,17 +48,13 @@ public final class PopWork extends Work implements PopTicket {
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
 
-  /** The group it waits in; null for a discovery pop. Set by its writer. */
+  /** The group it waits in; null for a discovery pop. Set by the writer. */
   Group group;
 
   Timers.Timer timer;
 
-  /** Which writer is to serve it first; null: the fastest. */
-  PopRanking ranking;
-
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Door door;
-  private final AtomicInteger writersLeft = new AtomicInteger();
   private volatile boolean cancelled;
 
   /** It was served by a commit of which nobody knows yet whether it happened. */
@@ -80,17 +72,6 @@ public final class PopWork extends Work implements PopTicket {
     this.door = door;
     this.cameNanos = nanoTime;
     this.deadlineNanos = nanoTime + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
-  }
-
-  /**
-   * A term has taken it.
-   *
-   * @param writers that may have something for it
-   * @param ranked whether they may differ in priority
-   */
-  void enter(int writers, boolean ranked) {
-    writersLeft.set(writers);
-    ranking = writers > 1 && ranked ? new PopRanking(writers) : null;
   }
 
   /**
@@ -193,18 +174,13 @@ public final class PopWork extends Work implements PopTicket {
         : new PopResult(null, List.of(), policy, 0);
   }
 
-  /** Has every writer look at it once more. */
-  void lookAgain() {
-    door.lookAgain(tenant);
-  }
-
   /** Whether it is served or at its end. */
   boolean isOver() {
     var now = state.get();
     return now == State.SERVED || now == State.DONE;
   }
 
-  /** Claims the right to serve it; false when another writer or its end was faster. */
+  /** Claims the right to serve it; false when its end was faster. */
   boolean take() {
     return state.compareAndSet(State.WAITING, State.TAKEN);
   }
@@ -217,11 +193,6 @@ public final class PopWork extends Work implements PopTicket {
       return false;
     }
     return !cancelled || !state.compareAndSet(State.WAITING, State.DONE);
-  }
-
-  /** One writer has nothing for it; true when no other writer may still have something. */
-  boolean nothingAnywhere() {
-    return writersLeft.decrementAndGet() == 0;
   }
 
   /** Serves it with the commit that is being filled. */

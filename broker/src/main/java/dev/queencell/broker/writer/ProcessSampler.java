@@ -5,8 +5,9 @@ import dev.queencell.broker.store.Rows.CellMinuteRow;
 import java.util.function.IntSupplier;
 
 /**
- * Takes one sample of what the process uses for a minute in which a writer writes anyway: an idle
- * cell has no samples, and needs none. Thread-safe; one per term.
+ * Takes one sample of what the process uses for a minute in which the writer writes anyway: an idle
+ * cell has no samples, and needs none. Used by the writer's thread; {@link #minute()} is for
+ * everybody.
  */
 public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;
@@ -27,8 +28,8 @@ public final class ProcessSampler {
     this.cpuMicros = cpuMicros();
   }
 
-  /** The sample of a minute, for whoever asks first; null for all others. */
-  synchronized CellMinuteRow take(int newMinute) {
+  /** The sample of a minute; null when it was taken before. */
+  CellMinuteRow take(int newMinute) {
     if (newMinute <= minute) {
       return null;
     }
@@ -48,7 +49,7 @@ public final class ProcessSampler {
         ProcessUse.uptimeMs() / 1_000);
   }
 
-  /** The newest minute in which a writer has written its counts; 0 for none. */
+  /** The newest minute in which the writer has written its counts; 0 for none. */
   public int minute() {
     return minute;
   }

@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Appends the items of one request that belong to one writer.
+ * Appends the items of one request.
  *
  * <p>Deduplication, exact within (partition, window), in the order of the items: against the
  * request's own earlier items always, against the window when the queue has one. Where memory does

@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A queue in memory: its options, partitions and groups. Belongs to one writer, and only that
- * writer's thread touches it; identity and tenant are fixed and may be read anywhere.
+ * A queue in memory: its options, partitions and groups. Only the writer's thread touches it;
+ * identity and tenant are fixed and may be read anywhere.
  */
 public final class Queue {
   /** Identity: never the name alone. */
@@ -22,9 +22,6 @@ public final class Queue {
 
   public final long id;
   public final Key key;
-
-  /** The number of its writer. */
-  public final int writer;
 
   public final Map<String, Partition> partitions = new HashMap<>();
   public final Map<Long, Partition> partitionsById = new HashMap<>();
@@ -42,7 +39,7 @@ public final class Queue {
 
   final QueueSize size = new QueueSize(this);
 
-  /** When it last had something for a discovery pop, by its writer's count of servings. */
+  /** When it last had something for a discovery pop, by the writer's count of servings. */
   long served;
 
   /** What the options say about how long messages stay. */
@@ -74,7 +71,6 @@ public final class Queue {
       String task,
       QueueOptions options,
       long createdAtMicros,
-      int writer,
       TenantMeters.Counters meters) {
     this.id = id;
     this.key = key;
@@ -82,7 +78,7 @@ public final class Queue {
     this.task = task;
     change(options);
     this.createdAtMicros = createdAtMicros;
-    this.writer = writer;
+
     this.meters = meters;
   }
 

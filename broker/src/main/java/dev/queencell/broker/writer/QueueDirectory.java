@@ -18,11 +18,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The queues of one writer, with their partitions and groups, by name and number. What does not
- * exist is created here, in memory and in the open commit at once. Used by the writer's thread.
+ * The queues, with their partitions and groups, by name and number. What does not exist is created
+ * here, in memory and in the open commit at once. Used by the writer's thread.
  */
 public final class QueueDirectory {
-  private final int writer;
   private final TermQueues all;
   private final OpenCommit commit;
   private final QueueMinutes history;
@@ -35,9 +34,8 @@ public final class QueueDirectory {
 
   private long partitionCount;
 
-  QueueDirectory(
-      int writer, TermQueues all, OpenCommit commit, QueueMinutes history, TenantMeters tenants) {
-    this.writer = writer;
+  QueueDirectory(TermQueues all, OpenCommit commit, QueueMinutes history, TenantMeters tenants) {
+
     this.all = all;
     this.commit = commit;
     this.history = history;
@@ -147,13 +145,12 @@ public final class QueueDirectory {
         task,
         options,
         commit.createdAtMicros(),
-        writer,
         tenants.of(key.tenant()));
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
   void write(Queue queue) {
-    all.rank(queue);
+
     commit
         .rows()
         .queue(

@@ -13,10 +13,10 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * What happens to the queues of one writer, counted per queue and minute as it is decided: an
- * array's element per event, no lock, no row looked at twice. The first event of a minute sets a
- * timer; when the minute is over, the counts of all queues that had any go into the open commit in
- * one statement. So an idle writer writes nothing, and a busy one writes once a minute.
+ * What happens to the queues, counted per queue and minute as it is decided: an array's element per
+ * event, no lock, no row looked at twice. The first event of a minute sets a timer; when the minute
+ * is over, the counts of all queues that had any go into the open commit in one statement. So an
+ * idle writer writes nothing, and a busy one writes once a minute.
  *
  * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
  */

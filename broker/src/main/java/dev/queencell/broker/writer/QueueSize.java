@@ -4,8 +4,8 @@ package dev.queencell.broker.writer;
  * How many messages a queue holds that some group has yet to complete, for {@code maxSize}: behind
  * the slowest cursor of each partition, or all that are kept where no group reads. Pushes count up;
  * what acknowledgements and retention take away is seen when the count has reached the limit and is
- * taken anew, which a writer spends no more than a small part of its time on. So the count is never
- * too low, and a moment too high at most. Used by the writer's thread.
+ * taken anew, which the writer spends no more than a small part of its time on. So the count is
+ * never too low, and a moment too high at most. Used by the writer's thread.
  */
 final class QueueSize {
   /** A count is taken anew after so many times what the last one took. */

@@ -14,7 +14,7 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What management asks of a queue, run on its writer. Counts come from watermarks: their cost
+ * What management asks of a queue, run on the writer. Counts come from watermarks: their cost
  * follows the number of partitions, never the number of messages.
  */
 public final class QueueTasks {
@@ -65,13 +65,9 @@ public final class QueueTasks {
   }
 
   public static List<QueueView> views(Writer writer, UUID tenant) {
-    var views = new ArrayList<QueueView>();
-    for (var queue : writer.directory.queues()) {
-      if (queue.key.tenant().equals(tenant)) {
-        views.add(view(queue, null, false));
-      }
-    }
-    return views;
+    return writer.directory.queuesOf(tenant).stream()
+        .map(queue -> view(queue, null, false))
+        .toList();
   }
 
   public static Optional<QueueView> detail(

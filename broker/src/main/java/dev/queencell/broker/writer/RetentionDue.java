@@ -10,7 +10,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 
 /**
- * What of a writer's partitions has become too old, by the age of the oldest segment of each. A
+ * What of the writer's partitions has become too old, by the age of the oldest segment of each. A
  * partition stands here when something of it can become due; nothing is looked for in any other.
  * One whose old segments wait for a slow group stands here again when that group has completed
  * something.

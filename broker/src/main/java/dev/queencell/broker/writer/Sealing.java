@@ -10,7 +10,7 @@ import dev.queencell.broker.store.Slice;
  * Encryption at rest as a queue asks for it. A queue that asks for it while no key is loaded takes
  * nothing: a payload that was to be sealed is never stored in plain text.
  *
- * <p>Whoever appends on a writer asks {@link #refusal} first; {@link Writer#append} seals.
+ * <p>Whoever appends on the writer asks {@link #refusal} first; {@link Writer#append} seals.
  */
 public final class Sealing {
   private static final String NO_KEY =

@@ -4,7 +4,7 @@ import dev.queencell.broker.store.Ring;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Which slot of each ring a writer writes to. Used by the writer's thread. */
+/** Which slot of each ring the writer writes to. Used by the writer's thread. */
 public final class TableSlots {
   private final Map<Ring, Current> slots = new EnumMap<>(Ring.class);
 

@@ -3,8 +3,8 @@ package dev.queencell.broker.writer;
 import java.util.PriorityQueue;
 
 /**
- * What a writer must do at an instant though nobody asks: end parked pops and leases, show delayed
- * messages. Monotonic time. Used by one thread.
+ * What the writer must do at an instant though nobody asks: end parked pops and leases, show
+ * delayed messages. Monotonic time. Used by one thread.
  */
 final class Timers {
   /** Fewer cancelled entries than this are not worth a sweep. */

@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.WorkKind;
 import java.util.UUID;
 
 /**
- * One request's work on one writer, which decides it and answers it after the commit that makes it
+ * One request's work on the writer, which decides it and answers it after the commit that makes it
  * durable; or refuses it when the ownership ends before.
  */
 public abstract class Work {
@@ -14,7 +14,7 @@ public abstract class Work {
   /** Commits that it was in and that PostgreSQL refused. */
   public int strikes;
 
-  /** When it came to its writer's inbox. */
+  /** When it came to the writer's inbox. */
   long arrivedNanos;
 
   Work(UUID tenant) {

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * How works come in and how they share commits, by kind, since the start of the process: what waits
- * for its writer and for how long, and how much one commit carries. Thread-safe.
+ * for the writer and for how long, and how much one commit carries. Thread-safe.
  */
 public final class WorkMeters {
   private final Map<WorkKind, Counters> byKind = new EnumMap<>(WorkKind.class);
@@ -36,7 +36,7 @@ public final class WorkMeters {
     }
   }
 
-  /** A work waits for its writer from here on. */
+  /** A work waits for the writer from here on. */
   void arrived(Work work) {
     work.arrivedNanos = System.nanoTime();
     byKind.get(work.kind()).arrived.increment();

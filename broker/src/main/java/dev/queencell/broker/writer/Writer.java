@@ -18,8 +18,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * One thread that owns a share of the queues, decides everything about them in memory, and makes
- * its decisions durable with one transaction at a time.
+ * The thread that owns all queues, decides everything about them in memory, and makes its decisions
+ * durable with one transaction at a time.
  *
  * <p>The loop: gather what waits; let each piece of work decide; seal the new segments; hand ready
  * partitions to waiting consumers; write one commit; answer everybody it carried. So a lone request
@@ -34,10 +34,8 @@ public final class Writer {
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
-  public final int number;
   public final Inbox inbox;
 
-  /** The queues of all writers of the term. */
   public final TermQueues queues;
 
   public final OpenCommit commit;
@@ -49,7 +47,6 @@ public final class Writer {
   public final TableSlots buckets = new TableSlots();
   final DedupWindows dedup;
 
-  private final Term term;
   private final Journal journal;
   private final MessageClock clock;
   private final TailCache cache;
@@ -66,15 +63,12 @@ public final class Writer {
   private final Set<Work> held = new HashSet<>();
   private final List<Partition> opened = new ArrayList<>();
   private long nextCheckpointNanos;
-  private boolean markDue;
-  private volatile long markMicros;
   private volatile boolean stopping;
   private volatile long cacheBytes;
   private volatile long partitionCount;
 
-  public Writer(int number, Term term, Journal journal, MessageClock clock, EngineConfig config) {
-    this.number = number;
-    this.term = term;
+  Writer(Term term, Journal journal, MessageClock clock, EngineConfig config) {
+
     this.journal = journal;
     this.clock = clock;
     this.counters = term.counters;
@@ -83,19 +77,11 @@ public final class Writer {
     this.inbox = new Inbox(counters.works);
     this.commit = new OpenCommit(new Sealing(config.cipher()), this::later);
     this.history = new QueueMinutes(commit, timers, term.sampler);
-    this.directory = new QueueDirectory(number, queues, commit, history, counters.tenants);
-    this.cache =
-        new TailCache(config.tailCacheBytes() / config.writers(), directory::partitionCount);
-    this.reader =
-        new ColdReader(
-            number,
-            () -> term.openReader(number),
-            failure -> term.readFailed(number, failure),
-            this::later,
-            cache,
-            counters);
+    this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
+    this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
+    this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
     this.delivery = new PopMatch(commit, timers, reader, directory, history, counters);
-    this.dedup = new DedupWindows(commit, reader, config.dedupBytes() / config.writers());
+    this.dedup = new DedupWindows(commit, reader, config.dedupBytes());
     this.expiry = new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
   }
 
@@ -167,7 +153,8 @@ public final class Writer {
 
   /** Writes the open commit, if there is anything in it, and answers what it carried. */
   public void flush(long nanoTime) throws SQLException {
-    close(nanoTime);
+    sealSegments();
+    commit.closeCursors(nanoTime, expiry::completed);
     addCheckpoint(nanoTime);
     commit.closeContents();
     if (!commit.rows().isEmpty()) {
@@ -189,26 +176,6 @@ public final class Writer {
       commit.answers().clear();
       answering.accept(() -> answered.forEach(Work::answer));
     }
-  }
-
-  /**
-   * Writes, with this writer's commit, also what other writers have decided, and answers what it
-   * carried. The other writers stand still.
-   */
-  void flushFor(List<Writer> writers) throws SQLException {
-    long now = System.nanoTime();
-    for (var other : writers) {
-      if (other != this) {
-        other.close(now);
-        commit.takeOver(other.commit);
-      }
-    }
-    flush(now);
-  }
-
-  private void close(long nanoTime) {
-    sealSegments();
-    commit.closeCursors(nanoTime, expiry::completed);
   }
 
   private void sealSegments() {
@@ -280,32 +247,14 @@ public final class Writer {
   }
 
   private void addCheckpoint(long nanoTime) {
-    if (isCheckpointDue() && nanoTime - nextCheckpointNanos >= 0 && commit.checkpoint()) {
+    if (commit.isCheckpointDue() && nanoTime - nextCheckpointNanos >= 0 && commit.checkpoint()) {
       commit.rows().checkpoint(commit.createdAtMicros() + 1);
-      markDue = false;
-      markMicros = commit.createdAtMicros();
-      term.marked(this);
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
   }
 
-  private boolean isCheckpointDue() {
-    return markDue || commit.isCheckpointDue();
-  }
-
-  /** Has the next commit say how far the checkpoint reaches, though nothing may have changed. */
-  boolean mark() {
-    markDue = true;
-    return true;
-  }
-
-  /** How far this writer's checkpoint reaches, as of its last commit; 0: none in this term. */
-  long markMicros() {
-    return markMicros;
-  }
-
   private long untilCheckpointNanos(long nanoTime) {
-    return isCheckpointDue()
+    return commit.isCheckpointDue()
         ? Math.clamp(nextCheckpointNanos - nanoTime, 0, WAIT_NANOS_MAX)
         : WAIT_NANOS_MAX;
   }
@@ -358,7 +307,7 @@ public final class Writer {
     dedup.load(partition, keys, work, () -> resume(work));
   }
 
-  /** All that waits on this writer, for a read or for messages; after its thread has ended. */
+  /** All that waits on the writer, for a read or for messages; after its thread has ended. */
   public List<Work> waiting() {
     var waiting = new ArrayList<Work>(held);
     for (var pop : delivery.allParked()) {

@@ -4,8 +4,6 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -14,10 +12,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * Brings a request's thread to the writers and back: runs a function on the writer of a queue, or
- * on every writer, and waits until what it changed is durable. Between terms it waits for the next
- * one, and what a term ended before doing is done by the next. Every part of the engine that is
- * asked from outside is built on this. Thread-safe.
+ * Brings a request's thread to the writer and back: runs a function on the writer's thread and
+ * waits until what it changed is durable. Between terms it waits for the next one, and what a term
+ * ended before doing is done by the next. Every part of the engine that is asked from outside is
+ * built on this. Thread-safe.
  */
 public final class WriterCalls {
   static final AnswerTimeouts PATIENCE = new AnswerTimeouts();
@@ -37,7 +35,7 @@ public final class WriterCalls {
   }
 
   /**
-   * Reads on the request's thread, beside the writers. A database that is away makes the engine
+   * Reads on the request's thread, beside the writer. A database that is away makes the engine
    * unavailable; a read that fails otherwise is a fault.
    */
   public <T> T read(ReadSessions.Reading<T> reading) {
@@ -97,40 +95,9 @@ public final class WriterCalls {
                 : CompletableFuture.failedFuture(cause(failure)));
   }
 
-  /** Runs on the writer that owns a queue, whether the queue exists or not. */
-  public <T> T onQueue(UUID tenant, String queue, WriterTask.Body<T> body) {
-    return joined(
-        start(
-            tenant,
-            term -> {
-              var task = new WriterTask<>(tenant, body);
-              term.post(term.writerOf(tenant, queue), task);
-              return task.future;
-            }));
-  }
-
-  /** Runs on every writer; one value per writer. What is repeated must do no harm. */
-  public <T> List<T> onEvery(UUID tenant, WriterTask.Body<T> body) {
-    return joined(
-        start(
-            tenant,
-            term -> {
-              var parts = post(term, tenant, body);
-              return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-                  .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
-            }));
-  }
-
-  /** Has every writer of a term run a function, without waiting. */
-  public static <T> List<CompletableFuture<T>> post(
-      Term term, UUID tenant, WriterTask.Body<T> body) {
-    var futures = new ArrayList<CompletableFuture<T>>();
-    for (var writer : term.writers()) {
-      var task = new WriterTask<>(tenant, body);
-      futures.add(task.future);
-      term.post(writer, task);
-    }
-    return futures;
+  /** Runs a function on the writer's thread, in a tenant's turn. */
+  public <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
+    return joined(start(tenant, term -> term.ask(tenant, body)));
   }
 
   /**

@@ -7,7 +7,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs a function on a writer's thread and gives its value once what it changed is durable.
+ * Runs a function on the writer's thread and gives its value once what it changed is durable.
  *
  * @param <T> of the value
  */
@@ -20,11 +20,11 @@ public final class WriterTask<T> extends WriterWork {
   /** The writer's own tasks take turns as a tenant of their own. */
   private static final UUID HOUSE = new UUID(0, 0);
 
-  public final CompletableFuture<T> future = new CompletableFuture<>();
+  final CompletableFuture<T> future = new CompletableFuture<>();
   private final Body<T> body;
   private T value;
 
-  public WriterTask(UUID tenant, Body<T> body) {
+  WriterTask(UUID tenant, Body<T> body) {
     super(tenant == null ? HOUSE : tenant);
     this.body = body;
   }

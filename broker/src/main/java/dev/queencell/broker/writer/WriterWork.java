@@ -3,7 +3,7 @@ package dev.queencell.broker.writer;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** Work that decides for itself on the memory of its writer. */
+/** Work that decides for itself on the memory of the writer. */
 public abstract class WriterWork extends Work {
   WriterWork(UUID tenant) {
     super(tenant);

@@ -1,6 +1,3 @@
--- Before which instant every segment is counted in partitions.next_offset, and whether the marks are those of the
--- lanes there are. A lane without a mark may have segments of any age.
-SELECT CASE WHEN count(*) FILTER (WHERE lane < n.lanes) = n.lanes THEN min(created_at_micros) ELSE 0 END,
-  count(*) = n.lanes AND count(*) FILTER (WHERE lane < n.lanes) = n.lanes
-FROM (SELECT ?::integer AS lanes) n LEFT JOIN queen.checkpoints ON true
-GROUP BY n.lanes
+-- Before which instant every segment is counted in partitions.next_offset. Format 1 may hold several marks, of which
+-- the oldest counts; without a mark segments may be of any age.
+SELECT coalesce(min(created_at_micros), 0) FROM queen.checkpoints

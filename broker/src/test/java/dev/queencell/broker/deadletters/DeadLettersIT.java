@@ -126,7 +126,6 @@ class DeadLettersIT {
   @Test
   void aReplayGoesWhereverItIsSent() {
     for (int i = 0; i < 6; i++) {
-      // Of these queues some are on the other lane.
       var id = letter("p" + i, "bad" + i);
       var target = queue + ".elsewhere" + i;
       var answer = replay(id, "{\"queue\":\"  " + target + " \",\"partition\":\"new\"}");

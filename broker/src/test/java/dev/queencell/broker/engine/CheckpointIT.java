@@ -1,78 +1,68 @@
 package dev.queencell.broker.engine;
 
-import static dev.queencell.broker.engine.EngineFixture.TENANT;
-import static dev.queencell.broker.engine.EngineFixture.request;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** How far back a start has to look, over lanes that come, go and have nothing to do. */
+/** A start finds the segments behind the checkpoint, whichever marks a killed broker has left. */
 @Timeout(120)
 class CheckpointIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
-  private static OwnerEngine open(int lanes) {
-    var engine =
-        OwnerEngine.open(
-            new EngineConfig(
-                DATABASE.jdbcUrl(),
-                DATABASE.user(),
-                DATABASE.password(),
-                "http://127.0.0.1:1",
-                lanes,
-                1 << 20,
-                1 << 20));
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    return engine;
+  private static final String NO_MARK = "DELETE FROM queen.checkpoints";
+  private static final String AN_OLDER_MARK_OF_A_SECOND_WRITER =
+      "INSERT INTO queen.checkpoints SELECT 1, min(created_at_micros) FROM queen.segments";
+  private static final String FORMAT_1_WITH_A_WRITER_THAT_LEFT_NO_MARK =
+      "DELETE FROM queen.flyway_schema_history WHERE version = '12'";
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        NO_MARK,
+        AN_OLDER_MARK_OF_A_SECOND_WRITER,
+        FORMAT_1_WITH_A_WRITER_THAT_LEFT_NO_MARK
+      })
+  void nothingIsLostAndOneMarkCoversAllAfterwards(String marks) throws Exception {
+    DATABASE.reset();
+    try (var cell = new EngineFixture(DATABASE, 1 << 20)) {
+      cell.push("only", "p", "a");
+      cell.push("only", "p", "b");
+      cell.engine.close();
+      execute("UPDATE queen.partitions SET next_offset = 0, segment_count = 0, retained_bytes = 0");
+      execute(marks);
+
+      cell.start();
+      cell.push("only", "p", "c");
+      cell.restart();
+
+      assertEquals(List.of(true), marksCoverAllSegments());
+      assertEquals(List.of("a", "b", "c"), texts(cell.pop("only", 9)));
+    }
   }
 
-  private static void push(Engine engine, String text) {
-    var payload = Slice.utf8('"' + text + '"');
-    engine.push(TENANT, List.of(new PushItem("only", "p", null, null, payload)));
-  }
-
-  /** The lanes that have a mark, if none of them is older than the oldest segment. */
-  private static String lanesWithMarks() {
+  private static void execute(String sql) throws SQLException {
     try (var connection = DATABASE.connect();
-        var row =
-            connection
-                .createStatement()
-                .executeQuery(
-                    "SELECT string_agg(lane::text, ',' ORDER BY lane) FROM queen.checkpoints"
-                        + " HAVING min(created_at_micros) >="
-                        + " (SELECT min(created_at_micros) FROM queen.segments)")) {
-      return row.next() ? row.getString(1) : "";
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
+        var statement = connection.createStatement()) {
+      statement.execute(sql);
     }
   }
 
-  @Test
-  void lanesWithoutAQueueFollowAndOtherNumbersOfThemLoseNothing() throws Exception {
-    var lanes = List.of("0,1", "0,1,2,3", "0");
-    for (int round = 0; round < lanes.size(); round++) {
-      var expected = lanes.get(round);
-      try (var engine = open(expected.split(",").length)) {
-        push(engine, "a" + round);
-        push(engine, "b" + round);
-        Await.until("every lane has its mark", () -> lanesWithMarks().equals(expected));
-      }
-    }
-    try (var engine = open(2)) {
-      var got =
-          EngineFixture.got(
-              engine.pop(request("only", "p", PopRequest.QUEUE_MODE, 9)).result().get());
-      assertEquals(List.of("a0", "b0", "a1", "b1", "a2", "b2"), texts(got));
+  private static List<Boolean> marksCoverAllSegments() throws SQLException {
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement();
+        var row =
+            statement.executeQuery(
+                "SELECT array_agg(created_at_micros > (SELECT max(created_at_micros)"
+                    + " FROM queen.segments)) FROM queen.checkpoints")) {
+      row.next();
+      return List.of((Boolean[]) row.getArray(1).getArray());
     }
   }
 }

@@ -5,9 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -16,10 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -147,70 +141,24 @@ class DiscoveryPopsIT {
     waiting.forEach(PopTicket::cancel);
   }
 
-  /** Over two lanes, in a database of its own. */
-  @Nested
-  class OverTwoLanes {
-    @RegisterExtension static final TestDatabase OWN = TestDatabase.empty();
-
-    private OwnerEngine engine;
-
-    @BeforeEach
-    void open() {
-      engine =
-          OwnerEngine.open(
-              new EngineConfig(
-                  OWN.jdbcUrl(),
-                  OWN.user(),
-                  OWN.password(),
-                  "http://127.0.0.1:1",
-                  2,
-                  CACHE_BYTES,
-                  CACHE_BYTES));
-      Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
+  /** Queues 1 and 3 have the higher priority. */
+  @Test
+  void popsThatComeTogetherAreServedByPriority() throws Exception {
+    for (int i = 0; i < 4; i++) {
+      var options = Json.object().put("priority", 1 + 4 * (i % 2));
+      cell.engine.configure(TENANT, "ranked.q" + i, "ranked", "", options, false);
+      cell.push("ranked.q" + i, "p", i % 2 == 1 ? "high" : "low");
     }
-
-    @AfterEach
-    void close() {
-      engine.close();
+    var burst = cell.engine.burst();
+    var pops = new ArrayList<PopTicket>();
+    for (int i = 0; i < 6; i++) {
+      pops.add(cell.engine.pop(request("ranked", "g", 0)));
     }
-
-    private void push(String queue, String partition) {
-      engine.push(TENANT, List.of(new PushItem(queue, partition, null, null, Slice.utf8("1"))));
+    burst.run();
+    var served = new ArrayList<String>();
+    for (var pop : pops) {
+      served.add(String.join(",", texts(pop.result())));
     }
-
-    @Test
-    void popsThatCompeteForTheHighestPriorityAreAllAnswered() throws Exception {
-      for (int i = 0; i < 4; i++) {
-        var options = Json.object().put("priority", 1 + 4 * (i % 2));
-        engine.configure(TENANT, "ranked.q" + i, "ranked", "", options, false);
-      }
-      for (int round = 0; round < 30; round++) {
-        for (int i = 0; i < 4; i++) {
-          push("ranked.q" + i, "p" + round);
-        }
-        var burst = engine.burst();
-        var pops = new ArrayList<PopTicket>();
-        for (int i = 0; i < 6; i++) {
-          pops.add(engine.pop(request("ranked", "g", 0)));
-        }
-        burst.run();
-        for (var pop : pops) {
-          pop.result().get(30, TimeUnit.SECONDS);
-        }
-      }
-    }
-
-    @Test
-    void popsThatFindNothingAreAllAnsweredThoughBothLanesLookAtOnce() throws Exception {
-      for (int round = 0; round < 50_000; round++) {
-        var pops = new ArrayList<PopTicket>();
-        for (int i = 0; i < 20; i++) {
-          pops.add(engine.pop(request("nothing", "g", 0)));
-        }
-        for (var pop : pops) {
-          pop.result().get(30, TimeUnit.SECONDS);
-        }
-      }
-    }
+    assertEquals(List.of("high", "high", "low", "low", "", ""), served);
   }
 }

@@ -63,7 +63,6 @@ final class EngineFixture implements AutoCloseable {
                     database.user(),
                     database.password(),
                     "http://127.0.0.1:1",
-                    1,
                     tailCacheBytes,
                     dedupBytes)
                 .with(retention));

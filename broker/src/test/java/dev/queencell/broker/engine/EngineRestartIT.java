@@ -323,7 +323,6 @@ class EngineRestartIT {
             DATABASE.user(),
             DATABASE.password(),
             "http://127.0.0.1:2",
-            1,
             1 << 20,
             1 << 20));
   }

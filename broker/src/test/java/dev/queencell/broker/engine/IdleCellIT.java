@@ -45,7 +45,6 @@ class IdleCellIT {
                     PostgresServer.USER,
                     postgres.password(),
                     "http://127.0.0.1:1",
-                    1,
                     1 << 20,
                     1 << 20))) {
       Await.until("the engine owns", () -> engine.role() == Engine.Role.OWNER);
@@ -93,9 +92,9 @@ class IdleCellIT {
   }
 
   /**
-   * All lanes' checkpoints cover what was pushed, the history of the minute of the pushes is
-   * written when that minute is over, and PostgreSQL counts both: a session that has just written
-   * tells so up to ten seconds later.
+   * The checkpoint covers what was pushed, the history of the minute of the pushes is written when
+   * that minute is over, and PostgreSQL counts both: a session that has just written tells so up to
+   * ten seconds later.
    */
   private static boolean isSettled(Connection connection) {
     try (var statement = connection.createStatement();

@@ -91,7 +91,6 @@ class PostgresCrashIT {
             PostgresServer.USER,
             postgres.password(),
             "http://127.0.0.1:1",
-            1,
             1 << 20,
             1 << 20));
   }

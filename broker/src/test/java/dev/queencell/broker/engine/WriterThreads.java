@@ -7,7 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.Objects;
 
-/** What the threads of commit lanes have used: a measure of work that no busy machine changes. */
+/** What the threads of writers have used: a measure of work that no busy machine changes. */
 final class WriterThreads {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -15,13 +15,13 @@ final class WriterThreads {
 
   /** Heap that all of them have allocated, ended ones left out. */
   static long allocatedBytes() {
-    var lanes =
+    var writers =
         Arrays.stream(THREADS.getThreadInfo(THREADS.getAllThreadIds()))
             .filter(Objects::nonNull)
-            .filter(info -> info.getThreadName().startsWith("lane-"))
+            .filter(info -> info.getThreadName().equals("writer"))
             .mapToLong(info -> THREADS.getThreadAllocatedBytes(info.getThreadId()))
             .toArray();
-    assertTrue(lanes.length > 0, "lanes were found");
-    return Arrays.stream(lanes).sum();
+    assertTrue(writers.length > 0, "writers were found");
+    return Arrays.stream(writers).sum();
   }
 }

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Stops a lane for ever at a point of its commit's way, once a file of the point's name is there,
+ * Stops a writer for ever at a point of its commit's way, once a file of the point's name is there,
  * and says so. Whoever made the file kills the process then.
  */
 public final class CommitHold implements CommitWatch {
@@ -19,7 +19,7 @@ public final class CommitHold implements CommitWatch {
     this.directory = directory;
   }
 
-  /** What is printed, once per lane. */
+  /** What is printed, once per writer. */
   public static String line(String point) {
     return "held at " + point;
   }

@@ -81,7 +81,6 @@ class JsonTortureIT {
                     DATABASE.user(),
                     DATABASE.password(),
                     ApiFixture.OWN_URL,
-                    1,
                     8 << 20,
                     1 << 20)
                 .with(cipher));

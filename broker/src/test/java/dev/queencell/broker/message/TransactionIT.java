@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Transactions on four writers: each test has eight queues, and a tenant with the same names. */
+/** Transactions: each test has eight queues, and a tenant with the same names. */
 @Timeout(120)
 class TransactionIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
@@ -59,7 +59,6 @@ class TransactionIT {
                 DATABASE.user(),
                 DATABASE.password(),
                 ApiFixture.OWN_URL,
-                4,
                 4,
                 4));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
@@ -147,7 +146,7 @@ class TransactionIT {
       operations.add(push(queue + i, "out" + i));
       operations.add(ack(got.get(i), "completed", got.get(i).leaseId()));
     }
-    // The last one has been there before, on whatever lane: nothing of all this happens.
+    // The last one has been there before: nothing of all this happens.
     var spoilt = operations.deepCopy();
     spoilt.add(push(queue + "0", "in0"));
     var refused = execute(spoilt);

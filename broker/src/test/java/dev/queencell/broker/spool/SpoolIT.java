@@ -80,7 +80,6 @@ class SpoolIT {
             PostgresServer.USER,
             postgres.password(),
             ApiFixture.OWN_URL,
-            2,
             1 << 20,
             1 << 20));
   }

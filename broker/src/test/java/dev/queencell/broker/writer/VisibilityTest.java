@@ -88,16 +88,4 @@ class VisibilityTest {
     assertEquals(1, later.expiredCount(segment(10 * SECOND, 0, 0), 1));
     assertFalse(new Visibility(99 * SECOND, 0, 0, 0).isExpired(segment, 0));
   }
-
-  @Test
-  void aRankedPopIsServedByTheBestLaneFirst() {
-    var ranking = new PopRanking(2);
-    assertFalse(ranking.announce(1));
-    assertFalse(ranking.lets(1));
-    assertTrue(ranking.announce(7));
-    assertFalse(ranking.lets(1));
-    assertTrue(ranking.lets(7));
-    ranking.tried();
-    assertTrue(ranking.lets(PopRanking.NOTHING));
-  }
 }

@@ -26,7 +26,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.api.Test;
 
-/** The small parts that a lane is made of, without a database. */
+/** The small parts that a writer is made of, without a database. */
 class WriterPartsTest {
   @Test
   void messageTimeNeverGoesBackWhateverTheWallClockSays() {
@@ -192,7 +192,7 @@ class WriterPartsTest {
   void aLaneIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
     var inbox = new Inbox(new WorkMeters());
     var taken = new ArrayList<Work>();
-    var lane =
+    var writer =
         Thread.ofPlatform()
             .start(
                 () -> {
@@ -202,14 +202,14 @@ class WriterPartsTest {
                     throw new IllegalStateException(e);
                   }
                 });
-    Await.until("the lane waits", () -> lane.getState() == Thread.State.TIMED_WAITING);
+    Await.until("the writer waits", () -> writer.getState() == Thread.State.TIMED_WAITING);
     inbox.holdOn();
     inbox.put(new Item(UUID.randomUUID(), "first"));
     // Told too early it would be gone by now.
-    assertFalse(lane.join(Duration.ofMillis(100)));
+    assertFalse(writer.join(Duration.ofMillis(100)));
     inbox.put(new Item(UUID.randomUUID(), "second"));
     inbox.goOn();
-    lane.join();
+    writer.join();
     assertEquals(2, taken.size());
   }
 

@@ -24,9 +24,6 @@ public record CellPlan(
   /** The share of the broker's heap that may hold recent segments. */
   private static final double TAIL_CACHE_SHARE = 0.25;
 
-  /** The broker takes no more. */
-  private static final int LANES_MAX = 64;
-
   /** glibc gives every thread an arena of its own otherwise, which a cap is charged for. */
   private static final String MALLOC_ARENAS = "2";
 
@@ -103,12 +100,8 @@ public record CellPlan(
     return List.of(
         arenas,
         new Setting(
-            "QUEENCELL_LANES",
-            Integer.toString(Math.clamp((long) (budget.cpus() / 2), 1, LANES_MAX)),
-            "commit lanes: one for two CPUs; fewer lanes share their commits better"),
-        new Setting(
             "QUEENCELL_TAIL_CACHE_BYTES",
             Long.toString(tailCache),
-            "a quarter of the broker's heap holds recent segments; the rest is for lanes"));
+            "a quarter of the broker's heap holds recent segments; the rest is for partitions"));
   }
 }

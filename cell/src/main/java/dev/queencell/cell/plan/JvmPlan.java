@@ -103,7 +103,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         flags,
         "-XX:+UseCompactObjectHeaders",
         "",
-        "8 bytes less per object; millions of lanes are millions of objects");
+        "8 bytes less per object; millions of partitions are millions of objects");
     add(
         flags,
         "-XX:+ExitOnOutOfMemoryError",

@@ -17,7 +17,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
   /** The share of the CELL's memory, whatever the machine has. */
   static final double SHARED_BUFFERS_SHARE = 0.25;
 
-  /** The broker's sessions on one CPU: a lane, readers, retention, ownership. */
+  /** The broker's sessions on one CPU: the writer, readers, retention, ownership. */
   private static final int BUSY_SESSIONS_MIN = 6;
 
   /** The state service's pool. */

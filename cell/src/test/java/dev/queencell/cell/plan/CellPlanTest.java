@@ -113,12 +113,6 @@ class CellPlanTest {
     assertEquals(1024 * GIB, budget.memoryBytes());
   }
 
-  @Property
-  void theBrokerTakesTheLanesOfEveryBudget(@ForAll("budgets") Budget budget) {
-    var lanes = setting(CellPlan.of(budget).environment("broker"), "QUEENCELL_LANES");
-    assertTrue(Integer.parseInt(lanes) >= 1 && Integer.parseInt(lanes) <= 64, lanes);
-  }
-
   @Example
   void aCapAboveTheMachineIsSizedForTheMachine() {
     var budget = Budget.of(8, 64, new Budget.Host(2, 16 * GIB));
@@ -130,7 +124,6 @@ class CellPlanTest {
   void theSmallestCellIsWhatItWasDecidedToBe() {
     var plan = CellPlan.of(Budget.of(0.5, 1, LARGE));
     assertEquals("256MB", setting(plan.messages().settings(), "shared_buffers"));
-    assertEquals("1", setting(plan.environment("broker"), "QUEENCELL_LANES"));
     assertEquals("sync", setting(plan.messages().settings(), "io_method"));
     assertEquals(1, plan.jvm("proxy").processors());
   }

@@ -1,0 +1,36 @@
+package dev.queencell.broker;
+
+import dev.queencell.broker.journal.CommitHold;
+import dev.queencell.http.Settings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.StringJoiner;
+
+/**
+ * Brokers in one process, one for each database in {@code DATABASES}, so that one SIGKILL hits
+ * several commits. Their commits stop where {@link CommitHold} is told to. Prints their ports.
+ */
+final class HeldBrokers {
+  static final String PORTS = "ports ";
+
+  private HeldBrokers() {}
+
+  @SuppressWarnings("SystemOut")
+  public static void main(String[] holds) throws InterruptedException {
+    var hold = new CommitHold(Path.of(holds[0]));
+    var brokers = new ArrayList<BrokerMain>();
+    for (var database : System.getenv("DATABASES").split(",", -1)) {
+      var settings = new HashMap<>(System.getenv());
+      settings.put("PG_DB", database);
+      settings.put("FILE_BUFFER_DIR", System.getenv("FILE_BUFFER_DIR") + "/" + database);
+      brokers.add(BrokerMain.start(BrokerConfig.read(new Settings(settings)).with(hold)));
+    }
+    var ports = new StringJoiner(",", PORTS, "");
+    for (var broker : brokers) {
+      broker.awaitReady();
+      ports.add(Integer.toString(broker.port()));
+    }
+    System.out.println(ports);
+  }
+}
