@@ -98,7 +98,7 @@ public final class DeadLetterRoutes {
     var opened = cipher.open(payload.array(), payload.offset(), payload.length());
     out.raw(JsonOut.ascii("{\"id\":")).uuid(letter.id());
     out.raw(JsonOut.ascii(",\"transactionId\":")).string(letter.transactionId());
-    out.raw(JsonOut.ascii(",\"partitionId\":")).uuid(letter.partitionId());
+    out.raw(JsonOut.ascii(",\"partitionId\":")).uuid(letter.partitionId().toUuid());
     out.raw(JsonOut.ascii(",\"queue\":")).string(letter.queue());
     out.raw(JsonOut.ascii(",\"partition\":")).string(letter.partition());
     out.raw(JsonOut.ascii(",\"consumerGroup\":")).string(letter.group());

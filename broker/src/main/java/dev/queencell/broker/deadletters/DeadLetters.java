@@ -1,7 +1,5 @@
 package dev.queencell.broker.deadletters;
 
-import dev.queencell.broker.deadletters.DeadLetterReader.Place;
-import dev.queencell.broker.deadletters.DeadLetterReader.Stored;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
@@ -11,16 +9,19 @@ import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.DeadLetterRemoval;
-import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
-import java.util.ArrayList;
+import dev.queencell.http.sql.Statements;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Messages that a group gave up on. They stay until somebody deletes them, moves them back or
@@ -30,23 +31,46 @@ import java.util.concurrent.TimeUnit;
  * term: so what was read of a row is still true when the writer decides, and no row is moved twice.
  */
 public final class DeadLetters {
+  private static final Statements SQL = Statements.beside(DeadLetters.class);
+
   /**
    * A dead letter.
    *
    * @param partition null when the partition is gone
    * @param payload as it is stored: perhaps sealed
+   * @param traceId null for none
+   * @param producer null for nobody
    */
   public record DeadLetter(
       UUID id,
       String transactionId,
-      UUID partitionId,
+      PartitionId partitionId,
       String queue,
       String partition,
       String group,
       String error,
       int retryCount,
       Slice payload,
-      long failedAtMicros) {}
+      long failedAtMicros,
+      UUID traceId,
+      Slice producer) {
+    private static DeadLetter of(ResultSet row) throws SQLException {
+      var producer = row.getBytes("producer");
+      return new DeadLetter(
+          row.getObject("id", UUID.class),
+          Slice.of(row.getBytes("transaction_id")).text(),
+          new PartitionId(row.getLong("queue_id"), row.getLong("partition_id")),
+          row.getString("queue_name"),
+          row.getString("partition_name"),
+          row.getString("group_name"),
+          row.getString("error"),
+          row.getInt("retry_count"),
+          Slice.of(row.getBytes("payload")),
+          row.getLong("failed_at_micros"),
+          row.getObject("trace_id", UUID.class),
+          producer == null ? null : Slice.of(producer));
+    }
+  }
 
   /**
    * A dead letter that was moved back to a tail, or not.
@@ -95,61 +119,49 @@ public final class DeadLetters {
    * @param group null for all
    */
   public List<DeadLetter> list(UUID tenant, String queue, String group, int limit, int offset) {
-    calls.term();
-    var rows =
-        calls.read(
-            session ->
-                new DeadLetterReader(session)
-                    .page(tenant, queue, group, limit, offset, PAGE_BYTES_MAX));
-    var letters = new ArrayList<DeadLetter>(rows.size());
-    for (var row : rows) {
-      letters.add(
-          new DeadLetter(
-              row.id(),
-              Slice.of(row.transactionId()).text(),
-              new PartitionId(row.queueId(), row.partitionId()).toUuid(),
-              row.queue(),
-              row.partition(),
-              row.group(),
-              row.error(),
-              row.retryCount(),
-              Slice.of(row.payload()),
-              row.failedAtMicros()));
-    }
-    return letters;
+    return calls.read(
+        SQL,
+        tx ->
+            tx.list(
+                "dead_letters_page",
+                DeadLetter::of,
+                tenant,
+                queue,
+                queue,
+                group,
+                group,
+                limit,
+                offset,
+                PAGE_BYTES_MAX));
   }
 
   /** Deletes the dead letters of one message, of every group; returns how many. */
   int delete(UUID tenant, String partitionId, Slice transactionId) {
-    var id = PartitionId.parse(partitionId);
     var term = calls.term();
-    var queue = id == null ? null : term.queues.find(id.queue());
-    if (queue == null) {
-      return 0;
-    }
     return inTurn(
-        term,
-        tenant,
-        () -> {
-          var places = ofAddress(tenant, id, transactionId);
-          return places.isEmpty() ? 0 : remove(term, queue, places);
-        });
+        term, tenant, () -> remove(term, tenant, ofAddress(tenant, partitionId, transactionId)));
   }
 
   /** The newest dead letter of a message. */
   Optional<UUID> newest(UUID tenant, String partitionId, Slice transactionId) {
     calls.term();
-    var id = PartitionId.parse(partitionId);
-    return id == null
-        ? Optional.empty()
-        : ofAddress(tenant, id, transactionId).stream().findFirst().map(Place::id);
+    return ofAddress(tenant, partitionId, transactionId).stream()
+        .findFirst()
+        .map(DeadLetterRemoval::id);
   }
 
-  private List<Place> ofAddress(UUID tenant, PartitionId id, Slice transactionId) {
-    return calls.read(
-        session ->
-            new DeadLetterReader(session)
-                .ofAddress(tenant, id.queue(), id.partition(), transactionId.toBytes()));
+  /** The rows of one message, of every group, newest first. */
+  private List<DeadLetterRemoval> ofAddress(UUID tenant, String partitionId, Slice transactionId) {
+    var id = PartitionId.parse(partitionId);
+    if (id == null) {
+      return List.of();
+    }
+    return rows(
+        "dead_letters_of_address", id.partition(), transactionId.toBytes(), id.queue(), tenant);
+  }
+
+  private List<DeadLetterRemoval> rows(String statement, Object... parameters) {
+    return calls.read(SQL, tx -> tx.list(statement, DeadLetterRemoval.class, parameters));
   }
 
   /**
@@ -166,7 +178,8 @@ public final class DeadLetters {
         term,
         tenant,
         () -> {
-          var found = calls.read(session -> new DeadLetterReader(session).byId(tenant, id));
+          var found =
+              calls.read(SQL, tx -> tx.one("dead_letter_by_id", DeadLetter::of, id, tenant));
           return found.flatMap(
               row ->
                   move(
@@ -179,18 +192,20 @@ public final class DeadLetters {
   }
 
   private Optional<Replay> move(
-      UUID tenant, Stored row, String queue, String partition, Term term) {
+      UUID tenant, DeadLetter row, String queue, String partition, Term term) {
     if (partition == null) {
       throw new NotMovedException("its partition is gone; name a destination");
     }
     var transactionId = "dlq:" + row.id();
-    var payload = term.writer.commit.sealing.opened(Slice.of(row.payload()));
-    var producer = row.producer() == null ? null : Slice.of(row.producer());
-    var item = new PushItem(queue, partition, Slice.utf8(transactionId), producer, payload);
+    var payload = term.writer.commit.sealing.opened(row.payload());
+    var item = new PushItem(queue, partition, Slice.utf8(transactionId), row.producer(), payload);
     var request = new Request(tenant, List.of(new Push(item, row.traceId())), List.of());
     var outcome =
         transactions.execute(
-            request, new DeadLetterRemoval(row.queueId(), row.partitionId(), row.id()), term);
+            request,
+            new DeadLetterRemoval(
+                row.partitionId().queue(), row.partitionId().partition(), row.id()),
+            term);
     if (outcome.reason() == Reason.GONE) {
       return Optional.empty();
     }
@@ -206,7 +221,7 @@ public final class DeadLetters {
             partition,
             row.group(),
             row.id(),
-            Slice.of(row.transactionId()).text(),
+            row.transactionId(),
             moved ? result.messageId() : PushOutcome.UNKNOWN_ID,
             transactionId,
             result.offset()));
@@ -219,21 +234,15 @@ public final class DeadLetters {
    */
   public long purge(UUID tenant, String queueName, String group) {
     var term = calls.term();
-    var until = calls.read(session -> new DeadLetterReader(session).now());
+    var until =
+        calls
+            .read(SQL, tx -> tx.one("now", row -> row.getObject(1, OffsetDateTime.class)))
+            .orElseThrow();
+    Supplier<List<DeadLetterRemoval>> oldest =
+        () -> rows("dead_letters_to_purge", tenant, queueName, group, group, until, PURGE_ROWS);
     long removed = 0;
     while (true) {
-      long more =
-          inTurn(
-              term,
-              tenant,
-              () -> {
-                var places =
-                    calls.read(
-                        session ->
-                            new DeadLetterReader(session)
-                                .toPurge(tenant, queueName, group, until, PURGE_ROWS));
-                return places.isEmpty() ? 0 : purge(term, tenant, queueName, places);
-              });
+      long more = inTurn(term, tenant, () -> remove(term, tenant, oldest.get()));
       removed += more;
       if (more == 0) {
         return removed;
@@ -241,35 +250,22 @@ public final class DeadLetters {
     }
   }
 
-  private static int purge(Term term, UUID tenant, String name, List<Place> places) {
-    return WriterCalls.joined(
-        term.ask(
-            tenant,
-            writer -> {
-              var queue = writer.directory.find(tenant, name);
-              return queue == null ? 0 : remove(writer, queue, places);
-            }));
+  /** Removes rows of one queue; returns how many. */
+  private static int remove(Term term, UUID tenant, List<DeadLetterRemoval> rows) {
+    return rows.isEmpty()
+        ? 0
+        : WriterCalls.joined(term.ask(tenant, writer -> remove(writer, rows)));
   }
 
-  private static int remove(Term term, Queue queue, List<Place> places) {
-    return WriterCalls.joined(
-        term.ask(
-            queue.key.tenant(),
-            writer -> writer.queues.find(queue.id) == null ? 0 : remove(writer, queue, places)));
-  }
-
-  private static int remove(Writer writer, Queue queue, List<Place> places) {
-    for (var place : places) {
-      new DeadLetterRemoval(queue.id, place.partitionId(), place.id()).apply(writer);
+  private static int remove(Writer writer, List<DeadLetterRemoval> rows) {
+    if (writer.queues.find(rows.getFirst().queueId()) == null) {
+      return 0;
     }
-    return places.size();
+    rows.forEach(row -> row.apply(writer));
+    return rows.size();
   }
 
-  private interface Turn<T> {
-    T take();
-  }
-
-  private static <T> T inTurn(Term term, UUID tenant, Turn<T> turn) {
+  private static <T> T inTurn(Term term, UUID tenant, Supplier<T> turn) {
     var turns = term.deadLetterTurns();
     try {
       if (!turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
@@ -281,7 +277,7 @@ public final class DeadLetters {
     }
     boolean settled = false;
     try {
-      var value = turn.take();
+      var value = turn.get();
       settled = true;
       return value;
     } catch (NotMovedException e) {

@@ -15,15 +15,18 @@ public record PartitionId(long queue, long partition) {
     return new UUID(queue << 16 | VERSION_8, VARIANT | partition);
   }
 
+  public static PartitionId of(UUID uuid) {
+    return new PartitionId(
+        uuid.getMostSignificantBits() >>> 16, uuid.getLeastSignificantBits() & PARTITION_MASK);
+  }
+
   /** Reads a client's text; null when it is no UUID at all. */
   public static PartitionId parse(String text) {
     if (text.length() != 36) {
       return null;
     }
     try {
-      var uuid = UUID.fromString(text);
-      return new PartitionId(
-          uuid.getMostSignificantBits() >>> 16, uuid.getLeastSignificantBits() & PARTITION_MASK);
+      return of(UUID.fromString(text));
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -2,27 +2,28 @@ package dev.queencell.broker.history;
 
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
-import dev.queencell.broker.store.Sql;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 
 /** Reads what was counted per minute, and dead letters. Not thread-safe: one per session. */
 public final class HistoryReader {
+  private static final Statements SQL = Statements.beside(HistoryReader.class);
+
   /** Buckets of one answer; of more, the newest. */
   private static final int BUCKETS_MAX = 100_000;
 
-  private final Connection session;
+  private final Tx tx;
 
   public HistoryReader(Connection session) {
-    this.session = session;
+    this.tx = new Tx(session, SQL);
   }
 
   /**
@@ -84,53 +85,45 @@ public final class HistoryReader {
 
   /** The counts of a scope, newest first. */
   public List<Bucket> buckets(Scope scope, Span span, GroupBy key) throws SQLException {
-    try (var query = prepare("read_history")) {
-      query.setString(1, key.name().toLowerCase(Locale.ROOT));
-      query.setInt(2, span.widthMinutes());
-      query.setInt(3, span.fromMinute());
-      query.setInt(4, span.toMinute());
-      query.setObject(5, scope.tenant());
-      query.setString(6, scope.queue());
-      query.setString(7, scope.namespace());
-      query.setString(8, scope.task());
-      query.setInt(9, BUCKETS_MAX);
-      var found = new ArrayList<Bucket>();
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          var counts = new QueueCounts();
-          int column = 3;
-          for (var count : QueueCount.values()) {
-            counts.set(count, row.getLong(column++));
-          }
-          found.add(new Bucket(row.getString(1), row.getInt(2), counts));
-        }
-      }
-      return found;
+    return tx.list(
+        "read_history",
+        HistoryReader::bucket,
+        key.name().toLowerCase(Locale.ROOT),
+        span.widthMinutes(),
+        span.fromMinute(),
+        span.toMinute(),
+        scope.tenant(),
+        scope.queue(),
+        scope.namespace(),
+        scope.task(),
+        BUCKETS_MAX);
+  }
+
+  private static Bucket bucket(ResultSet row) throws SQLException {
+    var counts = new QueueCounts();
+    int column = 3;
+    for (var count : QueueCount.values()) {
+      counts.set(count, row.getLong(column++));
     }
+    return new Bucket(row.getString(1), row.getInt(2), counts);
   }
 
   /** What the broker used, oldest first. */
   public List<CellBucket> cell(Span span) throws SQLException {
-    try (var query = prepare("read_cell_minutes")) {
-      query.setInt(1, span.widthMinutes());
-      query.setInt(2, span.widthMinutes());
-      query.setInt(3, span.fromMinute());
-      query.setInt(4, span.toMinute());
-      var found = new ArrayList<CellBucket>();
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          found.add(
-              new CellBucket(
-                  row.getInt(1),
-                  spread(row, 2),
-                  spread(row, 6),
-                  spread(row, 10),
-                  spread(row, 14),
-                  spread(row, 18)));
-        }
-      }
-      return found;
-    }
+    return tx.list(
+        "read_cell_minutes",
+        row ->
+            new CellBucket(
+                row.getInt(1),
+                spread(row, 2),
+                spread(row, 6),
+                spread(row, 10),
+                spread(row, 14),
+                spread(row, 18)),
+        span.widthMinutes(),
+        span.widthMinutes(),
+        span.fromMinute(),
+        span.toMinute());
   }
 
   private static Spread spread(ResultSet row, int at) throws SQLException {
@@ -140,37 +133,18 @@ public final class HistoryReader {
 
   /** The dead letters of a queue, the newest of them in a sample. */
   public DeadLetters deadLetters(long queueId, int sampleMax) throws SQLException {
-    var sample = new ArrayList<DeadLetter>();
-    try (var query = prepare("sample_dead_letters")) {
-      query.setLong(1, queueId);
-      query.setInt(2, sampleMax);
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          sample.add(
-              new DeadLetter(
-                  row.getString(1),
-                  row.getString(2),
-                  row.getInt(3),
-                  row.getObject(4, OffsetDateTime.class).toInstant(),
-                  row.getLong(5)));
-        }
-      }
-    }
-    try (var query = prepare("count_dead_letters_of")) {
-      query.setLong(1, queueId);
-      try (var row = query.executeQuery()) {
-        row.next();
-        return new DeadLetters(row.getLong(1), instant(row, 2), instant(row, 3), sample);
-      }
-    }
+    Tx.Row<DeadLetter> letter =
+        row ->
+            new DeadLetter(
+                row.getString(1), row.getString(2), row.getInt(3), instant(row, 4), row.getLong(5));
+    var sample = tx.list("sample_dead_letters", letter, queueId, sampleMax);
+    Tx.Row<DeadLetters> all =
+        row -> new DeadLetters(row.getLong(1), instant(row, 2), instant(row, 3), sample);
+    return tx.one("count_dead_letters_of", all, queueId).orElseThrow();
   }
 
   private static Instant instant(ResultSet row, int column) throws SQLException {
     var time = row.getObject(column, OffsetDateTime.class);
     return time == null ? null : time.toInstant();
-  }
-
-  private PreparedStatement prepare(String name) throws SQLException {
-    return session.prepareStatement(Sql.read(HistoryReader.class, name));
   }
 }

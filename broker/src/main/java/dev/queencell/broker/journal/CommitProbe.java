@@ -1,7 +1,7 @@
 package dev.queencell.broker.journal;
 
-import dev.queencell.broker.store.Rows.TraceRow;
-import dev.queencell.broker.store.Sql;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
@@ -12,6 +12,8 @@ import java.util.Arrays;
  * be there, is there by the time the next epoch asks.
  */
 public final class CommitProbe {
+  private static final Statements SQL = Statements.beside(CommitProbe.class);
+
   private CommitProbe() {}
 
   /**
@@ -19,42 +21,27 @@ public final class CommitProbe {
    * counts as not: what it may have written can be written again.
    */
   public static boolean happened(Connection connection, Commit commit) throws SQLException {
+    var tx = new Tx(connection, SQL);
     var segment = commit.anySegment();
     if (segment != null) {
-      try (var query = connection.prepareStatement(Sql.read(CommitProbe.class, "probe_segment"))) {
-        query.setLong(1, segment.partitionId());
-        query.setLong(2, segment.base());
-        query.setShort(3, segment.bucket());
-        try (var row = query.executeQuery()) {
-          return row.next()
-              && row.getShort(1) == segment.codec()
-              && Arrays.equals(row.getBytes(2), segment.frames());
-        }
-      }
+      Tx.Row<Boolean> same =
+          row ->
+              row.getShort(1) == segment.codec()
+                  && Arrays.equals(row.getBytes(2), segment.frames());
+      return tx.one("probe_segment", same, segment.partitionId(), segment.base(), segment.bucket())
+          .orElse(false);
     }
     var cursor = commit.anyCursor();
-    if (cursor == null) {
-      return !commit.traces.isEmpty() && isThere(connection, commit.traces.getFirst());
+    if (cursor != null) {
+      Tx.Row<Boolean> same =
+          row ->
+              row.getInt(1) == cursor.revision()
+                  && row.getLong(2) == cursor.committed()
+                  && row.getLong(3) == cursor.leaseHigh()
+                  && row.getLong(4) == cursor.leaseLow();
+      return tx.one("probe_cursor", same, cursor.partitionId(), cursor.groupId()).orElse(false);
     }
-    try (var query = connection.prepareStatement(Sql.read(CommitProbe.class, "probe_cursor"))) {
-      query.setLong(1, cursor.partitionId());
-      query.setLong(2, cursor.groupId());
-      try (var row = query.executeQuery()) {
-        return row.next()
-            && row.getInt(1) == cursor.revision()
-            && row.getLong(2) == cursor.committed()
-            && row.getLong(3) == cursor.leaseHigh()
-            && row.getLong(4) == cursor.leaseLow();
-      }
-    }
-  }
-
-  private static boolean isThere(Connection connection, TraceRow trace) throws SQLException {
-    try (var query = connection.prepareStatement(Sql.read(CommitProbe.class, "probe_trace"))) {
-      query.setObject(1, trace.id());
-      try (var row = query.executeQuery()) {
-        return row.next();
-      }
-    }
+    return !commit.traces.isEmpty()
+        && tx.one("probe_trace", row -> true, commit.traces.getFirst().id()).isPresent();
   }
 }

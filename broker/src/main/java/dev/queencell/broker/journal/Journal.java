@@ -3,7 +3,8 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Sql;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -24,6 +25,8 @@ import java.util.Map;
  * nothing was written. Not thread-safe.
  */
 public final class Journal implements AutoCloseable {
+  private static final Statements SQL = Statements.beside(Journal.class);
+
   /** Up to here rows go as VALUES, above by COPY. */
   private static final int VALUES_ROWS_MAX = 64;
 
@@ -47,7 +50,6 @@ public final class Journal implements AutoCloseable {
   private final Arrays arrays;
   private final CommitWatch watch;
   private final Map<Integer, String> compounds = new HashMap<>();
-  private final Map<String, String> statements = new HashMap<>();
 
   private Journal(Connection connection, CommitWatch watch) throws SQLException {
     this.connection = connection;
@@ -110,17 +112,17 @@ public final class Journal implements AutoCloseable {
     var sql = new StringBuilder();
     int segments = shape >> 3;
     if (segments > 0) {
-      sql.append(statement("insert_segments")).append('\n').append(SEGMENT_ROW);
+      sql.append(SQL.named("insert_segments")).append('\n').append(SEGMENT_ROW);
       sql.repeat(", " + SEGMENT_ROW, segments - 1).append(";\n");
     }
     if ((shape & 4) != 0) {
-      sql.append(statement("insert_hashes")).append(";\n");
+      sql.append(SQL.named("insert_hashes")).append(";\n");
     }
     if ((shape & 2) != 0) {
-      sql.append(statement("insert_cursors")).append(";\n");
+      sql.append(SQL.named("insert_cursors")).append(";\n");
     }
     if ((shape & 1) != 0) {
-      sql.append(statement("update_cursors")).append(";\n");
+      sql.append(SQL.named("update_cursors")).append(";\n");
     }
     return sql.toString();
   }
@@ -166,12 +168,12 @@ public final class Journal implements AutoCloseable {
     if (!commit.deletedGroups.isEmpty()) {
       run("delete_groups", s -> arrays.bindIds(s, commit.deletedGroups));
     }
-    RareRows.write(connection, this::statement, commit);
+    RareRows.write(new Tx(connection, SQL), commit);
     if (!commit.partitions.isEmpty()) {
       run("insert_partitions", s -> arrays.bindPartitions(s, commit.partitions));
     }
     if (!commit.segments.isEmpty()) {
-      SegmentCopy.write(connection, statement("copy_segments"), commit.segments);
+      SegmentCopy.write(connection, SQL.named("copy_segments"), commit.segments);
     }
     if (!commit.hashes.isEmpty()) {
       run("insert_hashes", s -> arrays.bindHashes(s, commit.hashes, 1));
@@ -200,14 +202,10 @@ public final class Journal implements AutoCloseable {
   }
 
   private void run(String name, Binder binder) throws SQLException {
-    try (var statement = connection.prepareStatement(statement(name))) {
+    try (var statement = connection.prepareStatement(SQL.named(name))) {
       binder.bind(statement);
       statement.execute();
     }
-  }
-
-  private String statement(String name) {
-    return statements.computeIfAbsent(name, key -> Sql.read(Journal.class, key));
   }
 
   /** Cuts the session; a commit under way on another thread fails as lost, at once. */

@@ -1,12 +1,15 @@
 package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.Sql;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 
 /** The switches in the table {@code queen.maintenance}, over one session that is kept. */
 public final class DatabaseSwitches implements Switches {
+  private static final Statements SQL = Statements.beside(DatabaseSwitches.class);
+
   private static final int TIMEOUT_SECONDS = 5;
 
   private final Database database;
@@ -18,19 +21,9 @@ public final class DatabaseSwitches implements Switches {
 
   @Override
   public State read() throws SQLException {
-    try (var statement = session().createStatement();
-        var rows = statement.executeQuery(Sql.read(DatabaseSwitches.class, "read_switches"))) {
-      boolean push = false;
-      boolean pop = false;
-      while (rows.next()) {
-        boolean enabled = rows.getBoolean("enabled");
-        if (rows.getString("name").equals(Kind.PUSH.rowName)) {
-          push = enabled;
-        } else {
-          pop = enabled;
-        }
-      }
-      return new State(push, pop);
+    try {
+      var enabled = new Tx(session(), SQL).list("read_switches", row -> row.getString(1));
+      return new State(enabled.contains(Kind.PUSH.rowName), enabled.contains(Kind.POP.rowName));
     } catch (SQLException e) {
       close();
       throw e;
@@ -39,11 +32,8 @@ public final class DatabaseSwitches implements Switches {
 
   @Override
   public void write(Kind kind, boolean enabled) throws SQLException {
-    try (var statement =
-        session().prepareStatement(Sql.read(DatabaseSwitches.class, "write_switch"))) {
-      statement.setBoolean(1, enabled);
-      statement.setString(2, kind.rowName);
-      statement.executeUpdate();
+    try {
+      new Tx(session(), SQL).change("write_switch", enabled, kind.rowName);
     } catch (SQLException e) {
       close();
       throw e;

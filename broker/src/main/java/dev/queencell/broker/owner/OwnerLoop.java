@@ -108,7 +108,7 @@ final class OwnerLoop implements Runnable {
       while (!isClosing(0)) {
         var epoch = OwnerRow.take(control, holder, config.ownUrl(), OWNER_TERM_MS);
         if (epoch.isPresent()) {
-          own(control, epoch.getAsLong());
+          own(control, epoch.get());
           return;
         } else {
           // Another one owns it: what it did since, only it can tell.

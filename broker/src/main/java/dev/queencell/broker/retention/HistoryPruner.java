@@ -1,8 +1,8 @@
 package dev.queencell.broker.retention;
 
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.Sql;
-import java.sql.Connection;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -14,6 +14,8 @@ import org.slf4j.LoggerFactory;
  * deletes nobody writes any more, so that it needs no fence. Thread-safe.
  */
 final class HistoryPruner {
+  private static final Statements SQL = Statements.beside(HistoryPruner.class);
+
   private static final Logger LOG = LoggerFactory.getLogger(HistoryPruner.class);
   private static final int INTERVAL_MINUTES = 60;
   private static final int KEPT_MINUTES = 90 * 24 * 60;
@@ -36,24 +38,13 @@ final class HistoryPruner {
 
   private void prune(int beforeMinute) {
     try (var session = database.open("history")) {
-      while (deleted(session, beforeMinute) == BATCH_ROWS) {
+      var tx = new Tx(session, SQL);
+      tx.change("prune_cell_minutes", beforeMinute);
+      while (tx.change("prune_queue_minutes", beforeMinute, BATCH_ROWS) == BATCH_ROWS) {
         LOG.debug("pruned {} rows of history", BATCH_ROWS);
       }
     } catch (SQLException e) {
       LOG.info("history is pruned later: {}", e.getMessage());
-    }
-  }
-
-  /** Deletes a batch; returns how many rows are gone, less than the batch when none is left. */
-  private static int deleted(Connection session, int beforeMinute) throws SQLException {
-    try (var cell = session.prepareStatement(Sql.read(HistoryPruner.class, "prune_cell_minutes"));
-        var queues =
-            session.prepareStatement(Sql.read(HistoryPruner.class, "prune_queue_minutes"))) {
-      cell.setInt(1, beforeMinute);
-      cell.executeUpdate();
-      queues.setInt(1, beforeMinute);
-      queues.setInt(2, BATCH_ROWS);
-      return queues.executeUpdate();
     }
   }
 }

@@ -53,7 +53,7 @@ public final class Reclaimer {
     var store = new ReclaimStore(session);
     var queue = store.queue();
     if (queue.isPresent()) {
-      stepOfQueue(store, queue.getAsLong());
+      stepOfQueue(store, queue.get());
       return true;
     }
     var group = store.group();

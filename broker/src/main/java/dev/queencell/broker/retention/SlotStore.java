@@ -2,20 +2,22 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring.Kind;
-import dev.queencell.broker.store.Sql;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The slots of the rings as the database has them: which are in use, what in them is still wanted,
  * and the emptying of those in which nothing is. Not thread-safe: one per session.
  */
 public final class SlotStore {
+  private static final Statements SQL = Statements.beside(SlotStore.class);
+
   private final Connection connection;
+  private final Tx tx;
 
   /**
    * A slot in use.
@@ -34,93 +36,49 @@ public final class SlotStore {
 
   public SlotStore(Connection connection) {
     this.connection = connection;
+    this.tx = new Tx(connection, SQL);
   }
 
   /** The slots in use of a table's rings. */
   public List<Slot> load(Kind kind) throws SQLException {
-    try (var query = prepare("bucket_load")) {
-      query.setString(1, kind.table);
-      var found = new ArrayList<Slot>();
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          found.add(new Slot(row.getShort(1), row.getLong(2), row.getObject(3, Long.class)));
-        }
-      }
-      return found;
-    }
+    return tx.list(
+        "bucket_load",
+        row -> new Slot(row.getShort(1), row.getLong(2), row.getObject(3, Long.class)),
+        kind.table);
   }
 
   /** Whether there is anything in a slot. */
   public boolean isUsed(Kind kind, short bucket) throws SQLException {
-    var used = Sql.read(SlotStore.class, "bucket_used").formatted(kind.table, bucket);
-    try (var query = connection.prepareStatement(used);
-        var row = query.executeQuery()) {
-      row.next();
-      return row.getBoolean(1);
-    }
-  }
-
-  /** Names a slot's own tables; nothing in the names comes from outside. */
-  private static String truncation(Kind kind, short bucket) {
-    var slot =
-        kind.tables().stream()
-            .map(table -> "queen." + table + "_" + bucket)
-            .collect(Collectors.joining(", "));
-    return Sql.read(SlotStore.class, "bucket_truncate").formatted(slot);
+    return tx.onTables(kind.table, bucket)
+        .one("bucket_used", row -> row.getBoolean(1))
+        .orElseThrow();
   }
 
   /** Takes a free slot into use; before the first row goes into it. */
   public void open(Kind kind, short bucket, long atMicros) throws SQLException {
-    try (var statement = prepare("bucket_open")) {
-      statement.setString(1, kind.table);
-      statement.setShort(2, bucket);
-      statement.setLong(3, atMicros);
-      statement.execute();
-    }
+    tx.change("bucket_open", kind.table, bucket, atMicros);
   }
 
   /** Says that nobody writes to a slot any more, and how new what is in it may be. */
   public void close(Kind kind, short bucket, long newestMicros) throws SQLException {
-    try (var statement = prepare("bucket_close")) {
-      statement.setLong(1, newestMicros);
-      statement.setString(2, kind.table);
-      statement.setShort(3, bucket);
-      statement.execute();
-    }
+    tx.change("bucket_close", newestMicros, kind.table, bucket);
   }
 
   /** Partitions that have rows in a slot of segments, in order from one on, up to a number. */
   public List<Holding> scan(short bucket, long fromPartition, int partitionsMax)
       throws SQLException {
-    try (var query = prepare("bucket_scan")) {
-      query.setShort(1, bucket);
-      query.setLong(2, fromPartition);
-      query.setShort(3, bucket);
-      query.setInt(4, partitionsMax);
-      query.setShort(5, bucket);
-      var found = new ArrayList<Holding>();
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          var first = row.getObject(3, Long.class);
-          found.add(
-              new Holding(
-                  row.getLong(1), row.getLong(2), first == null, first == null ? 0 : first));
-        }
-      }
-      return found;
-    }
+    return tx.list(
+        "bucket_scan", SlotStore::holding, bucket, fromPartition, bucket, partitionsMax, bucket);
+  }
+
+  private static Holding holding(ResultSet row) throws SQLException {
+    return new Holding(row.getLong(1), row.getLong(2), row.getObject(3) == null, row.getLong(3));
   }
 
   /** Moves what is to be kept to bucket 0; up to a number of rows; returns how many. */
   public int move(short bucket, Holding holding, int rowsMax) throws SQLException {
-    try (var statement = prepare("bucket_move")) {
-      statement.setShort(1, bucket);
-      statement.setLong(2, holding.partitionId());
-      statement.setLong(3, holding.firstOffset());
-      statement.setInt(4, rowsMax);
-      statement.setShort(5, bucket);
-      return statement.executeUpdate();
-    }
+    return tx.change(
+        "bucket_move", bucket, holding.partitionId(), holding.firstOffset(), rowsMax, bucket);
   }
 
   /**
@@ -129,13 +87,11 @@ public final class SlotStore {
    * @throws SQLException with state 55P03 when readers hold it for too long; nothing has changed
    */
   public void truncate(Kind kind, short bucket) throws SQLException {
+    var tables = kind.tables().stream().map(table -> "queen." + table + "_" + bucket).toList();
     connection.setAutoCommit(false);
-    try (var empty = connection.prepareStatement(truncation(kind, bucket));
-        var free = prepare("bucket_free")) {
-      empty.execute();
-      free.setString(1, kind.table);
-      free.setShort(2, bucket);
-      free.execute();
+    try {
+      tx.onTables(String.join(", ", tables)).change("bucket_truncate");
+      tx.change("bucket_free", kind.table, bucket);
       connection.commit();
     } catch (SQLException e) {
       if (!Database.sessionLost(e)) {
@@ -147,9 +103,5 @@ public final class SlotStore {
         connection.setAutoCommit(true);
       }
     }
-  }
-
-  private PreparedStatement prepare(String name) throws SQLException {
-    return connection.prepareStatement(Sql.read(SlotStore.class, name));
   }
 }

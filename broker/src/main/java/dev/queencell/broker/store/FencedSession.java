@@ -1,5 +1,7 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -13,6 +15,8 @@ import java.sql.SQLException;
  * happened before the new owner loads, or never will. Costs nothing per commit and trusts no clock.
  */
 public final class FencedSession {
+  private static final Statements SQL = Statements.beside(FencedSession.class);
+
   /** "queen", in ASCII: the advisory lock that every writing session shares. */
   static final long FENCE_KEY = 0x717565656eL;
 
@@ -29,16 +33,10 @@ public final class FencedSession {
   public static Connection enter(Database database, String duty, long epoch) throws SQLException {
     var connection = database.open(duty);
     try {
-      try (var lock = connection.prepareStatement(Sql.read(FencedSession.class, "fence_enter"))) {
-        lock.setLong(1, FENCE_KEY);
-        lock.execute();
-      }
-      try (var statement = connection.createStatement();
-          var row = statement.executeQuery(Sql.read(FencedSession.class, "owner_read"))) {
-        row.next();
-        if (row.getLong("epoch") != epoch) {
-          throw new OwnershipLostException(epoch, row.getLong("epoch"));
-        }
+      new Tx(connection, SQL).change("fence_enter", FENCE_KEY);
+      long current = OwnerRow.read(connection).epoch();
+      if (current != epoch) {
+        throw new OwnershipLostException(epoch, current);
       }
       return connection;
     } catch (SQLException | RuntimeException e) {
@@ -54,19 +52,13 @@ public final class FencedSession {
    * @throws SQLException also when a session survives its termination for ten seconds
    */
   public static void clear(Connection control) throws SQLException, InterruptedException {
-    try (var terminate =
-        control.prepareStatement(Sql.read(FencedSession.class, "fence_terminate"))) {
-      terminate.setLong(1, FENCE_KEY);
-      for (int attempt = 0; attempt < TERMINATE_ATTEMPTS_MAX; attempt++) {
-        try (var row = terminate.executeQuery()) {
-          row.next();
-          if (row.getInt(1) == 0) {
-            return;
-          }
-        }
-        // PostgreSQL has no event for the end of another session.
-        Thread.sleep(TERMINATE_PAUSE_MS);
+    var tx = new Tx(control, SQL);
+    for (int attempt = 0; attempt < TERMINATE_ATTEMPTS_MAX; attempt++) {
+      if (tx.number("fence_terminate", FENCE_KEY) == 0) {
+        return;
       }
+      // PostgreSQL has no event for the end of another session.
+      Thread.sleep(TERMINATE_PAUSE_MS);
     }
     throw new SQLException("a session of the former owner does not end", "55006");
   }

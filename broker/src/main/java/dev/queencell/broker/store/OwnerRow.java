@@ -1,8 +1,11 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -11,17 +14,18 @@ import java.util.UUID;
  * @param live its deadline has not passed, by PostgreSQL's clock
  */
 public record OwnerRow(long epoch, UUID holder, String url, boolean live) {
+  private static final Statements SQL = Statements.beside(OwnerRow.class);
 
   public static OwnerRow read(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(Sql.read(OwnerRow.class, "owner_read"))) {
-      row.next();
-      return new OwnerRow(
-          row.getLong("epoch"),
-          row.getObject("holder", UUID.class),
-          row.getString("url"),
-          row.getBoolean("live"));
-    }
+    return new Tx(connection, SQL).one("owner_read", OwnerRow::of).orElseThrow();
+  }
+
+  private static OwnerRow of(ResultSet row) throws SQLException {
+    return new OwnerRow(
+        row.getLong("epoch"),
+        row.getObject("holder", UUID.class),
+        row.getString("url"),
+        row.getBoolean("live"));
   }
 
   /**
@@ -31,25 +35,24 @@ public record OwnerRow(long epoch, UUID holder, String url, boolean live) {
    *     the caller's own predecessor, whose deadline need not be waited for. A port of 0 tells
    *     nobody apart.
    */
-  public static OptionalLong take(Connection connection, UUID holder, String url, long termMs)
+  public static Optional<Long> take(Connection connection, UUID holder, String url, long termMs)
       throws SQLException {
     connection.setAutoCommit(false);
-    try (var lock = connection.prepareStatement(Sql.read(OwnerRow.class, "owner_lock"));
-        var update = connection.prepareStatement(Sql.read(OwnerRow.class, "owner_take"))) {
-      lock.execute();
-      update.setObject(1, holder);
-      update.setString(2, url);
-      update.setObject(3, holder);
-      update.setString(4, url.endsWith(":0") ? null : url);
-      update.setLong(5, FencedSession.FENCE_KEY);
-      var epoch = OptionalLong.empty();
-      try (var row = update.executeQuery()) {
-        if (row.next()) {
-          epoch = OptionalLong.of(row.getLong(1));
-        }
-      }
+    try {
+      var tx = new Tx(connection, SQL);
+      tx.change("owner_lock");
+      var predecessor = url.endsWith(":0") ? null : url;
+      var epoch =
+          tx.one(
+              "owner_take",
+              row -> row.getLong(1),
+              holder,
+              url,
+              holder,
+              predecessor,
+              FencedSession.FENCE_KEY);
       if (epoch.isPresent()) {
-        renew(connection, holder, epoch.getAsLong(), termMs);
+        renew(connection, holder, epoch.get(), termMs);
       }
       connection.commit();
       return epoch;
@@ -63,20 +66,13 @@ public record OwnerRow(long epoch, UUID holder, String url, boolean live) {
   /** Moves the deadline on; false when the ownership is lost. */
   public static boolean renew(Connection connection, UUID holder, long epoch, long termMs)
       throws SQLException {
-    try (var renewal = connection.prepareStatement(Sql.read(OwnerRow.class, "owner_renew"))) {
-      renewal.setLong(1, termMs);
-      renewal.setLong(2, epoch);
-      renewal.setObject(3, holder);
-      try (var row = renewal.executeQuery()) {
-        return row.next();
-      }
-    }
+    return new Tx(connection, SQL)
+        .one("owner_renew", row -> true, termMs, epoch, holder)
+        .isPresent();
   }
 
   /** Ends the ownership at once, so that a standby need not wait for the deadline. */
   public static void release(Connection connection) throws SQLException {
-    try (var release = connection.prepareStatement(Sql.read(OwnerRow.class, "owner_release"))) {
-      release.execute();
-    }
+    new Tx(connection, SQL).change("owner_release");
   }
 }

@@ -1,59 +1,56 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /** Reads what PostgreSQL tells of itself. Not thread-safe: one per session. */
 public final class PostgresReader {
-  private final Connection session;
+  private static final Statements SQL = Statements.beside(PostgresReader.class);
+
+  private final Tx tx;
 
   public PostgresReader(Connection session) {
-    this.session = session;
+    this.tx = new Tx(session, SQL);
   }
 
   /** The database in numbers: one row. */
   public Map<String, Object> database() throws SQLException {
-    return rows("postgres_database").getFirst();
+    return tx.list("postgres_database", PostgresReader::columns).getFirst();
   }
 
   /** The broker's tables, largest first. */
   public List<Map<String, Object>> tables() throws SQLException {
-    return rows("postgres_tables");
+    return tx.list("postgres_tables", PostgresReader::columns);
   }
 
   /** Sessions by what they do. */
   public List<Map<String, Object>> activity() throws SQLException {
-    return rows("postgres_activity");
+    return tx.list("postgres_activity", PostgresReader::columns);
   }
 
   /** Settings that matter, by name. */
   public Map<String, String> settings() throws SQLException {
     var settings = new LinkedHashMap<String, String>();
-    for (var row : rows("postgres_settings")) {
+    for (var row : tx.list("postgres_settings", PostgresReader::columns)) {
       settings.put((String) row.get("name"), (String) row.get("value"));
     }
     return settings;
   }
 
-  /** All rows of a statement, columns by their names in camelCase. */
-  private List<Map<String, Object>> rows(String name) throws SQLException {
-    try (var query = session.prepareStatement(Sql.read(PostgresReader.class, name));
-        var row = query.executeQuery()) {
-      var columns = row.getMetaData();
-      var found = new ArrayList<Map<String, Object>>();
-      while (row.next()) {
-        var values = new LinkedHashMap<String, Object>();
-        for (int at = 1; at <= columns.getColumnCount(); at++) {
-          values.put(camelCase(columns.getColumnLabel(at)), row.getObject(at));
-        }
-        found.add(values);
-      }
-      return found;
+  /** The columns of a row by their names in camelCase. */
+  private static Map<String, Object> columns(ResultSet row) throws SQLException {
+    var columns = row.getMetaData();
+    var values = new LinkedHashMap<String, Object>();
+    for (int at = 1; at <= columns.getColumnCount(); at++) {
+      values.put(camelCase(columns.getColumnLabel(at)), row.getObject(at));
     }
+    return values;
   }
 
   private static String camelCase(String column) {

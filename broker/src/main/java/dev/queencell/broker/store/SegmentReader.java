@@ -1,11 +1,10 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,10 +14,12 @@ import java.util.Optional;
  * was asked for. Not thread-safe: one per session.
  */
 public final class SegmentReader {
-  private final Connection connection;
+  private static final Statements SQL = Statements.beside(SegmentReader.class);
+
+  private final Tx tx;
 
   public SegmentReader(Connection connection) {
-    this.connection = connection;
+    this.tx = new Tx(connection, SQL);
   }
 
   /**
@@ -31,12 +32,6 @@ public final class SegmentReader {
     public static Place of(long partitionId) {
       return new Place(partitionId, Short.MAX_VALUE);
     }
-
-    /** Binds the first two parameters. */
-    void bind(PreparedStatement query) throws SQLException {
-      query.setLong(1, partitionId);
-      query.setShort(2, bucketMax);
-    }
   }
 
   /**
@@ -45,16 +40,17 @@ public final class SegmentReader {
    */
   public List<Segment> forward(
       Place place, long from, long to, int segmentsMax, long packedBytesMax) throws SQLException {
-    try (var query = prepare("read_segments")) {
-      place.bind(query);
-      query.setLong(3, place.partitionId());
-      query.setShort(4, place.bucketMax());
-      query.setLong(5, from);
-      query.setLong(6, to);
-      query.setInt(7, segmentsMax);
-      query.setLong(8, packedBytesMax);
-      return segments(query);
-    }
+    return tx.list(
+        "read_segments",
+        SegmentReader::segment,
+        place.partitionId(),
+        place.bucketMax(),
+        place.partitionId(),
+        place.bucketMax(),
+        from,
+        to,
+        segmentsMax,
+        packedBytesMax);
   }
 
   /**
@@ -64,40 +60,26 @@ public final class SegmentReader {
   public List<Segment> backward(
       Place place, long first, long before, long notBeforeMicros, int segmentsMax)
       throws SQLException {
-    try (var query = prepare("read_segments_back")) {
-      place.bind(query);
-      query.setLong(3, first);
-      query.setLong(4, before);
-      query.setLong(5, notBeforeMicros);
-      query.setInt(6, segmentsMax);
-      return segments(query);
-    }
+    return tx.list(
+        "read_segments_back",
+        SegmentReader::segment,
+        place.partitionId(),
+        place.bucketMax(),
+        first,
+        before,
+        notBeforeMicros,
+        segmentsMax);
   }
 
   /** The newest segment that begins below {@code before} and is not younger than given. */
   public Optional<Segment> newest(long partitionId, long before, long notAfterMicros)
       throws SQLException {
-    try (var query = prepare("read_newest")) {
-      query.setLong(1, partitionId);
-      query.setLong(2, before);
-      query.setLong(3, notAfterMicros);
-      return segments(query).stream().findFirst();
-    }
+    return tx.one("read_newest", SegmentReader::segment, partitionId, before, notAfterMicros);
   }
 
   /** For each partition of a queue that got messages since an instant: the first such offset. */
   public Map<Long, Long> firstOffsetsSince(long queueId, long sinceMicros) throws SQLException {
-    try (var query = prepare("seed_offsets")) {
-      query.setLong(1, queueId);
-      query.setLong(2, sinceMicros);
-      var found = new HashMap<Long, Long>();
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          found.put(row.getLong(1), row.getLong(2));
-        }
-      }
-      return found;
-    }
+    return tx.byId("seed_offsets", row -> row.getLong(2), queueId, sinceMicros);
   }
 
   /**
@@ -106,23 +88,27 @@ public final class SegmentReader {
    * by primary key find it.
    */
   public long firstSince(Place place, long from, long to, long sinceMicros) throws SQLException {
+    return firstSince(tx, "segment_at", place, from, to, sinceMicros);
+  }
+
+  /** The same search in any table of spans, by a statement that finds the last span of a range. */
+  static long firstSince(Tx tx, String statement, Place place, long from, long to, long sinceMicros)
+      throws SQLException {
+    record Span(long base, int count, long createdAtMicros) {}
+    Tx.Row<Span> spans = row -> new Span(row.getLong(1), row.getInt(2), row.getLong(3));
     long low = from;
     long high = to;
-    try (var query = prepare("segment_at")) {
-      while (low < high) {
-        long middle = (low + high) >>> 1;
-        place.bind(query);
-        query.setLong(3, low);
-        query.setLong(4, middle);
-        try (var row = query.executeQuery()) {
-          if (!row.next()) {
-            low = middle + 1;
-          } else if (row.getLong(3) >= sinceMicros) {
-            high = row.getLong(1);
-          } else {
-            low = Math.max(middle + 1, row.getLong(1) + row.getInt(2));
-          }
-        }
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      var span =
+          tx.one(statement, spans, place.partitionId(), place.bucketMax(), low, middle)
+              .orElse(null);
+      if (span == null) {
+        low = middle + 1;
+      } else if (span.createdAtMicros() >= sinceMicros) {
+        high = span.base();
+      } else {
+        low = Math.max(middle + 1, span.base() + span.count());
       }
     }
     return high;
@@ -134,31 +120,11 @@ public final class SegmentReader {
    * @param offsets by partition
    */
   public Map<Long, Long> times(Map<Long, Long> offsets) throws SQLException {
-    try (var query = prepare("segment_times")) {
-      query.setArray(1, connection.createArrayOf("int8", offsets.keySet().toArray()));
-      query.setArray(2, connection.createArrayOf("int8", offsets.values().toArray()));
-      var found = HashMap.<Long, Long>newHashMap(offsets.size());
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          found.put(row.getLong(1), row.getLong(2));
-        }
-      }
-      return found;
-    }
-  }
-
-  private PreparedStatement prepare(String name) throws SQLException {
-    return connection.prepareStatement(Sql.read(SegmentReader.class, name));
-  }
-
-  static List<Segment> segments(PreparedStatement query) throws SQLException {
-    var found = new ArrayList<Segment>();
-    try (var row = query.executeQuery()) {
-      while (row.next()) {
-        found.add(segment(row));
-      }
-    }
-    return found;
+    return tx.byId(
+        "segment_times",
+        row -> row.getLong(2),
+        offsets.keySet().toArray(Long[]::new),
+        offsets.values().toArray(Long[]::new));
   }
 
   private static Segment segment(ResultSet row) throws SQLException {

@@ -5,9 +5,9 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -17,9 +17,10 @@ import java.util.function.Consumer;
  * their consumers; nothing is collected here.
  */
 public final class StateLoader {
-  private static final int FETCH_ROWS = 5_000;
+  private static final Statements SQL = Statements.beside(StateLoader.class);
 
   private final Connection connection;
+  private final Tx tx;
 
   /**
    * Where the owner counts on from.
@@ -31,6 +32,7 @@ public final class StateLoader {
   /** Begins the snapshot; the session is the loader's until {@link #end()}. */
   public StateLoader(Connection connection) throws SQLException {
     this.connection = connection;
+    this.tx = new Tx(connection, SQL);
     connection.setAutoCommit(false);
     connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
   }
@@ -42,78 +44,68 @@ public final class StateLoader {
   }
 
   public HighestIds highestIds() throws SQLException {
-    try (var query = connection.prepareStatement(Sql.read(StateLoader.class, "load_ids"));
-        var row = query.executeQuery()) {
-      row.next();
-      return new HighestIds(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4));
-    }
+    return tx.one(
+            "load_ids",
+            row -> new HighestIds(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4)))
+        .orElseThrow();
   }
 
   public void queues(Consumer<QueueRow> each) throws SQLException {
-    rows(
+    tx.each(
         "load_queues",
         row ->
-            each.accept(
-                new QueueRow(
-                    row.getLong(1),
-                    row.getObject(2, UUID.class),
-                    row.getString(3),
-                    row.getString(4),
-                    row.getString(5),
-                    row.getString(6),
-                    row.getBigDecimal(7).longValue(),
-                    row.getShort(8),
-                    row.getShort(9),
-                    row.getBoolean(10))));
+            new QueueRow(
+                row.getLong(1),
+                row.getObject(2, UUID.class),
+                row.getString(3),
+                row.getString(4),
+                row.getString(5),
+                row.getString(6),
+                row.getBigDecimal(7).longValue(),
+                row.getShort(8),
+                row.getShort(9),
+                row.getBoolean(10)),
+        each);
   }
 
   public void groups(Consumer<GroupRow> each) throws SQLException {
-    rows(
+    tx.each(
         "load_groups",
         row ->
-            each.accept(
-                new GroupRow(
-                    row.getLong(1),
-                    row.getLong(2),
-                    row.getString(3),
-                    row.getBoolean(4),
-                    row.getString(5),
-                    row.getLong(6),
-                    row.getBoolean(7),
-                    row.getBoolean(8),
-                    row.getLong(9))));
-  }
-
-  /** The instant before which every segment is counted in its partition's row. */
-  private long checkpointMicros() throws SQLException {
-    try (var query = connection.prepareStatement(Sql.read(StateLoader.class, "load_checkpoint"));
-        var row = query.executeQuery()) {
-      row.next();
-      return row.getLong(1);
-    }
+            new GroupRow(
+                row.getLong(1),
+                row.getLong(2),
+                row.getString(3),
+                row.getBoolean(4),
+                row.getString(5),
+                row.getLong(6),
+                row.getBoolean(7),
+                row.getBoolean(8),
+                row.getLong(9)),
+        each);
   }
 
   /** The partitions, each with its next offset as its segments say. */
   public void partitions(Consumer<PartitionRow> each) throws SQLException {
-    rows(
+    tx.each(
         "load_partitions",
-        query -> query.setLong(1, checkpointMicros()),
         row ->
-            each.accept(
-                new PartitionRow(
-                    row.getLong(1),
-                    row.getLong(2),
-                    row.getString(3),
-                    row.getLong(4),
-                    new Contents(
-                        row.getLong(5),
-                        row.getLong(6),
-                        row.getInt(7),
-                        row.getLong(8),
-                        row.getLong(9),
-                        row.getLong(10),
-                        row.getBoolean(11)),
-                    row.getBoolean(12))));
+            new PartitionRow(
+                row.getLong(1),
+                row.getLong(2),
+                row.getString(3),
+                row.getLong(4),
+                new Contents(
+                    row.getLong(5),
+                    row.getLong(6),
+                    row.getInt(7),
+                    row.getLong(8),
+                    row.getLong(9),
+                    row.getLong(10),
+                    row.getBoolean(11)),
+                row.getBoolean(12)),
+        each,
+        tx.number("load_checkpoint"));
   }
 
   /**
@@ -122,55 +114,29 @@ public final class StateLoader {
    * @param leaseMsMax the longest lease that can have been given
    */
   public void cursors(long leaseMsMax, Consumer<CursorRow> each) throws SQLException {
-    rows(
+    tx.each(
         "load_cursors",
-        query -> query.setLong(1, leaseMsMax),
         row ->
-            each.accept(
-                new CursorRow(
-                    row.getLong(1),
-                    row.getLong(2),
-                    row.getInt(3),
-                    row.getLong(4),
-                    row.getLong(5),
-                    row.getLong(6),
-                    row.getLong(7),
-                    row.getLong(8),
-                    row.getInt(9),
-                    row.getLong(10),
-                    row.getInt(11))));
+            new CursorRow(
+                row.getLong(1),
+                row.getLong(2),
+                row.getInt(3),
+                row.getLong(4),
+                row.getLong(5),
+                row.getLong(6),
+                row.getLong(7),
+                row.getLong(8),
+                row.getInt(9),
+                row.getLong(10),
+                row.getInt(11)),
+        each,
+        leaseMsMax);
   }
 
   /** What one partition has of dead letters. */
   public record DeadLetterCount(long partitionId, long count) {}
 
   public void deadLetters(Consumer<DeadLetterCount> each) throws SQLException {
-    rows(
-        "load_dead_letters",
-        row -> each.accept(new DeadLetterCount(row.getLong(1), row.getLong(2))));
-  }
-
-  private interface RowReader {
-    void read(ResultSet row) throws SQLException;
-  }
-
-  private interface Binder {
-    void bind(PreparedStatement query) throws SQLException;
-  }
-
-  private void rows(String statement, RowReader reader) throws SQLException {
-    rows(statement, query -> {}, reader);
-  }
-
-  private void rows(String statement, Binder binder, RowReader reader) throws SQLException {
-    try (var query = connection.prepareStatement(Sql.read(StateLoader.class, statement))) {
-      binder.bind(query);
-      query.setFetchSize(FETCH_ROWS);
-      try (var row = query.executeQuery()) {
-        while (row.next()) {
-          reader.read(row);
-        }
-      }
-    }
+    tx.each("load_dead_letters", row -> new DeadLetterCount(row.getLong(1), row.getLong(2)), each);
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.traces;
 
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
@@ -98,12 +99,14 @@ public final class TraceRoutes {
     var page = Page.of(Query.of(ctx), BY_NAME_DEFAULT);
     var found = traces.byName(tenant, ctx.pathParam("traceName"), page.limit(), page.offset());
     var out = new JsonOut(4096).raw(JsonOut.ascii("{\"traces\":["));
+    var origins = traces.origins(tenant, found.rows());
     for (var trace : found.rows()) {
+      var origin = origins.getOrDefault(PartitionId.of(trace.partitionId()), Traces.Origin.GONE);
       separate(out);
       write(out, trace).raw(JsonOut.ascii(",\"transaction_id\":")).string(trace.transactionId());
       out.raw(JsonOut.ascii(",\"partition_id\":")).uuid(trace.partitionId());
-      out.raw(JsonOut.ascii(",\"queue_name\":")).string(trace.queue());
-      out.raw(JsonOut.ascii(",\"partition_name\":")).string(trace.partition());
+      out.raw(JsonOut.ascii(",\"queue_name\":")).string(origin.queue());
+      out.raw(JsonOut.ascii(",\"partition_name\":")).string(origin.partition());
       out.raw(JsonOut.ascii(",\"message_payload\":null}"));
     }
     end(out, found.total(), page);

@@ -4,15 +4,17 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.traces.TraceReader.Place;
-import dev.queencell.broker.traces.TraceReader.StoredTrace;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
-import java.util.ArrayList;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Notes that clients keep on their messages. They are found by message and by name, outlive both
@@ -22,6 +24,8 @@ import java.util.UUID;
  * <p>Writes traces with the shared commit and reads them beside the writer.
  */
 public final class Traces {
+  private static final Statements SQL = Statements.beside(Traces.class);
+
   static final int DATA_BYTES_MAX = 256 * 1024;
 
   static final int NAMES_MAX = 32;
@@ -43,11 +47,7 @@ public final class Traces {
       String data,
       List<String> names) {}
 
-  /**
-   * A trace.
-   *
-   * @param queue null when it is gone, or was not looked up; so is {@code partition}
-   */
+  /** A stored trace. */
   record Trace(
       UUID id,
       UUID partitionId,
@@ -56,12 +56,24 @@ public final class Traces {
       String eventType,
       String data,
       List<String> names,
-      long createdAtMicros,
-      String queue,
-      String partition) {}
+      long createdAtMicros) {
+    private static Trace of(ResultSet row) throws SQLException {
+      return new Trace(
+          row.getObject("id", UUID.class),
+          row.getObject("partition_id", UUID.class),
+          Slice.of(row.getBytes("transaction_id")).text(),
+          row.getString("consumer_group"),
+          row.getString("event_type"),
+          row.getString("data"),
+          List.of((String[]) row.getArray("names").getArray()),
+          row.getLong("created_at_micros"));
+    }
+  }
 
-  /** A name with what was traced under it. */
-  record Name(String name, long traces, long messages, long lastMicros) {}
+  /** The names of a trace's queue and partition; null where they are gone. */
+  record Origin(String queue, String partition) {
+    static final Origin GONE = new Origin(null, null);
+  }
 
   /**
    * A part of a list.
@@ -69,6 +81,9 @@ public final class Traces {
    * @param total how long the whole list is
    */
   record Page<T>(List<T> rows, long total) {}
+
+  /** A name with what was traced under it. */
+  record Name(String name, long traces, long messages, long lastMicros) {}
 
   private final WriterCalls calls;
 
@@ -83,7 +98,7 @@ public final class Traces {
    */
   public Optional<UUID> record(UUID tenant, NewTrace trace, boolean owned) {
     var term = calls.term();
-    var place = PartitionId.parse(trace.partitionId().toString());
+    var place = PartitionId.of(trace.partitionId());
     var queue = term.queues.find(place.queue());
     boolean known = queue != null && queue.key.tenant().equals(tenant);
     if (owned && !known) {
@@ -126,70 +141,51 @@ public final class Traces {
 
   /** The traces of a message, oldest first. */
   List<Trace> ofMessage(UUID tenant, UUID partitionId, Slice transactionId) {
-    calls.term();
-    var stored =
-        calls.read(
-            session ->
-                new TraceReader(session)
-                    .ofMessage(
-                        tenant,
-                        partitionId,
-                        key(transactionId),
-                        transactionId.toBytes(),
-                        OF_MESSAGE_MAX));
-    return traces(stored, Map.of());
+    return calls.read(
+        SQL,
+        tx ->
+            tx.list(
+                "read_traces",
+                Trace::of,
+                tenant,
+                partitionId,
+                key(transactionId),
+                transactionId.toBytes(),
+                OF_MESSAGE_MAX));
   }
 
   /** The traces under a name, newest first. */
   Page<Trace> byName(UUID tenant, String name, int limit, int offset) {
-    calls.term();
     return calls.read(
-        session -> {
-          var reader = new TraceReader(session);
-          var stored = reader.byName(tenant, name, limit, offset);
-          var ids =
-              stored.stream()
-                  .map(trace -> PartitionId.parse(trace.partitionId().toString()).partition())
-                  .distinct()
-                  .toList();
-          var places = ids.isEmpty() ? Map.<Long, Place>of() : reader.places(tenant, ids);
-          return new Page<>(traces(stored, places), reader.countByName(tenant, name));
-        });
+        SQL,
+        tx ->
+            new Page<>(
+                tx.list("read_traces_by_name", Trace::of, tenant, name, limit, offset),
+                tx.number("count_traces_by_name", tenant, name)));
   }
 
   /** The names in use, the most recently used first. */
   Page<Name> names(UUID tenant, int limit, int offset) {
-    calls.term();
     return calls.read(
-        session -> {
-          var reader = new TraceReader(session);
-          var names =
-              reader.names(tenant, limit, offset).stream()
-                  .map(n -> new Name(n.name(), n.traces(), n.messages(), n.lastMicros()))
-                  .toList();
-          return new Page<>(names, reader.countNames(tenant));
-        });
+        SQL,
+        tx ->
+            new Page<>(
+                tx.list("read_trace_names", Name.class, tenant, limit, offset),
+                tx.number("count_trace_names", tenant)));
   }
 
-  private static List<Trace> traces(List<StoredTrace> stored, Map<Long, Place> places) {
-    var traces = new ArrayList<Trace>(stored.size());
-    for (var row : stored) {
-      var id = PartitionId.parse(row.partitionId().toString());
-      var place = places.get(id.partition());
-      boolean there = place != null && place.queueId() == id.queue();
-      traces.add(
-          new Trace(
-              row.id(),
-              row.partitionId(),
-              Slice.of(row.transactionId()).text(),
-              row.group(),
-              row.eventType(),
-              row.data(),
-              row.names(),
-              row.createdAtMicros(),
-              there ? place.queue() : null,
-              there ? place.partition() : null));
-    }
-    return traces;
+  /** Where some traces were taken, for the partitions that still exist. */
+  Map<PartitionId, Origin> origins(UUID tenant, List<Trace> traces) {
+    var ids =
+        traces.stream()
+            .mapToLong(trace -> PartitionId.of(trace.partitionId()).partition())
+            .toArray();
+    Tx.Row<Map.Entry<PartitionId, Origin>> origin =
+        row ->
+            Map.entry(
+                new PartitionId(row.getLong("queue_id"), row.getLong("id")),
+                new Origin(row.getString("queue_name"), row.getString("partition_name")));
+    return calls.read(SQL, tx -> tx.list("read_places", origin, ids, tenant)).stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 }

@@ -3,6 +3,8 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +49,17 @@ public final class WriterCalls {
       }
       throw new IllegalStateException("a read failed", e);
     }
+  }
+
+  /** A read by named statements. */
+  public interface Query<T> {
+    T read(Tx tx) throws SQLException;
+  }
+
+  /** Reads by the statements of a subject, once this broker owns the database. */
+  public <T> T read(Statements statements, Query<T> query) {
+    term();
+    return read(session -> query.read(new Tx(session, statements)));
   }
 
   /** When a request that comes now is to be answered at the latest. */

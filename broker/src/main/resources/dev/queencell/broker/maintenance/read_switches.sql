@@ -1,3 +1,2 @@
 -- Two rows.
-SELECT name, enabled
-FROM queen.maintenance
+SELECT name FROM queen.maintenance WHERE enabled

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.retention.RetentionStore;
 import dev.queencell.http.Json;
+import dev.queencell.http.sql.Statements;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -132,7 +133,8 @@ class HotStatementsIT {
   private static void prepare(Statement statement, Class<?> owner, String name, String behind)
       throws SQLException {
     var sql = new StringBuilder();
-    Sql.read(owner, name)
+    Statements.beside(owner)
+        .named(name)
         .lines()
         .filter(line -> !line.stripLeading().startsWith("--"))
         .forEach(line -> sql.append(line).append('\n'));

@@ -25,6 +25,11 @@ public final class Statements {
     this.folder = folder;
   }
 
+  /** The statements in the package of a class. */
+  public static Statements beside(Class<?> owner) {
+    return new Statements("/" + owner.getPackageName().replace('.', '/') + "/");
+  }
+
   /**
    * The statement of that name.
    *

@@ -7,10 +7,13 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -18,23 +21,48 @@ import tools.jackson.databind.node.ObjectNode;
  * a list goes in as an array of texts, which the statement casts. A row is read as a record whose
  * components are named like the columns ({@code tenantId} is {@code tenant_id}), as an {@link
  * ObjectNode} of all columns, or, where it has only one, as that column's value. A record's
- * component without a column, and NULL where it is a primitive, are mistakes that throw.
+ * component without a column, and NULL where it is a primitive, are mistakes that throw. Where rows
+ * are many or large, a {@link Row} function reads their columns itself.
  *
  * <p>Not thread-safe.
  */
 public final class Tx {
+  /** Rows that are in memory at once while {@link #each} runs inside a transaction. */
+  private static final int FETCH_ROWS = 5_000;
+
   private final Connection connection;
-  private final Statements statements;
+  private final UnaryOperator<String> sqlOfName;
+
+  /** Makes a value of the row at which a result stands. */
+  @FunctionalInterface
+  public interface Row<T> {
+    T read(ResultSet row) throws SQLException;
+  }
 
   public Tx(Connection connection, Statements statements) {
+    this(connection, statements::named);
+  }
+
+  private Tx(Connection connection, UnaryOperator<String> sqlOfName) {
     this.connection = connection;
-    this.statements = statements;
+    this.sqlOfName = sqlOfName;
+  }
+
+  /** The same for statements whose {@code %s} stand for tables; no name may come from outside. */
+  public Tx onTables(Object... names) {
+    return new Tx(connection, statement -> sqlOfName.apply(statement).formatted(names));
   }
 
   /** The only row; nothing where there is none, or where its only column is NULL. */
   public <T> Optional<T> one(String statement, Class<T> type, Object... parameters)
       throws SQLException {
-    var rows = list(statement, type, parameters);
+    return one(statement, rowOf(type), parameters);
+  }
+
+  /** The only row, read by a function. */
+  public <T> Optional<T> one(String statement, Row<T> row, Object... parameters)
+      throws SQLException {
+    var rows = list(statement, row, parameters);
     if (rows.size() > 1) {
       throw new IllegalStateException("more than one row where one was expected: " + statement);
     }
@@ -44,16 +72,52 @@ public final class Tx {
   /** All rows, in the order that the statement gives. */
   public <T> List<T> list(String statement, Class<T> type, Object... parameters)
       throws SQLException {
-    try (var prepared = prepare(statement, parameters);
-        var result = prepared.executeQuery()) {
-      boolean wide = type.isRecord() || type == ObjectNode.class;
-      var rows = new ArrayList<T>();
-      while (result.next()) {
-        var row = wide ? columns(result) : value(result, 1);
-        rows.add(type.isInstance(row) ? type.cast(row) : Json.snakeCase().convertValue(row, type));
+    return list(statement, rowOf(type), parameters);
+  }
+
+  /** All rows, read by a function. */
+  public <T> List<T> list(String statement, Row<T> row, Object... parameters) throws SQLException {
+    var rows = new ArrayList<T>();
+    each(statement, row, rows::add, parameters);
+    return rows;
+  }
+
+  /** All rows by their first column, a number. */
+  public <T> Map<Long, T> byId(String statement, Row<T> row, Object... parameters)
+      throws SQLException {
+    var rows = new HashMap<Long, T>();
+    each(
+        statement,
+        result -> Map.entry(result.getLong(1), row.read(result)),
+        entry -> rows.put(entry.getKey(), entry.getValue()),
+        parameters);
+    return rows;
+  }
+
+  /** Hands the rows on as they come. */
+  public <T> void each(String statement, Row<T> row, Consumer<T> then, Object... parameters)
+      throws SQLException {
+    try (var prepared = prepare(statement, parameters)) {
+      prepared.setFetchSize(FETCH_ROWS);
+      try (var result = prepared.executeQuery()) {
+        while (result.next()) {
+          then.accept(row.read(result));
+        }
       }
-      return rows;
     }
+  }
+
+  /** The one number that a statement gives. */
+  public long number(String statement, Object... parameters) throws SQLException {
+    return one(statement, row -> row.getLong(1), parameters).orElseThrow();
+  }
+
+  private static <T> Row<T> rowOf(Class<T> type) {
+    boolean wide = type.isRecord() || type == ObjectNode.class;
+    return result -> {
+      var row = wide ? columns(result) : value(result, 1);
+      return type.isInstance(row) ? type.cast(row) : Json.snakeCase().convertValue(row, type);
+    };
   }
 
   /** Runs a statement for its effect; answers how many rows it changed. */
@@ -64,7 +128,7 @@ public final class Tx {
   }
 
   private PreparedStatement prepare(String statement, Object... parameters) throws SQLException {
-    var prepared = connection.prepareStatement(statements.named(statement));
+    var prepared = connection.prepareStatement(sqlOfName.apply(statement));
     try {
       for (int i = 0; i < parameters.length; i++) {
         prepared.setObject(

@@ -1,0 +1,2 @@
+-- PostgreSQL's time, by which dead letters are filed.
+SELECT now()
