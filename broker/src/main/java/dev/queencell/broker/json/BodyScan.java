@@ -123,6 +123,15 @@ public final class BodyScan {
     at = grammar.value(at);
   }
 
+  /** Moves over the value that comes next if it is null, and says whether it was. */
+  public boolean skipNull() {
+    boolean isNull = kind() == Kind.NULL;
+    if (isNull) {
+      skip();
+    }
+    return isNull;
+  }
+
   /** Moves over a value and returns its text. */
   public Slice raw() {
     int start = at;

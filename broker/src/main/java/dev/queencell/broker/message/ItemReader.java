@@ -1,0 +1,273 @@
+package dev.queencell.broker.message;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.Transactions.Ack;
+import dev.queencell.broker.engine.Transactions.Push;
+import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.BodyScan.Kind;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.HttpProblem;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Reads the items of pushes, acknowledgements and transactions from one body. Payloads and ids are
+ * slices of the body. A refusal names the item and its field: {@code items[3].queue is missing}.
+ */
+final class ItemReader {
+  private static final String[] PUSH_FIELDS = {
+    "queue", "partition", "payload", "transactionId", "delaySeconds"
+  };
+  private static final String[] TRANSACTION_PUSH_FIELDS = {
+    "queue", "partition", "payload", "transactionId", "data", "traceId"
+  };
+  private static final String[] ACK_FIELDS = {
+    "transactionId", "partitionId", "leaseId", "status", "error", "consumerGroup"
+  };
+  private static final Slice NO_PAYLOAD = Slice.utf8("{}");
+  private static final Slice NO_ID = Slice.of(new byte[0]);
+
+  final BodyScan scan;
+  private final Slice producer;
+
+  /** The list that is being read, and the place in it; null outside of lists. */
+  private String list;
+
+  private int index;
+
+  // Neighbours mostly name the same things: they share one string, which is checked once.
+  private String lastQueue;
+  private String lastPartition = Names.DEFAULT_PARTITION;
+  private String lastPartitionId;
+  private String lastLeaseId;
+
+  /**
+   * Stands before the object that a body must be.
+   *
+   * @param mainField is named when the body is no object
+   * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
+   */
+  ItemReader(byte[] body, String mainField, Slice producer) {
+    this.scan = new BodyScan(body);
+    this.producer = producer;
+    if (scan.kind() != Kind.OBJECT) {
+      throw BodyScan.bad("expected an object with the field " + mainField);
+    }
+  }
+
+  /** Reads a field that is an array of objects. */
+  <T> List<T> list(String field, int itemsMax, Supplier<T> item) {
+    if (scan.kind() != Kind.ARRAY) {
+      throw wrong(field, "must be an array");
+    }
+    var outerList = list;
+    int outerIndex = index;
+    list = path(field);
+    var items = new ArrayList<T>();
+    scan.open();
+    for (index = 0; scan.nextElement(); index++) {
+      if (scan.kind() != Kind.OBJECT) {
+        throw BodyScan.bad("%s[%d] must be an object".formatted(list, index));
+      }
+      if (index == itemsMax) {
+        throw BodyScan.bad(list + " holds more than " + itemsMax);
+      }
+      items.add(item.get());
+    }
+    list = outerList;
+    index = outerIndex;
+    return items;
+  }
+
+  /** Reads an item of a push. */
+  PushItem pushItem() {
+    return push(false).item();
+  }
+
+  /** Reads a push of a transaction, whose payload may be called {@code data} or be left out. */
+  Push transactionPush() {
+    return push(true);
+  }
+
+  private Push push(boolean inTransaction) {
+    var fields = inTransaction ? TRANSACTION_PUSH_FIELDS : PUSH_FIELDS;
+    String queue = null;
+    var partition = Names.DEFAULT_PARTITION;
+    Slice transactionId = null;
+    Slice payload = null;
+    Slice data = inTransaction ? NO_PAYLOAD : null;
+    UUID traceId = null;
+    int delaySeconds = 0;
+    scan.open();
+    for (var field = scan.nextField(fields); field != null; field = scan.nextField(fields)) {
+      switch (field) {
+        case "queue" ->
+            queue = inTransaction ? nameOr(null, field, lastQueue) : name(field, lastQueue);
+        case "partition" -> partition = nameOr(Names.DEFAULT_PARTITION, field, lastPartition);
+        case "transactionId" -> transactionId = newId(field);
+        case "payload" -> payload = scan.raw();
+        case "data" -> data = scan.raw();
+        case "traceId" -> traceId = uuid(field);
+        case "delaySeconds" -> delaySeconds = delaySeconds(field);
+        default -> scan.skip();
+      }
+    }
+    if (queue == null) {
+      throw wrong("queue", inTransaction ? "is missing or empty" : "is missing");
+    }
+    lastQueue = queue;
+    lastPartition = partition;
+    payload = checkedPayload(payload == null ? data : payload);
+    return new Push(
+        new PushItem(queue, partition, transactionId, producer, payload, null, delaySeconds),
+        traceId);
+  }
+
+  private Slice checkedPayload(Slice payload) {
+    if (payload == null) {
+      throw wrong("payload", "is missing");
+    }
+    if (payload.length() > Limits.MESSAGE_BYTES_MAX) {
+      throw wrong(
+          "payload",
+          "is %d bytes long; at most %d".formatted(payload.length(), Limits.MESSAGE_BYTES_MAX));
+    }
+    return payload;
+  }
+
+  /** Reads an acknowledgement with the group that stands beside it. */
+  Ack ack() {
+    var transactionId = NO_ID;
+    var status = AckStatus.COMPLETED;
+    var group = PopRequest.QUEUE_MODE;
+    String partitionId = null;
+    String leaseId = null;
+    String error = null;
+    scan.open();
+    for (var field = scan.nextField(ACK_FIELDS);
+        field != null;
+        field = scan.nextField(ACK_FIELDS)) {
+      switch (field) {
+        case "transactionId" -> transactionId = id(field);
+        case "partitionId" -> partitionId = textOrNull(field, lastPartitionId);
+        case "leaseId" -> leaseId = textOrNull(field, lastLeaseId);
+        case "status" -> status = AckStatus.of(textOrNull(field, "completed"));
+        case "error" -> error = AckReason.read(scan);
+        case "consumerGroup" -> group = group(field);
+        default -> scan.skip();
+      }
+    }
+    lastPartitionId = partitionId == null ? "" : partitionId;
+    lastLeaseId = leaseId;
+    return new Ack(group, new AckItem(transactionId, lastPartitionId, status, leaseId, error));
+  }
+
+  /** Reads a group's name; none means the queue mode. */
+  String group(String field) {
+    var group = textOrNull(field, null);
+    if (group == null || group.isEmpty()) {
+      return PopRequest.QUEUE_MODE;
+    }
+    refuse(field, Names.textProblemOf(group));
+    return group;
+  }
+
+  private String name(String field, String guess) {
+    expectString(field);
+    return checkedName(field, scan.text(guess), guess);
+  }
+
+  private String nameOr(String absent, String field, String guess) {
+    var name = textOrNull(field, guess);
+    return name == null || name.isEmpty() ? absent : checkedName(field, name, guess);
+  }
+
+  private String checkedName(String field, String name, String checkedBefore) {
+    if (!name.equals(checkedBefore)) {
+      refuse(field, Names.problemOf(name));
+    }
+    return name;
+  }
+
+  /** Null when there is none. Empty counts as none: an empty id could never be acknowledged. */
+  private Slice newId(String field) {
+    var id = id(field);
+    if (id.length() > Limits.TRANSACTION_ID_BYTES_MAX) {
+      throw wrong(
+          field,
+          "is %d UTF-8 bytes long; at most %d"
+              .formatted(id.length(), Limits.TRANSACTION_ID_BYTES_MAX));
+    }
+    refuse(field, Names.problemOf(id));
+    return id.length() == 0 ? null : id;
+  }
+
+  private Slice id(String field) {
+    if (scan.skipNull()) {
+      return NO_ID;
+    }
+    expectString(field);
+    var id = scan.utf8();
+    if (id == null) {
+      throw wrong(field, "holds a lone surrogate, which no UTF-8 text can hold");
+    }
+    return id;
+  }
+
+  private UUID uuid(String field) {
+    var text = textOrNull(field, null);
+    if (text == null || text.isEmpty()) {
+      return null;
+    }
+    var uuid = Uuids.parse(text);
+    if (uuid == null) {
+      throw wrong(field, "must be a UUID");
+    }
+    return uuid;
+  }
+
+  private int delaySeconds(String field) {
+    var text = scan.skipNull() ? "0" : scan.raw().text();
+    if (!text.matches("\\d{1,9}") || Integer.parseInt(text) > Limits.DELAY_SECONDS_MAX) {
+      throw wrong(field, "must be a whole number from 0 to " + Limits.DELAY_SECONDS_MAX);
+    }
+    return Integer.parseInt(text);
+  }
+
+  private String textOrNull(String field, String guess) {
+    if (scan.skipNull()) {
+      return null;
+    }
+    expectString(field);
+    return scan.text(guess);
+  }
+
+  private void expectString(String field) {
+    if (scan.kind() != Kind.STRING) {
+      throw wrong(field, "must be a string");
+    }
+  }
+
+  private void refuse(String field, String problem) {
+    if (problem != null) {
+      throw wrong(field, problem);
+    }
+  }
+
+  /** The refusal of a field of the item that is being read. */
+  HttpProblem wrong(String field, String problem) {
+    return BodyScan.bad(path(field) + " " + problem);
+  }
+
+  private String path(String field) {
+    return list == null ? field : list + "[" + index + "]." + field;
+  }
+}
