@@ -20,9 +20,10 @@ import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.message.DirectMessages;
-import dev.queencell.broker.message.DirectPops;
 import dev.queencell.broker.message.MessageRoutes;
+import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.PopRoutes;
+import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
@@ -50,13 +51,11 @@ import java.util.List;
  */
 public final class BrokerApi implements AutoCloseable {
   private final HttpServer server;
+  private final Pops pops;
 
-  /** Null: every request takes the routes. */
-  private final DirectMessages direct;
-
-  private BrokerApi(HttpServer server, DirectMessages direct) {
+  private BrokerApi(HttpServer server, Pops pops) {
     this.server = server;
-    this.direct = direct;
+    this.pops = pops;
   }
 
   /**
@@ -79,7 +78,12 @@ public final class BrokerApi implements AutoCloseable {
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
-    var direct = direct(config, engine, gates, tenancy, bodies, counters, refusals);
+    var messages = new Messages(engine, gates.pushes());
+    var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
+    // Checking a token may mean asking another server, and the routes add the headers for browsers.
+    boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
+    var direct =
+        needsThreads ? null : new DirectMessages(engine, messages, tenancy, bodies, refusals, pops);
     var server =
         HttpServer.start(
             socket,
@@ -89,9 +93,8 @@ public final class BrokerApi implements AutoCloseable {
               crossOrigin(routes, config.corsOrigin());
               new AccessGate(gates.access()).register(routes);
               // Routes are tried in this order: the busiest stand first.
-              new MessageRoutes(engine, gates.pushes(), tenancy, bodies).register(routes);
-              new PopRoutes(engine, gates.maintenance(), gates.cipher(), tenancy, config, counters)
-                  .register(routes);
+              new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
+              new PopRoutes(engine, pops, tenancy).register(routes);
               new TransactionRoutes(engine, tenancy, bodies).register(routes);
               new ConfigureRoute(engine, tenancy, bodies).register(routes);
               new QueueRoutes(engine, tenancy).register(routes);
@@ -111,7 +114,7 @@ public final class BrokerApi implements AutoCloseable {
               refusals.register(routes);
             },
             new HttpServer.Async(direct, direct, null));
-    return new BrokerApi(server, direct);
+    return new BrokerApi(server, pops);
   }
 
   /** The port that is listened on. */
@@ -132,30 +135,7 @@ public final class BrokerApi implements AutoCloseable {
   @Override
   public void close() {
     server.close();
-    if (direct != null) {
-      direct.close();
-    }
-  }
-
-  /**
-   * The messages' short way. Not where requests must first show who they are, which may mean asking
-   * another server, nor where answers carry more than themselves.
-   */
-  private static DirectMessages direct(
-      ApiConfig config,
-      Engine engine,
-      Gates gates,
-      Tenancy tenancy,
-      BodyBudget bodies,
-      HttpCounters counters,
-      Refusals refusals) {
-    if (gates.access().enabled() || config.corsOrigin() != null) {
-      return null;
-    }
-    var pops =
-        new DirectPops(
-            engine, gates.maintenance(), gates.cipher(), tenancy, config, counters, refusals);
-    return new DirectMessages(engine, gates.pushes(), tenancy, bodies, refusals, pops);
+    pops.close();
   }
 
   /**

@@ -12,11 +12,15 @@ public final class Answer {
   private Answer() {}
 
   public static void send(Context ctx, int status, JsonOut json) throws IOException {
+    send(ctx, status, json.buffer(), json.size());
+  }
+
+  public static void send(Context ctx, int status, byte[] json, int length) throws IOException {
     var response = ctx.res();
     response.setStatus(status);
     response.setContentType("application/json");
-    response.setContentLength(json.size());
-    response.getOutputStream().write(json.buffer(), 0, json.size());
+    response.setContentLength(length);
+    response.getOutputStream().write(json, 0, length);
   }
 
   public static void send(Context ctx, int status, ObjectNode json) throws IOException {

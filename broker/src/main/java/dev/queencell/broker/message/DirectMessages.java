@@ -1,53 +1,54 @@
 package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.json.JsonOut;
-import dev.queencell.broker.spool.Pushes;
+import dev.queencell.broker.message.Messages.Call;
+import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Push and acknowledgement without a thread per request, and {@link DirectPops}: begun where they
- * were read, answered there when a commit has made them durable. What may have to wait for
- * something else (a share of the body budget, a path that needs decoding) is left to {@link
- * MessageRoutes} and {@link PopRoutes}, which do the same with a thread.
+ * Reads pushes, acknowledgements and pops of a named queue on the selector's thread, and sends
+ * their replies there: they take no thread of their own. A request that may have to wait before it
+ * starts (for a share of the body budget, for the meaning of a name) is left to {@link
+ * MessageRoutes} and {@link PopRoutes}.
  */
-public final class DirectMessages implements AsyncRoutes<AsyncExchange>, AutoCloseable {
+public final class DirectMessages implements AsyncRoutes<AsyncExchange> {
   /** Reading more than this takes the selector's thread away from the others for too long. */
   private static final long BODY_BYTES_MAX = 256 * 1024;
 
+  private static final String QUEUE = "/api/v1/pop/queue/";
+  private static final String PARTITION = "/partition/";
+
   private final Engine engine;
-  private final Pushes pushes;
+  private final Messages messages;
   private final Tenancy tenancy;
   private final BodyBudget bodies;
   private final Refusals refusals;
-  private final DirectPops pops;
+  private final Pops pops;
 
   public DirectMessages(
       Engine engine,
-      Pushes pushes,
+      Messages messages,
       Tenancy tenancy,
       BodyBudget bodies,
       Refusals refusals,
-      DirectPops pops) {
+      Pops pops) {
     this.engine = engine;
-    this.pushes = pushes;
+    this.messages = messages;
     this.tenancy = tenancy;
     this.bodies = bodies;
     this.refusals = refusals;
     this.pops = pops;
   }
-
-  /** What was begun, and how its answer is written. */
-  private record Call<T>(CompletableFuture<T> outcome, Function<T, Ready> writer) {}
-
-  private record Ready(int status, JsonOut json) {}
 
   @Override
   public boolean begin(AsyncExchange exchange) {
@@ -56,14 +57,18 @@ public final class DirectMessages implements AsyncRoutes<AsyncExchange>, AutoClo
       return false;
     }
     return switch (exchange.method()) {
-      case "GET" -> pops.begin(exchange);
+      case "GET" -> pop(exchange);
       case "POST" ->
           switch (exchange.path()) {
             // One that may have been stored before has to ask for its queues' windows.
             case "/api/v1/push" ->
-                exchange.query() == null && withBody(exchange, body -> push(exchange, body));
-            case "/api/v1/ack" -> withBody(exchange, body -> ack(exchange, body, false));
-            case "/api/v1/ack/batch" -> withBody(exchange, body -> ack(exchange, body, true));
+                exchange.query() == null
+                    && withBody(
+                        exchange, body -> messages.push(tenancy.of(exchange), body, null, false));
+            case "/api/v1/ack" ->
+                withBody(exchange, body -> messages.ack(tenancy.of(exchange), body, false));
+            case "/api/v1/ack/batch" ->
+                withBody(exchange, body -> messages.ack(tenancy.of(exchange), body, true));
             default -> false;
           };
       default -> false;
@@ -95,23 +100,24 @@ public final class DirectMessages implements AsyncRoutes<AsyncExchange>, AutoClo
 
   private <T> void answer(AsyncExchange exchange, long bodyBytes, Call<T> call) {
     var _ =
-        call.outcome.whenCompleteAsync(
-            (outcome, failure) -> {
-              if (failure != null) {
-                refuse(exchange, bodyBytes, failure);
-                return;
-              }
-              Ready ready;
-              try {
-                ready = call.writer.apply(outcome);
-              } catch (RuntimeException refusal) {
-                refuse(exchange, bodyBytes, refusal);
-                return;
-              }
-              bodies.giveBack(bodyBytes);
-              exchange.send(ready.status, ready.json.buffer(), ready.json.size(), () -> {});
-            },
-            exchange);
+        call.outcome()
+            .whenCompleteAsync(
+                (outcome, failure) -> {
+                  if (failure != null) {
+                    refuse(exchange, bodyBytes, failure);
+                    return;
+                  }
+                  Reply reply;
+                  try {
+                    reply = call.reply().apply(outcome);
+                  } catch (RuntimeException refusal) {
+                    refuse(exchange, bodyBytes, refusal);
+                    return;
+                  }
+                  bodies.giveBack(bodyBytes);
+                  reply.send(exchange, () -> {});
+                },
+                exchange);
   }
 
   private void refuse(AsyncExchange exchange, long bodyBytes, Throwable why) {
@@ -119,26 +125,66 @@ public final class DirectMessages implements AsyncRoutes<AsyncExchange>, AutoClo
     refusals.send(exchange, why);
   }
 
-  private Call<Pushes.Result> push(AsyncExchange exchange, byte[] body) {
-    var tenant = tenancy.of(exchange);
-    var items = PushBody.parse(body, null);
-    return new Call<>(
-        pushes.start(tenant, items),
-        result ->
-            new Ready(MessageRoutes.status(result), PushAnswer.write(items, result.outcomes())));
+  /** Begins a pop; false for every other path, and for those that need a thread. */
+  private boolean pop(AsyncExchange exchange) {
+    var path = exchange.path();
+    // Escapes are decoded by the routes, which also read a body that nobody asked for.
+    if (!path.startsWith(QUEUE) || path.indexOf('%') >= 0 || exchange.bodyBytes() != 0) {
+      return false;
+    }
+    int end = path.indexOf('/', QUEUE.length());
+    var queue = path.substring(QUEUE.length(), end < 0 ? path.length() : end);
+    String partition = null;
+    if (end >= 0) {
+      if (!path.startsWith(PARTITION, end)) {
+        return false;
+      }
+      partition = path.substring(end + PARTITION.length());
+    }
+    if (Names.problemOf(queue) != null
+        || (partition != null && (partition.isEmpty() || partition.contains("/")))) {
+      return false;
+    }
+    exchange.answerHeader(Pops.CACHE_CONTROL, Pops.NO_STORE);
+    try {
+      pop(exchange, queue, partition);
+    } catch (RuntimeException refusal) {
+      refusals.send(exchange, refusal);
+    }
+    return true;
   }
 
-  private Call<?> ack(AsyncExchange exchange, byte[] body, boolean batch) {
+  private void pop(AsyncExchange exchange, String queue, String partition) {
     var tenant = tenancy.of(exchange);
-    var ack = batch ? AckBody.parseBatch(body) : AckBody.parseSingle(body);
-    return new Call<>(
-        engine.startAck(tenant, ack.group(), ack.items()),
-        outcomes -> new Ready(200, AckAnswer.write(ack.items(), outcomes)));
+    var query = pops.query(Query.parse(exchange.query()));
+    var paused = pops.paused(query);
+    if (paused != null) {
+      paused.send(exchange, () -> {});
+      return;
+    }
+    var pop =
+        pops.start(tenant, queue, partition, query, exchange.header(OwnerForward.LEASE_HEADER));
+    if (pop.waits()) {
+      pop.park(exchange::glance, exchange::watch, () -> exchange.execute(exchange::abandon));
+    }
+    var _ =
+        pop.result()
+            .whenCompleteAsync(
+                (result, failure) -> popped(exchange, pop, result, failure), exchange);
   }
 
-  /** Ends its thread; the server has ended before. */
-  @Override
-  public void close() {
-    pops.close();
+  private void popped(AsyncExchange exchange, Pop pop, PopResult result, Throwable failure) {
+    if (!pop.claim()) {
+      return;
+    }
+    if (failure != null) {
+      refusals.send(exchange, failure);
+      return;
+    }
+    try {
+      pop.reply(result).send(exchange, pop::abandon);
+    } catch (RuntimeException e) {
+      refusals.send(exchange, e);
+    }
   }
 }

@@ -92,6 +92,13 @@ final class PopAnswer {
     return Json.bytes(policy.conflict() ? answer.put("conflationConflict", true) : answer);
   }
 
+  /** The answer to a consumer that asked for conflation while pops are paused. */
+  static byte[] paused() {
+    var answer = Json.object();
+    answer.putArray("messages");
+    return Json.bytes(answer.put("paused", true).put("conflation", true));
+  }
+
   private JsonOut document(String queue, Chosen chosen) {
     var first = result.claims().getFirst();
     out.raw(HEAD).string(queue);

@@ -8,7 +8,6 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
 import dev.queencell.http.HttpProblem;
-import io.javalin.http.Context;
 import java.time.Instant;
 import java.util.UUID;
 
@@ -40,16 +39,13 @@ record PopQuery(
     ApiConfig.Autopilot.Mode autopilot,
     String namespace,
     String task) {
+  private static final int BATCH_DEFAULT = 200;
 
   /**
    * Reads them.
    *
    * @throws HttpProblem 400 when one can't be read, or when they contradict each other
    */
-  static PopQuery of(Context ctx, ApiConfig config) {
-    return of(Query.of(ctx), config);
-  }
-
   static PopQuery of(Query query, ApiConfig config) {
     var group = query.text("consumerGroup");
     boolean autoAck = query.flag("autoAck");
@@ -60,7 +56,7 @@ record PopQuery(
     }
     var from = query.text("subscriptionFrom");
     return new PopQuery(
-        Math.clamp(query.integer("batch", PopRoutes.BATCH_DEFAULT), 1, Limits.BATCH_MAX),
+        Math.clamp(query.integer("batch", BATCH_DEFAULT), 1, Limits.BATCH_MAX),
         query.text("batch") != null,
         query.integer("partitions", 1),
         query.text("partitions") != null,

@@ -82,7 +82,7 @@ public final class Pushes implements AutoCloseable {
    *
    * @throws EngineUnavailableException when it can do neither, see there
    */
-  public Result push(UUID tenant, List<PushItem> items) {
+  private Result push(UUID tenant, List<PushItem> items) {
     if (spool == null || stopping) {
       return direct(engine.push(tenant, items));
     }

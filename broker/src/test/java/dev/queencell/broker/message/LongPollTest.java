@@ -88,11 +88,11 @@ class LongPollTest {
 
   @Test
   void theEngineIsAskedToEndAWaitBeforeTheClientLosesPatience() {
-    assertEquals(29_975, PopRoutes.engineWaitMs(30_000));
-    assertEquals(90, PopRoutes.engineWaitMs(100));
-    assertEquals(0, PopRoutes.engineWaitMs(0));
-    assertEquals(29_990, PopRoutes.deadlineMs(30_000));
-    assertEquals(1000, PopRoutes.deadlineMs(100));
+    assertEquals(29_975, Pops.engineWaitMs(30_000));
+    assertEquals(90, Pops.engineWaitMs(100));
+    assertEquals(0, Pops.engineWaitMs(0));
+    assertEquals(29_990, Pops.deadlineMs(30_000));
+    assertEquals(1000, Pops.deadlineMs(100));
   }
 
   @Test

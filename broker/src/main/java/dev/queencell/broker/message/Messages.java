@@ -1,0 +1,119 @@
+package dev.queencell.broker.message;
+
+import static dev.queencell.http.HttpProblem.Done.UNKNOWN;
+
+import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.spool.Pushes;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.HttpProblem;
+import java.util.HashMap;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Pushes and acknowledgements from their body to their {@link Reply}, whether {@link
+ * DirectMessages} or {@link MessageRoutes} has read them. Thread-safe.
+ */
+public final class Messages {
+  private static final int RETRY_AFTER_SECONDS = 1;
+
+  /** A proxy repeats a push within this time. */
+  private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
+
+  private final Engine engine;
+  private final Pushes pushes;
+
+  public Messages(Engine engine, Pushes pushes) {
+    this.engine = engine;
+    this.pushes = pushes;
+  }
+
+  /**
+   * A call under way. The outcome comes on the writer's thread, so another one writes the reply.
+   */
+  record Call<T>(CompletableFuture<T> outcome, Function<T, Reply> reply) {
+    Reply await() {
+      return reply.apply(Answers.await(outcome));
+    }
+  }
+
+  /**
+   * Starts a push.
+   *
+   * @param producer whose token it came with; null for nobody
+   * @param again the push may have been stored before; only then this method blocks
+   */
+  Call<?> push(UUID tenant, byte[] body, Slice producer, boolean again) {
+    var items = PushBody.parse(body, producer);
+    if (again) {
+      refuseUntold(tenant, items);
+    }
+    return new Call<>(
+        pushes.start(tenant, items),
+        result -> Reply.of(status(result), PushAnswer.write(items, result.outcomes())));
+  }
+
+  /** Starts one acknowledgement, or a batch. */
+  Call<?> ack(UUID tenant, byte[] body, boolean batch) {
+    var ack = batch ? AckBody.parseBatch(body) : AckBody.parseSingle(body);
+    return new Call<>(
+        engine.startAck(tenant, ack.group(), ack.items()),
+        outcomes -> Reply.of(200, AckAnswer.write(ack.items(), outcomes)));
+  }
+
+  /**
+   * A push that may have been stored before passes only if deduplication tells its messages from
+   * those of the first try.
+   *
+   * @throws HttpProblem 503 when it does not
+   */
+  private void refuseUntold(UUID tenant, List<PushItem> items) {
+    var windows = new HashMap<String, Boolean>();
+    for (var item : items) {
+      boolean told =
+          item.transactionId() != null
+              && windows.computeIfAbsent(item.queue(), queue -> deduplicates(tenant, queue));
+      if (!told) {
+        throw HttpProblem.unavailable(
+            "the first try may have been stored, and deduplication can't tell",
+            "in_doubt",
+            UNKNOWN);
+      }
+    }
+  }
+
+  /** A queue that is not there has nothing of a first try either. */
+  private boolean deduplicates(UUID tenant, String queue) {
+    return engine
+        .queue(tenant, queue, null)
+        .map(view -> view.options().dedupWindowSeconds() >= AGAIN_WINDOW_SECONDS_MIN)
+        .orElse(true);
+  }
+
+  /**
+   * The status of a push's answer.
+   *
+   * @throws HttpProblem 429 when none of it was taken, by queues that want to be heard
+   */
+  private static int status(Pushes.Result result) {
+    if (asksToSlowDown(result.outcomes())) {
+      throw new HttpProblem(429, PushOutcome.BACK_PRESSURE, "queue_full", RETRY_AFTER_SECONDS);
+    }
+    return result.pauseRefused() ? 500 : 201;
+  }
+
+  /** Nothing of the push was taken, by queues that want to be heard. */
+  private static boolean asksToSlowDown(List<PushOutcome> outcomes) {
+    for (var outcome : outcomes) {
+      if (!PushOutcome.BACK_PRESSURE.equals(outcome.reason())) {
+        return false;
+      }
+    }
+    return !outcomes.isEmpty();
+  }
+}

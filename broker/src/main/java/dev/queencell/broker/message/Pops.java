@@ -1,0 +1,268 @@
+package dev.queencell.broker.message;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopTicket;
+import dev.queencell.broker.http.ApiConfig;
+import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.http.selector.ClientWatch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/**
+ * Pops from their query to their {@link Reply}, whether {@link DirectMessages} or {@link PopRoutes}
+ * has read them. The first of four things ends a pop: messages, its deadline, an operator who
+ * pauses pops, or the end of its client. Messages that do not get on the wire go back to the
+ * engine.
+ *
+ * <p>A parked pop costs its ticket and its connection. One thread looks after all that wait for
+ * long: it watches their connections, and ends those that the engine left alone.
+ */
+public final class Pops implements AutoCloseable {
+  /** What was taken once must not come again from somebody's cache. */
+  static final String CACHE_CONTROL = "Cache-Control";
+
+  static final String NO_STORE = "no-store";
+
+  private static final long LOOK_INTERVAL_MS = 250;
+
+  /** The engine is asked to end a wait this much before the client's deadline. */
+  private static final long ENGINE_MARGIN_MS = 25;
+
+  /** What it did not answer this much before the client's deadline is given up. */
+  private static final long DEADLINE_MARGIN_MS = 10;
+
+  /**
+   * Messages on their way may come late to a client that waits for less. Given up each time, they
+   * would never reach one whose wait is shorter than a slow commit.
+   */
+  private static final long DEADLINE_MS_MIN = 1000;
+
+  private final Engine engine;
+  private final Maintenance maintenance;
+  private final PayloadCipher cipher;
+  private final ApiConfig config;
+  private final HttpCounters counters;
+  private final Queue<Pop> fresh = new ConcurrentLinkedQueue<>();
+
+  /** Seen by the looking thread alone. */
+  private final List<Pop> waiting = new ArrayList<>();
+
+  private final Thread looking;
+
+  public Pops(
+      Engine engine,
+      Maintenance maintenance,
+      PayloadCipher cipher,
+      ApiConfig config,
+      HttpCounters counters) {
+    this.engine = engine;
+    this.maintenance = maintenance;
+    this.cipher = cipher;
+    this.config = config;
+    this.counters = counters;
+    this.looking = Thread.ofPlatform().daemon().name("parked-pops").start(this::look);
+  }
+
+  PopQuery query(Query query) {
+    return PopQuery.of(query, config);
+  }
+
+  /** The reply while an operator has paused pops; else null. Only conflating consumers are told. */
+  Reply paused(PopQuery query) {
+    if (!maintenance.popPaused()) {
+      return null;
+    }
+    return query.conflation() ? Reply.ok(PopAnswer.paused()) : Reply.NOTHING;
+  }
+
+  /**
+   * Starts a pop.
+   *
+   * @param queue null for a discovery pop
+   * @param partition null for any
+   * @param leaseId from {@link OwnerForward#LEASE_HEADER}; null for none
+   */
+  Pop start(UUID tenant, String queue, String partition, PopQuery query, String leaseId) {
+    long waitMs = query.longPoll() ? engineWaitMs(query.timeoutMs()) : 0;
+    var chosen = query.chosen(queue, partition, config.autopilot().batch());
+    var request =
+        query
+            .request(tenant, queue, partition, waitMs, chosen)
+            .leasedAs(leaseId == null ? null : Uuids.parse(leaseId));
+    return new Pop(engine.pop(request), query, queue == null ? "" : queue, chosen);
+  }
+
+  /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */
+  static long engineWaitMs(long timeoutMs) {
+    return timeoutMs - Math.min(ENGINE_MARGIN_MS, timeoutMs / 10);
+  }
+
+  /** When a pop is given up whose engine does not answer. */
+  static long deadlineMs(long timeoutMs) {
+    return Math.max(DEADLINE_MS_MIN, timeoutMs - DEADLINE_MARGIN_MS);
+  }
+
+  /** A pop under way. */
+  final class Pop {
+    private final PopTicket ticket;
+    private final PopQuery query;
+    private final String queue;
+    private final PopAnswer.Chosen chosen;
+    private final long deadlineNanos;
+    private final AtomicBoolean over = new AtomicBoolean();
+    private final Runnable endWait;
+    private Runnable onGone;
+
+    /** Opens the watch of a long wait; null where the first one lasts. */
+    private Function<Runnable, ClientWatch> longWatch;
+
+    /** Of the thread that parks and answers. */
+    private ClientWatch first;
+
+    /** Guarded by this. */
+    private ClientWatch later;
+
+    private Pop(PopTicket ticket, PopQuery query, String queue, PopAnswer.Chosen chosen) {
+      this.ticket = ticket;
+      this.endWait = ticket::endWait;
+      this.query = query;
+      this.queue = queue;
+      this.chosen = chosen;
+      this.deadlineNanos = System.nanoTime() + deadlineMs(query.timeoutMs()) * 1_000_000;
+    }
+
+    CompletableFuture<PopResult> result() {
+      return ticket.result();
+    }
+
+    /** Whether it waits for messages. */
+    boolean waits() {
+      return query.longPoll() && !ticket.result().isDone();
+    }
+
+    /**
+     * Looks after a pop that waits.
+     *
+     * @param watch opens a watch on the client now
+     * @param longWatch opens a dearer one when the wait gets long; null for none
+     * @param onGone runs when the client has left
+     */
+    void park(
+        Function<Runnable, ClientWatch> watch,
+        Function<Runnable, ClientWatch> longWatch,
+        Runnable onGone) {
+      this.longWatch = longWatch;
+      this.onGone = onGone;
+      first = watch.apply(this::gone);
+      fresh.add(this);
+    }
+
+    private synchronized void waitsForLong() {
+      if (!over.get()) {
+        later = longWatch == null ? null : longWatch.apply(this::gone);
+        maintenance.onPopPause(endWait);
+        if (over.get()) {
+          // Its client left meanwhile.
+          maintenance.forget(endWait);
+        }
+      }
+    }
+
+    /** Claims the right to answer, and ends the watches; false when the client has left. */
+    boolean claim() {
+      if (!over.compareAndSet(false, true)) {
+        return false;
+      }
+      if (first != null) {
+        first.close();
+        synchronized (this) {
+          if (later != null) {
+            later.close();
+          }
+          maintenance.forget(endWait);
+        }
+      }
+      return true;
+    }
+
+    /** The reply to a result. Whoever fails to send it calls {@link #abandon}. */
+    Reply reply(PopResult result) {
+      if (result.claims().isEmpty()) {
+        return empty(result.policy());
+      }
+      try {
+        var json = PopAnswer.write(result, queue, query.group(), chosen, cipher);
+        counters.popAnswerBytes.add(json.size());
+        return Reply.of(200, json);
+      } catch (RuntimeException | Error e) {
+        abandon();
+        throw e;
+      }
+    }
+
+    private Reply empty(PopResult.Policy policy) {
+      var paused = paused(query);
+      if (paused != null) {
+        return paused;
+      }
+      return policy.conflation() || policy.conflict()
+          ? Reply.ok(PopAnswer.empty(policy, queue, query.group()))
+          : Reply.NOTHING;
+    }
+
+    private void gone() {
+      if (over.compareAndSet(false, true)) {
+        maintenance.forget(endWait);
+        abandon();
+        onGone.run();
+      }
+    }
+
+    /** Gives the place up, and the messages back that were taken for it. */
+    void abandon() {
+      counters.popsAbandoned.increment();
+      ticket.cancel();
+    }
+  }
+
+  private void look() {
+    while (true) {
+      try {
+        Thread.sleep(LOOK_INTERVAL_MS);
+      } catch (InterruptedException e) {
+        return;
+      }
+      for (var pop = fresh.poll(); pop != null; pop = fresh.poll()) {
+        if (!pop.over.get()) {
+          pop.waitsForLong();
+          waiting.add(pop);
+        }
+      }
+      waiting.removeIf(pop -> pop.over.get());
+      long now = System.nanoTime();
+      for (var pop : waiting) {
+        if (now - pop.deadlineNanos >= 0) {
+          pop.endWait.run();
+        }
+      }
+    }
+  }
+
+  /** Ends the looking; what is parked is answered by the engine's end. */
+  @Override
+  public void close() {
+    looking.interrupt();
+  }
+}

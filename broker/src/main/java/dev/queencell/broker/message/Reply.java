@@ -1,0 +1,40 @@
+package dev.queencell.broker.message;
+
+import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.json.JsonOut;
+import dev.queencell.http.selector.AsyncExchange;
+import io.javalin.http.Context;
+import java.io.IOException;
+
+/**
+ * The answer to a push, a pop or an acknowledgement, ready to be sent.
+ *
+ * @param json its first {@code length} bytes are the body; null for none
+ */
+record Reply(int status, byte[] json, int length) {
+  static final Reply NOTHING = new Reply(204, null, 0);
+
+  static Reply of(int status, JsonOut json) {
+    return new Reply(status, json.buffer(), json.size());
+  }
+
+  static Reply ok(byte[] json) {
+    return new Reply(200, json, json.length);
+  }
+
+  void send(Context ctx) throws IOException {
+    if (json == null) {
+      Answer.nothing(ctx);
+    } else {
+      Answer.send(ctx, status, json, length);
+    }
+  }
+
+  void send(AsyncExchange exchange, Runnable onFailed) {
+    if (json == null) {
+      exchange.sendNothing();
+    } else {
+      exchange.send(status, json, length, onFailed);
+    }
+  }
+}
