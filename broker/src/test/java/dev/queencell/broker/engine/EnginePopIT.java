@@ -254,7 +254,7 @@ class EnginePopIT {
     long terms = cell.engine.stats().takeovers();
     var all = new ArrayList<Got>();
     all.addAll(pop(20_000));
-    all.addAll(pop(20_000));
+    all.addAll(pop(all.size() == 2 ? 0 : 20_000));
     assertEquals(List.of("1", "2"), texts(all).stream().sorted().toList());
     ack(all, AckStatus.RETRY);
     // Behind the ends of the first rests: each is delivered once, by the cursors of now.

@@ -111,8 +111,9 @@ class SpoolIT {
       assertEquals("buffered", status(bob.push("q", "p", "b" + i)));
     }
     assertEquals(40, pending());
-    assertEquals(503, ann.get("/api/v1/pop/queue/q").status());
-    assertNotNull(ann.get("/api/v1/pop/queue/q").header("Retry-After"));
+    var pop = ann.get("/api/v1/pop/queue/q");
+    assertEquals(503, pop.status());
+    assertNotNull(pop.header("Retry-After"));
 
     comeBack();
     assertEquals("queued", status(ann.push("q", "p", "after")));
