@@ -7,6 +7,7 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.spool.SpoolConfig;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Settings;
@@ -124,10 +125,9 @@ record BrokerConfig(
     // Accepted and without effect: a broker has one writer.
     settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
     long heap = Runtime.getRuntime().maxMemory();
+    var jdbcUrl = "jdbc:postgresql://%s:%d/%s".formatted(inUrl(host), port, database);
     return new EngineConfig(
-            "jdbc:postgresql://%s:%d/%s".formatted(inUrl(host), port, database),
-            user,
-            password,
+            new Database(jdbcUrl, user, password),
             ownUrl,
             settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
             settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX))

@@ -8,7 +8,6 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
-import dev.queencell.broker.store.Database;
 import dev.queencell.http.Settings;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
@@ -87,8 +86,7 @@ public final class BrokerMain implements AutoCloseable {
     var access = started(new AccessControl(config.auth()));
     var spool = Spool.open(config.spool(), cell.cipher());
     started.push(spool);
-    var database = new Database(cell.jdbcUrl(), cell.user(), cell.password());
-    maintenance = started(new Maintenance(new DatabaseSwitches(database)));
+    maintenance = started(new Maintenance(new DatabaseSwitches(cell.database())));
     engine = OwnerEngine.open(cell.answering(HttpServer::together));
     var owner = started(new OwnerClient(config.spoolToken()));
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());

@@ -137,9 +137,7 @@ public final class ApiFixture implements AutoCloseable {
     var engine =
         OwnerEngine.open(
             new EngineConfig(
-                database.jdbcUrl(),
-                database.user(),
-                database.password(),
+                new Database(database.jdbcUrl(), database.user(), database.password()),
                 OWN_URL,
                 8 << 20,
                 8 << 20));

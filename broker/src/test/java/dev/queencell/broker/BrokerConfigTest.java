@@ -22,9 +22,10 @@ class BrokerConfigTest {
     assertEquals("http://127.0.0.1:6632", config.engine().ownUrl());
     assertFalse(config.api().tenancyHeader());
     assertNull(config.api().corsOrigin());
-    assertEquals("jdbc:postgresql://127.0.0.1:5466/queencell", config.engine().jdbcUrl());
-    assertEquals("queencell", config.engine().user());
-    assertNull(config.engine().password());
+    assertEquals(
+        "jdbc:postgresql://127.0.0.1:5466/queencell", config.engine().database().jdbcUrl());
+    assertEquals("queencell", config.engine().database().user());
+    assertNull(config.engine().database().password());
   }
 
   @Test
@@ -46,7 +47,8 @@ class BrokerConfigTest {
   void ipv6AddressesAreWrittenInBrackets() {
     var config = read(Map.of("QUEEN_BIND_ADDR", "::1", "PG_HOST", "fe80::2"));
     assertEquals("http://[::1]:6632", config.engine().ownUrl());
-    assertEquals("jdbc:postgresql://[fe80::2]:5466/queencell", config.engine().jdbcUrl());
+    assertEquals(
+        "jdbc:postgresql://[fe80::2]:5466/queencell", config.engine().database().jdbcUrl());
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -59,9 +60,7 @@ class EncryptionIT {
     engine =
         OwnerEngine.open(
             new EngineConfig(
-                    DATABASE.jdbcUrl(),
-                    DATABASE.user(),
-                    DATABASE.password(),
+                    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
                     ApiFixture.OWN_URL,
                     1 << 20,
                     1 << 20)

@@ -56,13 +56,13 @@ public final class OwnerEngine implements Engine {
   private final TransactionCalls transactions;
 
   private OwnerEngine(EngineConfig config) {
-    database = new Database(config.jdbcUrl(), config.user(), config.password());
+    database = config.database();
     reads = new ReadSessions(database);
     calls = new WriterCalls(terms, reads);
     pops = new PopCalls(terms, calls, counters);
     acks = new AckCalls(calls, counters);
     transactions = new TransactionCalls(calls);
-    loop = new OwnerLoop(terms, counters, database, config);
+    loop = new OwnerLoop(terms, counters, config);
     metering = new OwnerMetering(terms::now, counters, calls, reads);
     loopThread = Thread.ofPlatform().name("owner").unstarted(loop);
   }

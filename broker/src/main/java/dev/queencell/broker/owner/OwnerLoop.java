@@ -60,10 +60,10 @@ final class OwnerLoop implements Runnable {
   private int predecessorPolls;
   private volatile Ownership serving;
 
-  OwnerLoop(Terms terms, EngineCounters counters, Database database, EngineConfig config) {
+  OwnerLoop(Terms terms, EngineCounters counters, EngineConfig config) {
     this.terms = terms;
     this.counters = counters;
-    this.database = database;
+    this.database = config.database();
     this.config = config;
   }
 
@@ -138,7 +138,7 @@ final class OwnerLoop implements Runnable {
       Ownership ownership;
       try (var fence = database.open("fence")) {
         FencedSession.clear(fence);
-        ownership = new TermLoader(database, config, carried).load(epoch, counters);
+        ownership = new TermLoader(config, carried).load(epoch, counters);
         synchronized (termHolder) {
           termHolder[0] = ownership;
         }

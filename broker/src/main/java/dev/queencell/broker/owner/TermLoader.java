@@ -35,9 +35,9 @@ final class TermLoader {
   private Term term;
   private Retention retention;
 
-  TermLoader(Database database, EngineConfig config, RepeatedWorks carried) {
+  TermLoader(EngineConfig config, RepeatedWorks carried) {
     this.carried = carried;
-    this.database = database;
+    this.database = config.database();
     this.config = config;
   }
 
@@ -46,7 +46,7 @@ final class TermLoader {
     try (var connection = database.open("loader")) {
       var loader = new StateLoader(connection);
       var ids = loader.highestIds();
-      term = new Term(epoch, database, counters, ids, config);
+      term = new Term(epoch, counters, ids, config);
       retention =
           Retention.open(
               term, database, config.retention(), MessageClock.behind(ids.createdAtMicros()));

@@ -10,7 +10,7 @@ import org.flywaydb.core.Flyway;
  * Where the cell's messages are. Opens plain sessions, a few per broker and each for one duty, so
  * that there is no pool. Thread-safe.
  */
-public final class Database {
+public record Database(String jdbcUrl, String user, String password) {
   /** A session that gives no sign for this long is taken for dead. */
   private static final int SOCKET_TIMEOUT_SECONDS = 60;
 
@@ -19,14 +19,10 @@ public final class Database {
   /** The journal's statements differ by their number of rows; all of them stay prepared. */
   private static final int PREPARED_STATEMENTS_MAX = 2048;
 
-  private final String jdbcUrl;
-  private final String user;
-  private final String password;
-
-  public Database(String jdbcUrl, String user, String password) {
-    this.jdbcUrl = jdbcUrl;
-    this.user = user;
-    this.password = password;
+  /** Without the password. */
+  @Override
+  public String toString() {
+    return jdbcUrl;
   }
 
   /**

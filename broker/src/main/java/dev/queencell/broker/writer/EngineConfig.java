@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.store.Database;
 import java.util.function.Consumer;
 
 /**
@@ -16,9 +17,7 @@ import java.util.function.Consumer;
  * @param answering runs what gives all answers of a commit, so that they can be sent together
  */
 public record EngineConfig(
-    String jdbcUrl,
-    String user,
-    String password,
+    Database database,
     String ownUrl,
     long tailCacheBytes,
     long dedupBytes,
@@ -28,17 +27,9 @@ public record EngineConfig(
     Consumer<Runnable> answering) {
 
   /** Without a key, and with retention as it is by default. */
-  public EngineConfig(
-      String jdbcUrl,
-      String user,
-      String password,
-      String ownUrl,
-      long tailCacheBytes,
-      long dedupBytes) {
+  public EngineConfig(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
     this(
-        jdbcUrl,
-        user,
-        password,
+        database,
         ownUrl,
         tailCacheBytes,
         dedupBytes,
@@ -51,60 +42,24 @@ public record EngineConfig(
   /** The same with a cipher. */
   public EngineConfig with(PayloadCipher other) {
     return new EngineConfig(
-        jdbcUrl,
-        user,
-        password,
-        ownUrl,
-        tailCacheBytes,
-        dedupBytes,
-        other,
-        retention,
-        watch,
-        answering);
+        database, ownUrl, tailCacheBytes, dedupBytes, other, retention, watch, answering);
   }
 
   /** The same, watched. */
   public EngineConfig with(CommitWatch other) {
     return new EngineConfig(
-        jdbcUrl,
-        user,
-        password,
-        ownUrl,
-        tailCacheBytes,
-        dedupBytes,
-        cipher,
-        retention,
-        other,
-        answering);
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, other, answering);
   }
 
   /** The same with a retention of its own. */
   public EngineConfig with(RetentionConfig other) {
     return new EngineConfig(
-        jdbcUrl,
-        user,
-        password,
-        ownUrl,
-        tailCacheBytes,
-        dedupBytes,
-        cipher,
-        other,
-        watch,
-        answering);
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, other, watch, answering);
   }
 
   /** The same with answers that are given together in some way. */
   public EngineConfig answering(Consumer<Runnable> other) {
     return new EngineConfig(
-        jdbcUrl,
-        user,
-        password,
-        ownUrl,
-        tailCacheBytes,
-        dedupBytes,
-        cipher,
-        retention,
-        watch,
-        other);
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, watch, other);
   }
 }

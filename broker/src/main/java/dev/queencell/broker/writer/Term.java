@@ -34,11 +34,10 @@ public final class Term {
   private final Semaphore deadLetterTurns = new Semaphore(1, true);
 
   /** Opens the writer's session; its memory is empty and its thread is not started. */
-  public Term(
-      long epoch, Database database, EngineCounters counters, HighestIds ids, EngineConfig config)
+  public Term(long epoch, EngineCounters counters, HighestIds ids, EngineConfig config)
       throws SQLException {
     this.epoch = epoch;
-    this.database = database;
+    this.database = config.database();
     this.counters = counters;
     this.queues = new TermQueues(ids);
     var journal = Journal.open(database, epoch, config.watch());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.groups.Groups;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.EngineConfig;
@@ -59,9 +60,7 @@ final class EngineFixture implements AutoCloseable {
     engine =
         OwnerEngine.open(
             new EngineConfig(
-                    database.jdbcUrl(),
-                    database.user(),
-                    database.password(),
+                    new Database(database.jdbcUrl(), database.user(), database.password()),
                     "http://127.0.0.1:1",
                     tailCacheBytes,
                     dedupBytes)

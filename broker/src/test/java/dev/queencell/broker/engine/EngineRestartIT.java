@@ -319,9 +319,7 @@ class EngineRestartIT {
   private static OwnerEngine second() {
     return OwnerEngine.open(
         new EngineConfig(
-            DATABASE.jdbcUrl(),
-            DATABASE.user(),
-            DATABASE.password(),
+            new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
             "http://127.0.0.1:2",
             1 << 20,
             1 << 20));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.cell.postgres.PostgresServer;
@@ -41,9 +42,8 @@ class IdleCellIT {
         var engine =
             OwnerEngine.open(
                 new EngineConfig(
-                    postgres.jdbcUrl("postgres"),
-                    PostgresServer.USER,
-                    postgres.password(),
+                    new Database(
+                        postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
                     "http://127.0.0.1:1",
                     1 << 20,
                     1 << 20))) {

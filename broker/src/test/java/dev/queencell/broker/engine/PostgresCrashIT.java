@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.EngineConfig;
@@ -87,9 +88,7 @@ class PostgresCrashIT {
   private static OwnerEngine open(PostgresServer postgres) {
     return OwnerEngine.open(
         new EngineConfig(
-            postgres.jdbcUrl("postgres"),
-            PostgresServer.USER,
-            postgres.password(),
+            new Database(postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
             "http://127.0.0.1:1",
             1 << 20,
             1 << 20));

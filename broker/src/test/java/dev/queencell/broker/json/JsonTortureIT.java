@@ -13,6 +13,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -77,9 +78,7 @@ class JsonTortureIT {
     engine =
         OwnerEngine.open(
             new EngineConfig(
-                    DATABASE.jdbcUrl(),
-                    DATABASE.user(),
-                    DATABASE.password(),
+                    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
                     ApiFixture.OWN_URL,
                     8 << 20,
                     1 << 20)

@@ -11,6 +11,7 @@ import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -55,9 +56,7 @@ class TransactionIT {
     engine =
         OwnerEngine.open(
             new EngineConfig(
-                DATABASE.jdbcUrl(),
-                DATABASE.user(),
-                DATABASE.password(),
+                new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
                 ApiFixture.OWN_URL,
                 4,
                 4));

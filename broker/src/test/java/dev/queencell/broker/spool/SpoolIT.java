@@ -12,6 +12,7 @@ import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.cell.postgres.PostgresServer;
 import dev.queencell.http.Json;
@@ -76,9 +77,7 @@ class SpoolIT {
   private static OwnerEngine open(PostgresServer postgres) {
     return OwnerEngine.open(
         new EngineConfig(
-            postgres.jdbcUrl("postgres"),
-            PostgresServer.USER,
-            postgres.password(),
+            new Database(postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
             ApiFixture.OWN_URL,
             1 << 20,
             1 << 20));
