@@ -1,7 +1,7 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.browse.MessageBrowser.Filter;
-import dev.queencell.broker.browse.MessageBrowser.Place;
+import dev.queencell.broker.browse.MessageBrowser.Origin;
 import dev.queencell.broker.browse.MessageBrowser.Status;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.QueueOptions;
@@ -27,7 +27,7 @@ final class BrowseTasks {
 
   /** A partition that may hold what is looked for. */
   record Candidate(
-      Place place, long partitionId, long firstOffset, long nextOffset, long newestMicros) {}
+      Origin origin, long partitionId, long firstOffset, long nextOffset, long newestMicros) {}
 
   /** The partitions that were written last, and the groups of their queues. */
   record Candidates(List<Candidate> all, Set<String> groups, boolean complete) {}
@@ -100,7 +100,7 @@ final class BrowseTasks {
 
   static Candidate candidate(Queue queue, Partition partition) {
     return new Candidate(
-        new Place(
+        new Origin(
             queue.key.name(),
             partition.name,
             partition.uuid(),
@@ -121,7 +121,7 @@ final class BrowseTasks {
   static Map<Long, State> states(Writer writer, UUID tenant, Set<Candidate> asked) {
     var states = new HashMap<Long, State>();
     for (var candidate : asked) {
-      var queue = writer.directory.find(tenant, candidate.place().queue());
+      var queue = writer.directory.find(tenant, candidate.origin().queue());
       var partition = queue == null ? null : queue.partitionsById.get(candidate.partitionId());
       if (partition != null) {
         states.put(partition.id, state(queue, partition));

@@ -75,7 +75,7 @@ public final class MessageBrowser {
       int offset) {}
 
   /** The queue that a message is in. */
-  record Place(
+  record Origin(
       String queue,
       String partition,
       UUID partitionId,
@@ -92,7 +92,7 @@ public final class MessageBrowser {
    * @param key the 16 bytes that its transaction id is found by
    */
   record Message(
-      Place place,
+      Origin origin,
       UUID id,
       Slice transactionId,
       UUID key,
@@ -271,7 +271,7 @@ public final class MessageBrowser {
       }
       var found =
           reader.forward(
-              SegmentReader.Place.of(head.partitionId()),
+              SegmentReader.Source.of(head.partitionId()),
               head.base(),
               head.end(),
               1,
@@ -317,7 +317,7 @@ public final class MessageBrowser {
       }
     }
     return new Message(
-        candidate.place(),
+        candidate.origin(),
         frame.id(),
         frame.transactionId(),
         new UUID(key.high(), key.low()),
@@ -369,7 +369,7 @@ public final class MessageBrowser {
     for (int seen = 0; seen < FIND_SEGMENTS_MAX && below > candidate.firstOffset(); ) {
       var step =
           reader.backward(
-              SegmentReader.Place.of(candidate.partitionId()),
+              SegmentReader.Source.of(candidate.partitionId()),
               candidate.firstOffset(),
               below,
               0,

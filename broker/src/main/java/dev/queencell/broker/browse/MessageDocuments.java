@@ -41,7 +41,7 @@ final class MessageDocuments {
     key(out, "payloadAvailable").bool(true);
     out.raw(JsonOut.ascii(",\"segment\":{\"seq\":")).number(message.segmentBase());
     key(out, "frameIdx").number(message.offset() - message.segmentBase()).raw('}');
-    key(out, "queuePriority").number(message.place().priority()).raw('}');
+    key(out, "queuePriority").number(message.origin().priority()).raw('}');
   }
 
   static JsonOut one(Detail detail, PayloadCipher cipher) {
@@ -66,15 +66,15 @@ final class MessageDocuments {
 
   /** What a list and a single message both tell; begins an object. */
   private static void common(JsonOut out, Message message, PayloadCipher cipher) {
-    var place = message.place();
+    var origin = message.origin();
     out.raw(JsonOut.ascii("\"id\":")).uuid(message.id());
     key(out, "transactionId").string(message.transactionId());
-    key(out, "partitionId").uuid(place.partitionId());
-    key(out, "queuePath").string(place.queue() + '/' + place.partition());
-    key(out, "queue").string(place.queue());
-    key(out, "partition").string(place.partition());
-    key(out, "namespace").string(place.namespace());
-    key(out, "task").string(place.task());
+    key(out, "partitionId").uuid(origin.partitionId());
+    key(out, "queuePath").string(origin.queue() + '/' + origin.partition());
+    key(out, "queue").string(origin.queue());
+    key(out, "partition").string(origin.partition());
+    key(out, "namespace").string(origin.namespace());
+    key(out, "task").string(origin.task());
     key(out, "status").string(BrowseRoutes.word(message.status()));
     key(out, "traceId").uuid(message.traceId());
     key(out, "producerSub").string(message.producer());

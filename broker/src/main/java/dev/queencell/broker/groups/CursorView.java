@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * The place of a group in one partition.
+ * The position of a group in one partition.
  *
  * @param leaseId of the live lease; null when there is none
  * @param completed positions at or below the cursor, counted from the partition's beginning

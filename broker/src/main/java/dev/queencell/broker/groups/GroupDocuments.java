@@ -45,51 +45,51 @@ final class GroupDocuments {
     return group.consumed() ? "Stable" : "Dead";
   }
 
-  static ArrayNode lagging(List<CursorView> places) {
+  static ArrayNode lagging(List<CursorView> positions) {
     var array = Json.mapper().createArrayNode();
-    for (var place : places) {
+    for (var position : positions) {
       array
           .addObject()
-          .put("consumer_group", place.group())
-          .put("queue_name", place.queue())
-          .put("partition_name", place.partition())
-          .put("partition_id", place.partitionId().toString())
-          .put("worker_id", worker(place))
-          .put("offset_lag", place.lag())
-          .put("time_lag_seconds", place.lagSeconds())
-          .put("lag_hours", place.lagSeconds() / SECONDS_PER_HOUR)
-          .put("oldest_unconsumed_at", time(place.oldestAt()))
+          .put("consumer_group", position.group())
+          .put("queue_name", position.queue())
+          .put("partition_name", position.partition())
+          .put("partition_id", position.partitionId().toString())
+          .put("worker_id", worker(position))
+          .put("offset_lag", position.lag())
+          .put("time_lag_seconds", position.lagSeconds())
+          .put("lag_hours", position.lagSeconds() / SECONDS_PER_HOUR)
+          .put("oldest_unconsumed_at", time(position.oldestAt()))
           .putNull("last_consumed_at");
     }
     return array;
   }
 
-  /** A group by queue; its places are ordered by queue. */
-  static ObjectNode detail(List<CursorView> places) {
+  /** A group by queue; its positions are ordered by queue. */
+  static ObjectNode detail(List<CursorView> positions) {
     var document = Json.object();
-    for (var place : places) {
+    for (var position : positions) {
       var queue =
-          document.get(place.queue()) instanceof ObjectNode known
+          document.get(position.queue()) instanceof ObjectNode known
               ? known
-              : document.putObject(place.queue()).put("conflation", place.conflation());
+              : document.putObject(position.queue()).put("conflation", position.conflation());
       var partitions =
           queue.get("partitions") instanceof ArrayNode known ? known : queue.putArray("partitions");
       partitions
           .addObject()
-          .put("partition", place.partition())
-          .put("workerId", worker(place))
+          .put("partition", position.partition())
+          .put("workerId", worker(position))
           .putNull("lastConsumedAt")
-          .put("totalConsumed", place.completed())
-          .put("offsetLag", place.lag())
-          .put("timeLagSeconds", place.lagSeconds())
-          .put("leaseActive", place.leaseId() != null);
+          .put("totalConsumed", position.completed())
+          .put("offsetLag", position.lag())
+          .put("timeLagSeconds", position.lagSeconds())
+          .put("leaseActive", position.leaseId() != null);
     }
     return document;
   }
 
-  /** Who works on a place is known by its lease. */
-  private static String worker(CursorView place) {
-    return place.leaseId() == null ? null : place.leaseId().toString();
+  /** Who works on a position is known by its lease. */
+  private static String worker(CursorView position) {
+    return position.leaseId() == null ? null : position.leaseId().toString();
   }
 
   private static String time(Instant instant) {

@@ -63,13 +63,13 @@ public final class GroupRoutes {
   private void lagging(Context ctx) throws IOException {
     var tenant = tenancy.of(ctx);
     int seconds = Query.of(ctx).integer("minLagSeconds", MIN_LAG_SECONDS);
-    var places = groups.lagging(tenant, seconds);
-    HttpServer.json(ctx, 200, Json.bytes(GroupDocuments.lagging(places)));
+    var positions = groups.lagging(tenant, seconds);
+    HttpServer.json(ctx, 200, Json.bytes(GroupDocuments.lagging(positions)));
   }
 
   private void detail(Context ctx) throws IOException {
-    var places = groups.places(tenancy.of(ctx), ctx.pathParam("group"));
-    Answer.send(ctx, 200, GroupDocuments.detail(places));
+    var positions = groups.positions(tenancy.of(ctx), ctx.pathParam("group"));
+    Answer.send(ctx, 200, GroupDocuments.detail(positions));
   }
 
   private void resubscribe(Context ctx) throws IOException {
@@ -163,12 +163,13 @@ public final class GroupRoutes {
     var tenant = tenancy.of(ctx);
     var group = ctx.pathParam("group");
     boolean metadata = deletesMetadata(Query.of(ctx).text("deleteMetadata"));
-    int places = groups.delete(tenant, group, queue, metadata);
+    int positions = groups.delete(tenant, group, queue, metadata);
     var answer = Json.object().put("success", true).put("consumerGroup", group);
     if (queue != null) {
       answer.put("queueName", queue);
     }
-    Answer.send(ctx, 200, answer.put("deletedPartitions", places).put("metadataDeleted", metadata));
+    Answer.send(
+        ctx, 200, answer.put("deletedPartitions", positions).put("metadataDeleted", metadata));
   }
 
   private static boolean deletesMetadata(String value) {

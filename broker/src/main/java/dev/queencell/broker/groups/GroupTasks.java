@@ -16,13 +16,13 @@ import java.util.UUID;
 
 /**
  * What management asks of consumer groups, run on the writer. Counts come from watermarks: their
- * cost follows the number of places, never the number of messages.
+ * cost follows the number of positions, never the number of messages.
  */
 final class GroupTasks {
   private GroupTasks() {}
 
   /**
-   * A place as the writer knows it.
+   * A position as the writer knows it.
    *
    * @param partition its number
    * @param nextWanted offset of the oldest message that is left
@@ -31,7 +31,7 @@ final class GroupTasks {
    * @param delaysMessages some may be due later than that
    * @param nowMicros the writer's time
    */
-  record Place(
+  record Position(
       long partition,
       String partitionName,
       UUID partitionId,
@@ -45,7 +45,7 @@ final class GroupTasks {
       boolean delaysMessages,
       long nowMicros) {}
 
-  /** A group on a queue with its places. */
+  /** A group on a queue with its positions. */
   record State(
       String name,
       String queue,
@@ -53,7 +53,7 @@ final class GroupTasks {
       long subscribedFromMicros,
       long createdAtMicros,
       boolean conflation,
-      List<Place> places) {}
+      List<Position> positions) {}
 
   /**
    * The groups of a tenant.
@@ -73,11 +73,11 @@ final class GroupTasks {
   }
 
   private static State state(Writer writer, Group group) {
-    var places = new ArrayList<Place>();
+    var positions = new ArrayList<Position>();
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
       if (cursor != null) {
-        places.add(place(writer, cursor));
+        positions.add(position(writer, cursor));
       }
     }
     return new State(
@@ -87,15 +87,15 @@ final class GroupTasks {
         group.subscribedFromMicros,
         group.createdAtMicros,
         group.conflation,
-        places);
+        positions);
   }
 
-  private static Place place(Writer writer, GroupCursor cursor) {
+  private static Position position(Writer writer, GroupCursor cursor) {
     long wanted = cursor.nextWanted();
     var segment = cursor.hasPending() ? cursor.partition.cachedAt(wanted) : null;
     var options = cursor.partition.queue.options;
     long delay = Visibility.delayMicros(options);
-    return new Place(
+    return new Position(
         cursor.partition.id,
         cursor.partition.name,
         cursor.partition.uuid(),
@@ -187,24 +187,24 @@ final class GroupTasks {
     writer.delivery.ready(cursor);
   }
 
-  /** Removes a group's places; see {@code Groups.delete}. */
+  /** Removes a group's positions; see {@code Groups.delete}. */
   static int delete(
       Writer writer, UUID tenant, String groupName, String queueName, boolean deleteMetadata)
       throws SQLException {
-    int places = 0;
+    int positions = 0;
     // What was decided before is committed first: a group's row must be there to go.
     writer.flush(System.nanoTime());
     for (var queue : writer.directory.poppedOf(tenant)) {
       var group = queue.groups.get(groupName);
       if (group != null && (queueName == null || queue.key.name().equals(queueName))) {
-        places += delete(writer, group, deleteMetadata);
+        positions += delete(writer, group, deleteMetadata);
         if (queue.awaited && queue.groups.isEmpty()) {
           writer.directory.forget(queue);
         }
       }
     }
     writer.queues.rowsLeft.set(true);
-    return places;
+    return positions;
   }
 
   private static int delete(Writer writer, Group group, boolean deleteMetadata) {
@@ -212,7 +212,7 @@ final class GroupTasks {
       writer.delivery.leave(pop);
       pop.endEmpty();
     }
-    int places = 0;
+    int positions = 0;
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
       if (cursor != null) {
@@ -221,8 +221,8 @@ final class GroupTasks {
         }
         partition.removeCursor(cursor);
         // What only this group had not completed is wanted by nobody.
-        writer.expiry.completed(partition);
-        places++;
+        writer.retention.completed(partition);
+        positions++;
       }
     }
     group.ready.clear();
@@ -232,6 +232,6 @@ final class GroupTasks {
     if (!deleteMetadata && group.registered) {
       writer.directory.resubscribe(group);
     }
-    return places;
+    return positions;
   }
 }

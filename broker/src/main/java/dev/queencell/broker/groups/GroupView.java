@@ -5,7 +5,7 @@ import java.time.Instant;
 /**
  * A consumer group on one queue, by watermark arithmetic.
  *
- * @param cursors partitions on which it has a place
+ * @param cursors partitions on which it has a position
  * @param lagging those with something left to deliver or complete
  * @param lag messages behind its cursors
  * @param lagSeconds how long the oldest of them has been due; 0 when there is none

@@ -2,7 +2,7 @@ package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.groups.GroupTasks.Place;
+import dev.queencell.broker.groups.GroupTasks.Position;
 import dev.queencell.broker.groups.GroupTasks.State;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
@@ -58,46 +58,46 @@ public final class Groups {
     return views;
   }
 
-  /** The places of one group on all queues, ordered by queue and partition. */
-  public List<CursorView> places(UUID tenant, String group) {
-    var places = cursorViews(states(tenant, group));
-    places.sort(Comparator.comparing(CursorView::queue).thenComparing(CursorView::partition));
-    return places;
+  /** The positions of one group on all queues, ordered by queue and partition. */
+  public List<CursorView> positions(UUID tenant, String group) {
+    var positions = cursorViews(states(tenant, group));
+    positions.sort(Comparator.comparing(CursorView::queue).thenComparing(CursorView::partition));
+    return positions;
   }
 
   /**
-   * The places of all groups whose oldest message left is at least this old, the oldest first; no
-   * more than {@link Limits#LAGGING_PLACES_MAX}.
+   * The positions of all groups whose oldest message left is at least this old, the oldest first;
+   * no more than {@link Limits#LAGGING_PLACES_MAX}.
    */
   public List<CursorView> lagging(UUID tenant, long minLagSeconds) {
-    var places = cursorViews(states(tenant, null));
-    places.removeIf(place -> place.lag() == 0 || place.lagSeconds() < minLagSeconds);
-    places.sort(Comparator.comparingLong(CursorView::lagSeconds).reversed());
-    return places.size() <= Limits.LAGGING_PLACES_MAX
-        ? places
-        : places.subList(0, Limits.LAGGING_PLACES_MAX);
+    var positions = cursorViews(states(tenant, null));
+    positions.removeIf(position -> position.lag() == 0 || position.lagSeconds() < minLagSeconds);
+    positions.sort(Comparator.comparingLong(CursorView::lagSeconds).reversed());
+    return positions.size() <= Limits.LAGGING_PLACES_MAX
+        ? positions
+        : positions.subList(0, Limits.LAGGING_PLACES_MAX);
   }
 
   private List<State> states(UUID tenant, String group) {
     return calls.onWriter(tenant, writer -> GroupTasks.states(writer, tenant, group));
   }
 
-  private static GroupView view(State state, Map<Place, Long> times) {
+  private static GroupView view(State state, Map<Position, Long> times) {
     long lag = 0;
     long lagSeconds = 0;
     int lagging = 0;
     boolean consumed = false;
-    for (var place : state.places()) {
-      lag += place.lag();
-      lagging += place.lag() > 0 ? 1 : 0;
-      lagSeconds = Math.max(lagSeconds, lagSeconds(place, times));
-      consumed |= place.delivered() && place.committed() >= 0;
+    for (var position : state.positions()) {
+      lag += position.lag();
+      lagging += position.lag() > 0 ? 1 : 0;
+      lagSeconds = Math.max(lagSeconds, lagSeconds(position, times));
+      consumed |= position.delivered() && position.committed() >= 0;
     }
     boolean subscribed = state.mode() != null;
     return new GroupView(
         state.name(),
         state.queue(),
-        state.places().size(),
+        state.positions().size(),
         lagging,
         lag,
         lagSeconds,
@@ -112,45 +112,45 @@ public final class Groups {
     var times = oldestTimes(states);
     var views = new ArrayList<CursorView>();
     for (var state : states) {
-      for (var place : state.places()) {
-        var oldest = times.get(place);
+      for (var position : state.positions()) {
+        var oldest = times.get(position);
         views.add(
             new CursorView(
                 state.name(),
                 state.queue(),
                 state.conflation(),
-                place.partitionName(),
-                place.partitionId(),
-                place.leaseId(),
-                place.committed() + 1,
-                place.lag(),
-                lagSeconds(place, times),
+                position.partitionName(),
+                position.partitionId(),
+                position.leaseId(),
+                position.committed() + 1,
+                position.lag(),
+                lagSeconds(position, times),
                 oldest == null ? null : instant(oldest)));
       }
     }
     return views;
   }
 
-  private static long lagSeconds(Place place, Map<Place, Long> times) {
-    var oldest = times.get(place);
-    return oldest == null ? 0 : Math.max(0, (place.nowMicros() - oldest) / MICROS_PER_SECOND);
+  private static long lagSeconds(Position position, Map<Position, Long> times) {
+    var oldest = times.get(position);
+    return oldest == null ? 0 : Math.max(0, (position.nowMicros() - oldest) / MICROS_PER_SECOND);
   }
 
   private static Instant instant(long micros) {
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
-  /** When the oldest message left of each place was, or is, due. */
-  private Map<Place, Long> oldestTimes(List<State> states) {
-    var times = new HashMap<Place, Long>();
+  /** When the oldest message left of each position was, or is, due. */
+  private Map<Position, Long> oldestTimes(List<State> states) {
+    var times = new HashMap<Position, Long>();
     for (var state : states) {
-      // A partition has one place per group, so that its number names the place.
-      Map<Long, Place> unknown = new HashMap<>();
-      for (var place : state.places()) {
-        if (place.oldestMicros() > 0) {
-          times.put(place, place.oldestMicros());
-        } else if (place.lag() > 0) {
-          unknown.put(place.partition(), place);
+      // A partition has one position per group, so that its number names the position.
+      Map<Long, Position> unknown = new HashMap<>();
+      for (var position : state.positions()) {
+        if (position.oldestMicros() > 0) {
+          times.put(position, position.oldestMicros());
+        } else if (position.lag() > 0) {
+          unknown.put(position.partition(), position);
         }
         if (unknown.size() == TIMES_PER_READ) {
           readTimes(unknown, times);
@@ -161,29 +161,29 @@ public final class Groups {
     return times;
   }
 
-  private void readTimes(Map<Long, Place> unknown, Map<Place, Long> into) {
+  private void readTimes(Map<Long, Position> unknown, Map<Position, Long> into) {
     if (unknown.isEmpty()) {
       return;
     }
     Map<Long, Long> offsets = HashMap.newHashMap(unknown.size());
-    unknown.forEach((partition, place) -> offsets.put(partition, place.nextWanted()));
+    unknown.forEach((partition, position) -> offsets.put(partition, position.nextWanted()));
     read(reader -> reader.times(offsets))
         .forEach(
             (partition, micros) -> {
-              var place = unknown.get(partition);
-              into.put(place, micros + place.delayMicros());
+              var position = unknown.get(partition);
+              into.put(position, micros + position.delayMicros());
             });
     unknown.values().stream()
-        .filter(Place::delaysMessages)
+        .filter(Position::delaysMessages)
         .limit(DELAYS_PER_READ)
-        .forEach(place -> into.computeIfPresent(place, (same, due) -> due(place, due)));
+        .forEach(position -> into.computeIfPresent(position, (same, due) -> due(position, due)));
     unknown.clear();
   }
 
   /** When a message is due that may have a delay of its own: its segment knows. */
-  private long due(Place place, long otherwise) {
-    long wanted = place.nextWanted();
-    var at = SegmentReader.Place.of(place.partition());
+  private long due(Position position, long otherwise) {
+    long wanted = position.nextWanted();
+    var at = SegmentReader.Source.of(position.partition());
     var segments = read(reader -> reader.forward(at, wanted, wanted + 1, 1, Long.MAX_VALUE));
     if (segments.isEmpty()) {
       return otherwise;
@@ -191,12 +191,12 @@ public final class Groups {
     var segment = segments.getFirst();
     int index = (int) Math.max(0, wanted - segment.base());
     return Visibility.dueMicros(
-        segment.createdAtMicros(), segment.frames(), index, place.delayMicros());
+        segment.createdAtMicros(), segment.frames(), index, position.delayMicros());
   }
 
   /**
-   * Changes since when a group wants messages, on every queue that it subscribed to. Places that it
-   * has stay where they are.
+   * Changes since when a group wants messages, on every queue that it subscribed to. Positions that
+   * it has stay where they are.
    *
    * @return the number of queues
    */
@@ -205,7 +205,7 @@ public final class Groups {
   }
 
   /**
-   * Moves a group on a whole queue: live leases end, and what follows the new place is delivered
+   * Moves a group on a whole queue: live leases end, and what follows the new position is delivered
    * again.
    *
    * @param from the first message written since then is the next; null: behind the last
@@ -233,7 +233,7 @@ public final class Groups {
               read(
                   reader ->
                       reader.firstSince(
-                          SegmentReader.Place.of(id),
+                          SegmentReader.Source.of(id),
                           ends.firstOffsets().get(id),
                           end,
                           GroupStart.micros(from))));
@@ -259,11 +259,12 @@ public final class Groups {
   }
 
   /**
-   * Removes a group's places, and so ends its leases and waiting pops. Its next pop is a first one.
+   * Removes a group's positions, and so ends its leases and waiting pops. Its next pop is a first
+   * one.
    *
    * @param queue null: on all queues
    * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew
-   * @return the number of places
+   * @return the number of positions
    */
   public int delete(UUID tenant, String group, String queue, boolean deleteMetadata) {
     return calls.onWriter(

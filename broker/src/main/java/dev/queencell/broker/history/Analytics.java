@@ -1,9 +1,9 @@
 package dev.queencell.broker.history;
 
-import dev.queencell.broker.history.HistoryReader.Bucket;
-import dev.queencell.broker.history.HistoryReader.CellBucket;
 import dev.queencell.broker.history.HistoryReader.DeadLetters;
 import dev.queencell.broker.history.HistoryReader.GroupBy;
+import dev.queencell.broker.history.HistoryReader.Interval;
+import dev.queencell.broker.history.HistoryReader.ProcessInterval;
 import dev.queencell.broker.history.HistoryReader.Scope;
 import dev.queencell.broker.history.HistoryReader.Span;
 import dev.queencell.broker.store.PostgresReader;
@@ -86,20 +86,20 @@ public final class Analytics {
     this.calls = calls;
   }
 
-  private record BucketKey(int minute, String key) implements Comparable<BucketKey> {
+  private record IntervalKey(int minute, String key) implements Comparable<IntervalKey> {
     @Override
-    public int compareTo(BucketKey other) {
+    public int compareTo(IntervalKey other) {
       int byTime = Integer.compare(minute, other.minute);
       return byTime != 0 ? byTime : key.compareTo(other.key);
     }
   }
 
   /** The counts of a scope, oldest first, by key. */
-  List<Bucket> buckets(Scope scope, Span span, GroupBy key) {
+  List<Interval> intervals(Scope scope, Span span, GroupBy key) {
     var unwritten = unwritten(scope);
-    List<Bucket> written = List.of();
+    List<Interval> written = List.of();
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      written = calls.read(session -> new HistoryReader(session).buckets(scope, span, key));
+      written = calls.read(session -> new HistoryReader(session).intervals(scope, span, key));
       var after = unwritten(scope);
       boolean same = after.flushes() == unwritten.flushes();
       unwritten = after;
@@ -107,20 +107,21 @@ public final class Analytics {
         break;
       }
     }
-    var all = new TreeMap<BucketKey, QueueCounts>();
-    for (var bucket : written) {
-      all.put(new BucketKey(bucket.minute(), bucket.key()), bucket.counts());
+    var all = new TreeMap<IntervalKey, QueueCounts>();
+    for (var interval : written) {
+      all.put(new IntervalKey(interval.minute(), interval.key()), interval.counts());
     }
 
     if (span.holds(unwritten.minute())) {
       for (var entry : unwritten.queues()) {
-        var place = new BucketKey(span.bucketOf(unwritten.minute()), keyOf(entry.queue(), key));
+        var place = new IntervalKey(span.intervalOf(unwritten.minute()), keyOf(entry.queue(), key));
         all.computeIfAbsent(place, ignored -> new QueueCounts()).fold(entry.counts());
       }
     }
-    var buckets = new ArrayList<Bucket>(all.size());
-    all.forEach((place, counts) -> buckets.add(new Bucket(place.key(), place.minute(), counts)));
-    return buckets;
+    var intervals = new ArrayList<Interval>(all.size());
+    all.forEach(
+        (place, counts) -> intervals.add(new Interval(place.key(), place.minute(), counts)));
+    return intervals;
   }
 
   private Unwritten unwritten(Scope scope) {
@@ -161,7 +162,7 @@ public final class Analytics {
   }
 
   /** What the broker used, oldest first. */
-  List<CellBucket> cell(Span span) {
+  List<ProcessInterval> cell(Span span) {
     calls.term();
     return calls.read(session -> new HistoryReader(session).cell(span));
   }

@@ -2,8 +2,8 @@ package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.history.Analytics.Liveness;
-import dev.queencell.broker.history.HistoryReader.Bucket;
 import dev.queencell.broker.history.HistoryReader.GroupBy;
+import dev.queencell.broker.history.HistoryReader.Interval;
 import dev.queencell.broker.history.HistoryReader.Scope;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.Query;
@@ -67,20 +67,20 @@ public final class AnalyticsRoutes {
     return new Question(query, scope, Window.of(query, WINDOW_DEFAULT));
   }
 
-  private List<Bucket> buckets(Question question, GroupBy key) {
-    return analytics.buckets(question.scope(), CountDocuments.span(question.window()), key);
+  private List<Interval> intervals(Question question, GroupBy key) {
+    return analytics.intervals(question.scope(), CountDocuments.span(question.window()), key);
   }
 
   private void lag(Context ctx) throws IOException {
     var question = ask(ctx);
     var rows = Json.mapper().createArrayNode();
-    for (var bucket : buckets(question, GroupBy.QUEUE).reversed()) {
-      if (bucket.counts().get(QueueCount.POPS) > 0) {
-        var row = rows.addObject().put("queueName", bucket.key());
-        row.put("popCount", bucket.counts().get(QueueCount.POPS));
-        CountDocuments.lag(row, bucket.counts())
+    for (var interval : intervals(question, GroupBy.QUEUE).reversed()) {
+      if (interval.counts().get(QueueCount.POPS) > 0) {
+        var row = rows.addObject().put("queueName", interval.key());
+        row.put("popCount", interval.counts().get(QueueCount.POPS));
+        CountDocuments.lag(row, interval.counts())
             .put("bucketMinutes", question.window().bucketMinutes())
-            .put("bucketTime", CountDocuments.time(bucket.minute()));
+            .put("bucketTime", CountDocuments.time(interval.minute()));
       }
     }
     HttpServer.json(ctx, 200, Json.bytes(rows));
@@ -91,11 +91,11 @@ public final class AnalyticsRoutes {
     var document = CountDocuments.document(question.window());
     var series = document.putArray("series");
     var queues = new TreeSet<String>();
-    for (var bucket : buckets(question, GroupBy.QUEUE)) {
-      queues.add(bucket.key());
-      var row = series.addObject().put("bucket", CountDocuments.time(bucket.minute()));
-      row.put("queueName", bucket.key());
-      CountDocuments.traffic(row, bucket.counts(), question.window().bucketMinutes());
+    for (var interval : intervals(question, GroupBy.QUEUE)) {
+      queues.add(interval.key());
+      var row = series.addObject().put("bucket", CountDocuments.time(interval.minute()));
+      row.put("queueName", interval.key());
+      CountDocuments.traffic(row, interval.counts(), question.window().bucketMinutes());
     }
     document.set("queues", Json.mapper().valueToTree(queues));
     Answer.send(ctx, 200, document);
@@ -105,9 +105,11 @@ public final class AnalyticsRoutes {
     var question = ask(ctx);
     var document = CountDocuments.document(question.window());
     var series = document.putArray("series");
-    for (var bucket : buckets(question, GroupBy.QUEUE)) {
-      place(series.addObject().put("bucket", CountDocuments.time(bucket.minute())), bucket.key())
-          .put("parkedCount", bucket.counts().get(QueueCount.PARKED));
+    for (var interval : intervals(question, GroupBy.QUEUE)) {
+      place(
+              series.addObject().put("bucket", CountDocuments.time(interval.minute())),
+              interval.key())
+          .put("parkedCount", interval.counts().get(QueueCount.PARKED));
     }
     // Now, beside what was seen when minutes ended: there is one broker that serves, this one.
     var replicas = document.putArray("replicas");
@@ -127,19 +129,19 @@ public final class AnalyticsRoutes {
     var question = ask(ctx);
     var groupBy = groupBy(question.query(), null);
     var key = groupBy == null ? GroupBy.ALL : groupBy;
-    var buckets = buckets(question, key);
+    var intervals = intervals(question, key);
     var document = CountDocuments.document(question.window());
     var series = document.putArray("series");
-    CountDocuments.byTime(buckets)
+    CountDocuments.byTime(intervals)
         .forEach(
             (minute, counts) ->
                 CountDocuments.retention(
                     series.addObject().put("bucket", CountDocuments.time(minute)), counts));
-    CountDocuments.retention(document.putObject("totals"), CountDocuments.total(buckets));
+    CountDocuments.retention(document.putObject("totals"), CountDocuments.total(intervals));
     if (groupBy != null) {
       document.put("groupBy", word(groupBy));
       var rows = document.putArray("rows");
-      byKey(buckets)
+      byKey(intervals)
           .forEach(
               (name, own) ->
                   CountDocuments.retention(
@@ -152,16 +154,16 @@ public final class AnalyticsRoutes {
     var question = ask(ctx);
     var key = groupBy(question.query(), GroupBy.NAMESPACE);
     var window = question.window();
-    var buckets = buckets(question, key);
+    var intervals = intervals(question, key);
     var document = CountDocuments.document(window).put("groupBy", word(key));
-    var times = new ArrayList<>(CountDocuments.byTime(buckets).keySet());
+    var times = new ArrayList<>(CountDocuments.byTime(intervals).keySet());
     var names = document.putArray("buckets");
     times.forEach(minute -> names.add(CountDocuments.time(minute)));
     var now = new TreeMap<String, List<Analytics.QueueNow>>();
     for (var queue : analytics.now(question.scope())) {
       now.computeIfAbsent(key(queue, key), name -> new ArrayList<>()).add(queue);
     }
-    var history = byKey(buckets);
+    var history = byKey(intervals);
     history.keySet().forEach(name -> now.putIfAbsent(name, List.of()));
     var rows = document.putArray("rows");
     now.forEach(
@@ -172,10 +174,10 @@ public final class AnalyticsRoutes {
               Math.max(1, CountDocuments.span(window).toMinute() - window.fromMinute());
           CountDocuments.traffic(row.putObject("window"), CountDocuments.total(own), minutes);
           var series = row.putArray("series");
-          for (var bucket : own) {
+          for (var interval : own) {
             CountDocuments.traffic(
-                series.addObject().put("bucket", CountDocuments.time(bucket.minute())),
-                bucket.counts(),
+                series.addObject().put("bucket", CountDocuments.time(interval.minute())),
+                interval.counts(),
                 window.bucketMinutes());
           }
           row.set("now", StatusDocuments.now(queues));
@@ -237,10 +239,10 @@ public final class AnalyticsRoutes {
     return instant == null ? null : Times.text(instant);
   }
 
-  private static Map<String, List<Bucket>> byKey(List<Bucket> buckets) {
-    var byKey = new TreeMap<String, List<Bucket>>();
-    for (var bucket : buckets) {
-      byKey.computeIfAbsent(bucket.key(), name -> new ArrayList<>()).add(bucket);
+  private static Map<String, List<Interval>> byKey(List<Interval> intervals) {
+    var byKey = new TreeMap<String, List<Interval>>();
+    for (var interval : intervals) {
+      byKey.computeIfAbsent(interval.key(), name -> new ArrayList<>()).add(interval);
     }
     return byKey;
   }

@@ -1,9 +1,9 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.ProcessUse;
-import dev.queencell.broker.history.HistoryReader.Bucket;
-import dev.queencell.broker.history.HistoryReader.CellBucket;
 import dev.queencell.broker.history.HistoryReader.GroupBy;
+import dev.queencell.broker.history.HistoryReader.Interval;
+import dev.queencell.broker.history.HistoryReader.ProcessInterval;
 import dev.queencell.broker.history.HistoryReader.Scope;
 import dev.queencell.broker.history.HistoryReader.Spread;
 import dev.queencell.broker.http.Answer;
@@ -52,13 +52,15 @@ public final class CellRoutes {
   private void system(Context ctx) throws IOException {
     var query = Query.of(ctx);
     var window = Window.of(query, WINDOW_DEFAULT);
-    var buckets =
-        isAboutOthers(query) ? List.<CellBucket>of() : analytics.cell(CountDocuments.span(window));
-    var document = CountDocuments.document(window).put("pointCount", buckets.size());
+    var intervals =
+        isAboutOthers(query)
+            ? List.<ProcessInterval>of()
+            : analytics.cell(CountDocuments.span(window));
+    var document = CountDocuments.document(window).put("pointCount", intervals.size());
     var replicas = document.putArray("replicas");
-    if (!buckets.isEmpty()) {
+    if (!intervals.isEmpty()) {
       var series = worker(replicas.addObject()).putArray("timeSeries");
-      buckets.forEach(bucket -> series.add(sample(bucket)));
+      intervals.forEach(interval -> series.add(sample(interval)));
     }
     Answer.send(ctx, 200, document);
   }
@@ -67,15 +69,15 @@ public final class CellRoutes {
     return row.put("hostname", hostName).put("workerId", 0);
   }
 
-  private static ObjectNode sample(CellBucket bucket) {
-    var row = Json.object().put("timestamp", CountDocuments.time(bucket.minute()));
+  private static ObjectNode sample(ProcessInterval interval) {
+    var row = Json.object().put("timestamp", CountDocuments.time(interval.minute()));
     var metrics = row.putObject("metrics");
-    metrics.putObject("cpu").set("percent", leaf(bucket.cpuPercent()));
+    metrics.putObject("cpu").set("percent", leaf(interval.cpuPercent()));
     var memory = metrics.putObject("memory");
-    memory.set("rss", leaf(bucket.residentBytes()));
-    memory.set("heapUsed", leaf(bucket.heapBytes()));
-    metrics.putObject("database").set("sessions", leaf(bucket.sessions()));
-    metrics.set("uptime", leaf(bucket.uptime()));
+    memory.set("rss", leaf(interval.residentBytes()));
+    memory.set("heapUsed", leaf(interval.heapBytes()));
+    metrics.putObject("database").set("sessions", leaf(interval.sessions()));
+    metrics.set("uptime", leaf(interval.uptime()));
     return row;
   }
 
@@ -92,11 +94,11 @@ public final class CellRoutes {
     var window = Window.of(query, WINDOW_DEFAULT);
     // The operator sees the cell; a tenant that gets this far sees its own part of it.
     var scope = new Scope(tenancy.cellWide(ctx), query.text("queue"), null, null);
-    var buckets =
+    var intervals =
         isAboutOthers(query)
-            ? List.<Bucket>of()
-            : analytics.buckets(scope, CountDocuments.span(window), GroupBy.QUEUE);
-    var byTime = CountDocuments.byTime(buckets);
+            ? List.<Interval>of()
+            : analytics.intervals(scope, CountDocuments.span(window), GroupBy.QUEUE);
+    var byTime = CountDocuments.byTime(intervals);
     var document = CountDocuments.document(window).put("pointCount", byTime.size());
     var series = document.putArray("timeSeries");
     byTime.forEach(
@@ -108,17 +110,17 @@ public final class CellRoutes {
     double minutes = Math.max(1, window.toMinute() - window.fromMinute());
     var workers = document.putArray("workers");
     if (!isAboutOthers(query)) {
-      CountDocuments.traffic(worker(workers.addObject()), CountDocuments.total(buckets), minutes);
+      CountDocuments.traffic(worker(workers.addObject()), CountDocuments.total(intervals), minutes);
     }
     var byQueue = new TreeMap<String, QueueCounts>();
-    for (var bucket : buckets) {
-      byQueue.computeIfAbsent(bucket.key(), name -> new QueueCounts()).fold(bucket.counts());
+    for (var interval : intervals) {
+      byQueue.computeIfAbsent(interval.key(), name -> new QueueCounts()).fold(interval.counts());
     }
     var queues = document.putArray("queues");
     byQueue.forEach(
         (name, counts) ->
             CountDocuments.traffic(queues.addObject().put("queueName", name), counts, minutes));
-    CountDocuments.traffic(document.putObject("summary"), CountDocuments.total(buckets), minutes);
+    CountDocuments.traffic(document.putObject("summary"), CountDocuments.total(intervals), minutes);
     Answer.send(ctx, 200, document);
   }
 

@@ -1,6 +1,6 @@
 package dev.queencell.broker.history;
 
-import dev.queencell.broker.history.HistoryReader.Bucket;
+import dev.queencell.broker.history.HistoryReader.Interval;
 import dev.queencell.broker.history.HistoryReader.Span;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
@@ -38,18 +38,18 @@ final class CountDocuments {
     return Times.text(Instant.ofEpochSecond(minute * 60L));
   }
 
-  /** All counts of some buckets in one. */
-  static QueueCounts total(Collection<Bucket> buckets) {
+  /** All counts of some intervals in one. */
+  static QueueCounts total(Collection<Interval> intervals) {
     var total = new QueueCounts();
-    buckets.forEach(bucket -> total.fold(bucket.counts()));
+    intervals.forEach(interval -> total.fold(interval.counts()));
     return total;
   }
 
-  /** The counts of each bucket's time, over all keys, oldest first. */
-  static Map<Integer, QueueCounts> byTime(List<Bucket> buckets) {
+  /** The counts of each interval's time, over all keys, oldest first. */
+  static Map<Integer, QueueCounts> byTime(List<Interval> intervals) {
     var byTime = new TreeMap<Integer, QueueCounts>();
-    for (var bucket : buckets) {
-      byTime.computeIfAbsent(bucket.minute(), key -> new QueueCounts()).fold(bucket.counts());
+    for (var interval : intervals) {
+      byTime.computeIfAbsent(interval.minute(), key -> new QueueCounts()).fold(interval.counts());
     }
     return byTime;
   }

@@ -17,8 +17,8 @@ import java.util.UUID;
 public final class HistoryReader {
   private static final Statements SQL = Statements.beside(HistoryReader.class);
 
-  /** Buckets of one answer; of more, the newest. */
-  private static final int BUCKETS_MAX = 100_000;
+  /** Intervals of one answer; of more, the newest. */
+  private static final int INTERVALS_MAX = 100_000;
 
   private final Tx tx;
 
@@ -34,13 +34,13 @@ public final class HistoryReader {
   public record Scope(UUID tenant, String queue, String namespace, String task) {}
 
   /**
-   * A span of time in buckets.
+   * A span of time in intervals.
    *
    * @param toMinute exclusive
    */
   public record Span(int fromMinute, int toMinute, int widthMinutes) {
-    /** The bucket that a minute is in, by its first minute. */
-    public int bucketOf(int minute) {
+    /** The interval that a minute is in, by its first minute. */
+    public int intervalOf(int minute) {
       return minute / widthMinutes * widthMinutes;
     }
 
@@ -49,14 +49,14 @@ public final class HistoryReader {
     }
   }
 
-  /** The counts of one key in one bucket. */
-  public record Bucket(String key, int minute, QueueCounts counts) {}
+  /** The counts of one key in one interval. */
+  public record Interval(String key, int minute, QueueCounts counts) {}
 
-  /** A number over a bucket. */
+  /** A number over an interval. */
   public record Spread(double avg, double min, double max, double last) {}
 
-  /** What the broker used in a bucket. */
-  public record CellBucket(
+  /** What the broker used in an interval. */
+  public record ProcessInterval(
       int minute,
       Spread cpuPercent,
       Spread residentBytes,
@@ -75,7 +75,7 @@ public final class HistoryReader {
    */
   public record DeadLetters(long count, Instant oldest, Instant newest, List<DeadLetter> sample) {}
 
-  /** What a bucket's key is made of. */
+  /** What an interval's key is made of. */
   public enum GroupBy {
     ALL,
     QUEUE,
@@ -84,10 +84,10 @@ public final class HistoryReader {
   }
 
   /** The counts of a scope, newest first. */
-  public List<Bucket> buckets(Scope scope, Span span, GroupBy key) throws SQLException {
+  public List<Interval> intervals(Scope scope, Span span, GroupBy key) throws SQLException {
     return tx.list(
         "read_history",
-        HistoryReader::bucket,
+        HistoryReader::interval,
         key.name().toLowerCase(Locale.ROOT),
         span.widthMinutes(),
         span.fromMinute(),
@@ -96,24 +96,24 @@ public final class HistoryReader {
         scope.queue(),
         scope.namespace(),
         scope.task(),
-        BUCKETS_MAX);
+        INTERVALS_MAX);
   }
 
-  private static Bucket bucket(ResultSet row) throws SQLException {
+  private static Interval interval(ResultSet row) throws SQLException {
     var counts = new QueueCounts();
     int column = 3;
     for (var count : QueueCount.values()) {
       counts.set(count, row.getLong(column++));
     }
-    return new Bucket(row.getString(1), row.getInt(2), counts);
+    return new Interval(row.getString(1), row.getInt(2), counts);
   }
 
   /** What the broker used, oldest first. */
-  public List<CellBucket> cell(Span span) throws SQLException {
+  public List<ProcessInterval> cell(Span span) throws SQLException {
     return tx.list(
         "read_cell_minutes",
         row ->
-            new CellBucket(
+            new ProcessInterval(
                 row.getInt(1),
                 spread(row, 2),
                 spread(row, 6),

@@ -84,7 +84,7 @@ public final class OverviewRoutes {
     var now = analytics.now(scope);
     int minute = (int) (Instant.now().getEpochSecond() / 60);
     var recent =
-        analytics.buckets(
+        analytics.intervals(
             scope, new Span(minute + 1 - RATE_MINUTES, minute + 1, RATE_MINUTES), GroupBy.QUEUE);
     var counts = CountDocuments.total(recent);
     var document =
@@ -116,13 +116,13 @@ public final class OverviewRoutes {
     var query = Query.of(ctx);
     var scope = scope(ctx, query);
     var window = Window.of(query, STATUS_WINDOW);
-    var buckets = analytics.buckets(scope, CountDocuments.span(window), GroupBy.ALL);
+    var intervals = analytics.intervals(scope, CountDocuments.span(window), GroupBy.ALL);
     var now = analytics.now(scope);
-    var counts = CountDocuments.total(buckets);
-    var document = CountDocuments.document(window).put("pointCount", buckets.size());
+    var counts = CountDocuments.total(intervals);
+    var document = CountDocuments.document(window).put("pointCount", intervals.size());
     document.set(
         "throughput",
-        StatusDocuments.throughput(CountDocuments.byTime(buckets), window.bucketMinutes()));
+        StatusDocuments.throughput(CountDocuments.byTime(intervals), window.bucketMinutes()));
     document
         .putObject("queues")
         .put("total", now.size())
@@ -198,25 +198,25 @@ public final class OverviewRoutes {
             tenancy.of(ctx), query.text("queue"), query.text("namespace"), query.text("task"));
     var window = Window.of(query, ANALYTICS_WINDOW);
     var word = query.text("interval");
-    var interval = word != null && List.of("minute", "day").contains(word) ? word : "hour";
+    var unit = word != null && List.of("minute", "day").contains(word) ? word : "hour";
     int width =
-        switch (interval) {
+        switch (unit) {
           case "minute" -> 1;
           case "day" -> MINUTES_PER_DAY;
           default -> MINUTES_PER_HOUR;
         };
     var document = Json.object();
     var points = document.putArray("dataPoints");
-    for (var bucket :
-        analytics.buckets(
+    for (var interval :
+        analytics.intervals(
             scope, new Span(window.fromMinute(), window.toMinute(), width), GroupBy.ALL)) {
-      point(points.addObject(), bucket.minute(), bucket.counts().get(QueueCount.PUSH_MESSAGES));
+      point(points.addObject(), interval.minute(), interval.counts().get(QueueCount.PUSH_MESSAGES));
     }
     Answer.send(
         ctx,
         200,
         document
-            .put("interval", interval)
+            .put("interval", unit)
             .put("from", Times.text(window.from()))
             .put("to", Times.text(window.to())));
   }

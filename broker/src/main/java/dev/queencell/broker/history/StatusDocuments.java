@@ -3,7 +3,7 @@ package dev.queencell.broker.history;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.history.Analytics.QueueNow;
-import dev.queencell.broker.history.HistoryReader.Bucket;
+import dev.queencell.broker.history.HistoryReader.Interval;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
@@ -72,7 +72,7 @@ final class StatusDocuments {
     return document;
   }
 
-  /** What flowed, per bucket. */
+  /** What flowed, per interval. */
   static ArrayNode throughput(Map<Integer, QueueCounts> byTime, int widthMinutes) {
     var rows = Json.mapper().createArrayNode();
     byTime.forEach(
@@ -110,14 +110,14 @@ final class StatusDocuments {
         .put("max", values[values.length - 1]);
   }
 
-  /** Mean lag of each bucket that has a sample, in seconds. */
-  static double[] lagSeconds(List<Bucket> buckets) {
-    return buckets.stream()
-        .filter(bucket -> bucket.counts().get(QueueCount.POPS) > 0)
+  /** Mean lag of each interval that has a sample, in seconds. */
+  static double[] lagSeconds(List<Interval> intervals) {
+    return intervals.stream()
+        .filter(interval -> interval.counts().get(QueueCount.POPS) > 0)
         .mapToDouble(
-            bucket ->
-                (double) bucket.counts().get(QueueCount.LAG_MILLIS)
-                    / bucket.counts().get(QueueCount.POPS)
+            interval ->
+                (double) interval.counts().get(QueueCount.LAG_MILLIS)
+                    / interval.counts().get(QueueCount.POPS)
                     / 1_000)
         .toArray();
   }

@@ -55,7 +55,7 @@ final class OwnerLoop implements Runnable {
   private final UUID holder = UUID.randomUUID();
   private final CountDownLatch closing = new CountDownLatch(1);
   private final List<Doubt> doubts = new ArrayList<>();
-  private final RepeatedWorks carried = new RepeatedWorks();
+  private final RepeatedWorks repeated = new RepeatedWorks();
   private boolean migrated;
   private int predecessorPolls;
   private volatile Ownership serving;
@@ -78,7 +78,7 @@ final class OwnerLoop implements Runnable {
           LOG.warn("can't own the database now: {}", e.getMessage());
           LOG.debug("cause", e);
           refuseOldDoubts();
-          carried.refuse();
+          repeated.refuse();
           isClosing(RETRY_MS);
         }
       }
@@ -86,7 +86,7 @@ final class OwnerLoop implements Runnable {
       Thread.currentThread().interrupt();
     } finally {
       forgetDoubts();
-      carried.refuse();
+      repeated.refuse();
     }
   }
 
@@ -113,7 +113,7 @@ final class OwnerLoop implements Runnable {
         } else {
           // Another one owns it: what it did since, only it can tell.
           forgetDoubts();
-          carried.refuse();
+          repeated.refuse();
           var owner = OwnerRow.read(control).url();
           boolean predecessor =
               config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
@@ -138,14 +138,14 @@ final class OwnerLoop implements Runnable {
       Ownership ownership;
       try (var fence = database.open("fence")) {
         FencedSession.clear(fence);
-        ownership = new TermLoader(config, carried).load(epoch, counters);
+        ownership = new TermLoader(config, repeated).load(epoch, counters);
         synchronized (termHolder) {
           termHolder[0] = ownership;
         }
         settleDoubts(fence);
       }
       var term = ownership.term;
-      carried.handOver(term);
+      repeated.handOver(term);
       ownership.start();
       serving = ownership;
       counters.takeovers.increment();

@@ -29,7 +29,7 @@ final class Ownership {
   final Term term;
 
   private final Retention retention;
-  private final RepeatedWorks carried;
+  private final RepeatedWorks repeated;
   private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopWork> leftPops = new LinkedHashSet<>();
   private volatile boolean refusal;
@@ -50,10 +50,10 @@ final class Ownership {
     }
   }
 
-  Ownership(Term term, Retention retention, RepeatedWorks carried) {
+  Ownership(Term term, Retention retention, RepeatedWorks repeated) {
     this.term = term;
     this.retention = retention;
-    this.carried = carried;
+    this.repeated = repeated;
   }
 
   void start() {
@@ -105,7 +105,7 @@ final class Ownership {
     var behind = new ArrayList<>(works.subList(next, works.size()));
     inCommit.removeIf(this::isLeftPop);
     behind.removeIf(this::isLeftPop);
-    carried.refused(inCommit, behind);
+    repeated.refused(inCommit, behind);
     refusal = true;
   }
 
@@ -159,7 +159,7 @@ final class Ownership {
       if (!refusal) {
         leave(work);
       } else if (!isLeftPop(work)) {
-        carried.waits(work);
+        repeated.waits(work);
       }
     }
     leftPops.forEach(PopWork::waitForTerm);

@@ -28,15 +28,15 @@ import java.util.UUID;
 final class TermLoader {
   private final Database database;
   private final EngineConfig config;
-  private final RepeatedWorks carried;
+  private final RepeatedWorks repeated;
   private final Map<Long, Queue> queues = new HashMap<>();
   private final Map<Long, Group> groups = new HashMap<>();
   private final Map<Long, Partition> partitions = new HashMap<>();
   private Term term;
   private Retention retention;
 
-  TermLoader(EngineConfig config, RepeatedWorks carried) {
-    this.carried = carried;
+  TermLoader(EngineConfig config, RepeatedWorks repeated) {
+    this.repeated = repeated;
     this.database = config.database();
     this.config = config;
   }
@@ -71,7 +71,7 @@ final class TermLoader {
           });
       loader.end();
       placeMissingCursors();
-      return new Ownership(term, retention, carried);
+      return new Ownership(term, retention, repeated);
     } catch (SQLException | RuntimeException e) {
       if (term != null) {
         term.writer.journal().close();
@@ -110,7 +110,7 @@ final class TermLoader {
       var partition =
           new Partition(queue, row.id(), row.name(), row.createdAtMicros(), row.contents());
       term.writer.directory.add(queue, partition);
-      term.writer.expiry.watch(partition);
+      term.writer.retention.watch(partition);
       partitions.put(row.id(), partition);
       if (row.rolledForward()) {
         // Its next offset came from segments that the next checkpoint's mark will cover.

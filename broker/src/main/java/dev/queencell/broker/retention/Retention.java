@@ -133,7 +133,7 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    while (!isClosing(0) && term.writer.expiry.nextMicros() <= slots.nowMicros()) {
+    while (!isClosing(0) && term.writer.retention.nextMicros() <= slots.nowMicros()) {
       if (!expire(store)) {
         break;
       }
@@ -159,19 +159,19 @@ public final class Retention implements Runnable {
 
   /** Takes away what is due of some partitions; false when there were none. */
   private boolean expire(RetentionStore store) throws SQLException, InterruptedException {
-    var due = onWriter(writer -> writer.expiry.take(PARTITIONS_MAX));
+    var due = onWriter(writer -> writer.retention.take(PARTITIONS_MAX));
     if (due.isEmpty()) {
       return false;
     }
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var heads = store.heads(due.stream().map(RetentionDue::start).toList(), headsMax);
-      var dead = onWriter(writer -> writer.expiry.expire(due, heads));
+      var dead = onWriter(writer -> writer.retention.expire(due, heads));
       sweep(store, dead.stream().map(Dead::start).toList());
-      onWriter(writer -> writer.expiry.swept(dead));
+      onWriter(writer -> writer.retention.swept(dead));
       return true;
     } catch (SQLException e) {
-      onWriter(writer -> writer.expiry.putBack(due));
+      onWriter(writer -> writer.retention.putBack(due));
       throw e;
     }
   }
@@ -186,15 +186,15 @@ public final class Retention implements Runnable {
   }
 
   private void cleanUp(RetentionStore store) throws SQLException {
-    if (term.writer.expiry.unusedWaits()) {
-      var unused = onWriter(writer -> writer.expiry.takeUnused(config.batchSize()));
+    if (term.writer.retention.unusedWaits()) {
+      var unused = onWriter(writer -> writer.retention.takeUnused(config.batchSize()));
       var ids = unused.stream().map(partition -> partition.id).toList();
       try {
         var kept = store.withDeadLetters(ids);
-        int removed = onWriter(writer -> writer.expiry.removeUnused(unused, kept));
+        int removed = onWriter(writer -> writer.retention.removeUnused(unused, kept));
         LOG.info("removed {} partitions that were empty and unused", removed);
       } catch (SQLException e) {
-        onWriter(writer -> writer.expiry.putBack(unused));
+        onWriter(writer -> writer.retention.putBack(unused));
         throw e;
       }
     }

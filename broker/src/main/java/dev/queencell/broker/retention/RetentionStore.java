@@ -30,7 +30,7 @@ public final class RetentionStore {
     var bucketsMax = starts.stream().map(Start::bucketMax).toArray(Short[]::new);
     Map<Long, List<Head>> found = new HashMap<>();
     tx.each(
-        "expiry_heads",
+        "retention_heads",
         row -> Map.entry(row.getLong(1), new Head(row.getLong(2), row.getLong(3), row.getInt(4))),
         head -> found.computeIfAbsent(head.getKey(), id -> new ArrayList<>()).add(head.getValue()),
         partitionIds(starts),
@@ -42,13 +42,14 @@ public final class RetentionStore {
 
   /** Deletes dead rows of bucket 0; returns how many, {@code rowsMax} when there may be more. */
   public int sweep(List<Start> starts, int rowsMax) throws SQLException {
-    return tx.change("expiry_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
+    return tx.change(
+        "retention_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
   }
 
   /** Which of the partitions have dead letters. */
   public Set<Long> withDeadLetters(List<Long> partitionIds) throws SQLException {
     var ids = partitionIds.stream().mapToLong(Long::longValue).toArray();
-    return Set.copyOf(tx.list("expiry_dead_letters", row -> row.getLong(1), ids));
+    return Set.copyOf(tx.list("retention_dead_letters", row -> row.getLong(1), ids));
   }
 
   private static long[] partitionIds(List<Start> starts) {

@@ -95,9 +95,9 @@ final class Slots {
       open(store, ring);
     }
     short current = open.get(ring).bucket();
-    term.writer.buckets.moveOn(ring, current);
+    term.writer.slots.moveOn(ring, current);
     if (store.isUsed(ring.kind(), current)) {
-      term.writer.buckets.bucket(ring);
+      term.writer.slots.bucket(ring);
     }
   }
 
@@ -150,7 +150,7 @@ final class Slots {
             term.ask(
                 null,
                 writer -> {
-                  writer.buckets.moveOn(ring, next);
+                  writer.slots.moveOn(ring, next);
                   return writer.commit.createdAtMicros();
                 }));
     store.close(ring.kind(), before.bucket(), newest);
@@ -159,7 +159,7 @@ final class Slots {
   }
 
   private boolean isWritten(Ring ring) {
-    return WriterCalls.joined(term.ask(null, writer -> writer.buckets.isWritten(ring)));
+    return WriterCalls.joined(term.ask(null, writer -> writer.slots.isWritten(ring)));
   }
 
   private void empty(SlotStore store, Ring ring, long now) throws SQLException {

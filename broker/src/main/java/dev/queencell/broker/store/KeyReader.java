@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.broker.store.SegmentReader.Place;
+import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -41,23 +41,23 @@ public final class KeyReader {
   }
 
   /** Up to where a partition's keys are in the index. */
-  public Mark mark(Place place) throws SQLException {
-    return tx.one("key_mark", row -> new Mark(row.getLong(1), row.getLong(2)), place.partitionId())
+  public Mark mark(Source source) throws SQLException {
+    return tx.one("key_mark", row -> new Mark(row.getLong(1), row.getLong(2)), source.partitionId())
         .orElse(new Mark(0, Long.MIN_VALUE));
   }
 
   /** How many keys a partition has from an offset on, as counted over so many rows at most. */
-  public long count(Place place, long from, int rowsMax) throws SQLException {
-    return tx.number("key_count", place.partitionId(), place.bucketMax(), from, rowsMax);
+  public long count(Source source, long from, int rowsMax) throws SQLException {
+    return tx.number("key_count", source.partitionId(), source.bucketMax(), from, rowsMax);
   }
 
   /** The keys that a partition has from an offset on, in order. */
-  public List<Hashes> hashes(Place place, long from) throws SQLException {
+  public List<Hashes> hashes(Source source, long from) throws SQLException {
     return tx.list(
         "read_hashes",
         row -> new Hashes(row.getLong(1), row.getLong(2), row.getBytes(3)),
-        place.partitionId(),
-        place.bucketMax(),
+        source.partitionId(),
+        source.bucketMax(),
         from);
   }
 
@@ -65,14 +65,14 @@ public final class KeyReader {
    * The first offset of {@code [from, to)} whose keys came at {@code sinceMicros} or later; {@code
    * to} when there is none. Times never go back in a partition, so that a few probes find it.
    */
-  public long firstSince(Place place, long from, long to, long sinceMicros) throws SQLException {
-    return SegmentReader.firstSince(tx, "hashes_at", place, from, to, sinceMicros);
+  public long firstSince(Source source, long from, long to, long sinceMicros) throws SQLException {
+    return SegmentReader.firstSince(tx, "hashes_at", source, from, to, sinceMicros);
   }
 
   /** Takes the next keys from an offset on into the index: a step, in a transaction of its own. */
-  public void index(Place place, long from) throws SQLException {
-    long id = place.partitionId();
-    tx.change("index_keys", id, place.bucketMax(), from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id);
+  public void index(Source source, long from) throws SQLException {
+    long id = source.partitionId();
+    tx.change("index_keys", id, source.bucketMax(), from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id);
   }
 
   /**
@@ -80,13 +80,13 @@ public final class KeyReader {
    *
    * @param keys of 16 bytes each
    */
-  public List<Found> probe(Place place, long sinceMicros, List<byte[]> keys) throws SQLException {
+  public List<Found> probe(Source source, long sinceMicros, List<byte[]> keys) throws SQLException {
     return tx.list(
         "probe_keys",
         row -> new Found(row.getBytes(1), row.getLong(2), row.getLong(3)),
         keys.toArray(byte[][]::new),
-        place.partitionId(),
-        place.bucketMax(),
+        source.partitionId(),
+        source.bucketMax(),
         sinceMicros);
   }
 }

@@ -27,10 +27,10 @@ public final class SegmentReader {
    *
    * @param bucketMax the highest bucket that its queue has ever written
    */
-  public record Place(long partitionId, short bucketMax) {
+  public record Source(long partitionId, short bucketMax) {
     /** Anywhere: for reads that are rare. */
-    public static Place of(long partitionId) {
-      return new Place(partitionId, Short.MAX_VALUE);
+    public static Source of(long partitionId) {
+      return new Source(partitionId, Short.MAX_VALUE);
     }
   }
 
@@ -39,14 +39,14 @@ public final class SegmentReader {
    * least one where there is one.
    */
   public List<Segment> forward(
-      Place place, long from, long to, int segmentsMax, long packedBytesMax) throws SQLException {
+      Source source, long from, long to, int segmentsMax, long packedBytesMax) throws SQLException {
     return tx.list(
         "read_segments",
         SegmentReader::segment,
-        place.partitionId(),
-        place.bucketMax(),
-        place.partitionId(),
-        place.bucketMax(),
+        source.partitionId(),
+        source.bucketMax(),
+        source.partitionId(),
+        source.bucketMax(),
         from,
         to,
         segmentsMax,
@@ -58,13 +58,13 @@ public final class SegmentReader {
    * given.
    */
   public List<Segment> backward(
-      Place place, long first, long before, long notBeforeMicros, int segmentsMax)
+      Source source, long first, long before, long notBeforeMicros, int segmentsMax)
       throws SQLException {
     return tx.list(
         "read_segments_back",
         SegmentReader::segment,
-        place.partitionId(),
-        place.bucketMax(),
+        source.partitionId(),
+        source.bucketMax(),
         first,
         before,
         notBeforeMicros,
@@ -87,12 +87,13 @@ public final class SegmentReader {
    * later; {@code to} when there is none. Times never go back in a partition, so that a few probes
    * by primary key find it.
    */
-  public long firstSince(Place place, long from, long to, long sinceMicros) throws SQLException {
-    return firstSince(tx, "segment_at", place, from, to, sinceMicros);
+  public long firstSince(Source source, long from, long to, long sinceMicros) throws SQLException {
+    return firstSince(tx, "segment_at", source, from, to, sinceMicros);
   }
 
   /** The same search in any table of spans, by a statement that finds the last span of a range. */
-  static long firstSince(Tx tx, String statement, Place place, long from, long to, long sinceMicros)
+  static long firstSince(
+      Tx tx, String statement, Source source, long from, long to, long sinceMicros)
       throws SQLException {
     record Span(long base, int count, long createdAtMicros) {}
     Tx.Row<Span> spans = row -> new Span(row.getLong(1), row.getInt(2), row.getLong(3));
@@ -101,7 +102,7 @@ public final class SegmentReader {
     while (low < high) {
       long middle = (low + high) >>> 1;
       var span =
-          tx.one(statement, spans, place.partitionId(), place.bucketMax(), low, middle)
+          tx.one(statement, spans, source.partitionId(), source.bucketMax(), low, middle)
               .orElse(null);
       if (span == null) {
         low = middle + 1;

@@ -25,7 +25,7 @@ final class AnswerTimeouts {
 
   /** Starts a thread that never ends and holds nobody up. */
   AnswerTimeouts() {
-    Thread.ofPlatform().daemon().name("patience").start(this::look);
+    Thread.ofPlatform().daemon().name("answer-timeouts").start(this::look);
   }
 
   /** Has an answer end with an exception when it does not come in time. */

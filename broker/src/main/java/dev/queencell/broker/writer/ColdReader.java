@@ -87,13 +87,13 @@ public final class ColdReader {
    */
   void fetch(GroupCursor cursor, long from, int messages, Runnable then) {
     var partition = cursor.partition;
-    var place = partition.place();
+    var source = partition.source();
     long to = Math.min(partition.nextOffset, from + messages);
     cursor.fetching = true;
     cursor.group.fetching++;
     int moves = cursor.moves;
     read(
-        reader -> reader.forward(place, from, to, FETCH_SEGMENTS_MAX, FETCH_BYTES_MAX),
+        reader -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, FETCH_BYTES_MAX),
         segments -> {
           segments.forEach(segment -> cache.add(partition, segment));
           long found = segments.isEmpty() ? to : segments.getFirst().base();
@@ -137,10 +137,10 @@ public final class ColdReader {
 
   /** Finds the id of one message; the zero id when it is gone. */
   void messageId(Partition partition, long offset, Consumer<UUID> then) {
-    var place = partition.place();
+    var source = partition.source();
     read(
         reader -> {
-          var segments = reader.forward(place, offset, offset + 1, 1, FETCH_BYTES_MAX);
+          var segments = reader.forward(source, offset, offset + 1, 1, FETCH_BYTES_MAX);
           if (segments.isEmpty() || segments.getFirst().base() > offset) {
             return PushOutcome.UNKNOWN_ID;
           }
@@ -151,9 +151,9 @@ public final class ColdReader {
 
   /** Reads the span {@code (after, end]} into the cache, for an acknowledgement. */
   void span(Partition partition, long after, long end, Consumer<List<Segment>> then) {
-    var place = partition.place();
+    var source = partition.source();
     read(
-        reader -> reader.forward(place, after + 1, end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
+        reader -> reader.forward(source, after + 1, end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
         then);
   }
 
@@ -167,7 +167,7 @@ public final class ColdReader {
       long committed,
       long sinceMicros,
       Consumer<Map<TransactionKey, AckLookup.Found>> then) {
-    var place = partition.place();
+    var source = partition.source();
     long first = partition.firstOffset;
     long before = partition.nextOffset;
     read(
@@ -175,7 +175,7 @@ public final class ColdReader {
           var lookup = new AckLookup(keys, committed);
           long below = before;
           for (int seen = 0; seen < LOOKUP_SEGMENTS_MAX && !lookup.isDone(below); ) {
-            var step = reader.backward(place, first, below, sinceMicros, LOOKUP_STEP_SEGMENTS);
+            var step = reader.backward(source, first, below, sinceMicros, LOOKUP_STEP_SEGMENTS);
             if (step.isEmpty()) {
               break;
             }
@@ -195,9 +195,9 @@ public final class ColdReader {
 
   /** Finds the first offset at or after {@code from} written since an instant; or the end. */
   void startSince(Partition partition, long from, long sinceMicros, Consumer<Long> then) {
-    var place = partition.place();
+    var source = partition.source();
     long to = partition.nextOffset;
-    read(reader -> reader.firstSince(place, from, to, sinceMicros), then);
+    read(reader -> reader.firstSince(source, from, to, sinceMicros), then);
   }
 
   public static Frames.Reader frameAt(Segment segment, long offset) {

@@ -8,7 +8,7 @@ import dev.queencell.broker.store.KeyReader;
 import dev.queencell.broker.store.KeyReader.Found;
 import dev.queencell.broker.store.KeyReader.Hashes;
 import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.broker.store.SegmentReader.Place;
+import dev.queencell.broker.store.SegmentReader.Source;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -22,16 +22,16 @@ import java.util.Set;
  * asks again. So each key goes into the index once at most, and a read touches no more than it
  * brings.
  *
- * @param keyPlace where the partition's keys are
- * @param place where its segments are
+ * @param keySource where the partition's keys are
+ * @param source where its segments are
  * @param nextOffset its end
  * @param asked keys that are looked for
  * @param probesOnly the writer knows what is not in the index
  * @param keysMax keys that may come whole
  */
 record DedupRead(
-    Place keyPlace,
-    Place place,
+    Source keySource,
+    Source source,
     long nextOffset,
     long sinceMicros,
     Set<TransactionKey> asked,
@@ -73,19 +73,19 @@ record DedupRead(
     long indexedTo = 0;
     List<Hashes> rows = List.of();
     if (!probesOnly) {
-      var mark = keys.mark(keyPlace);
+      var mark = keys.mark(keySource);
       indexedTo = mark.nextOffset();
       indexed = mark.newestAtMicros() >= sinceMicros;
-      long from = keys.firstSince(keyPlace, indexedTo, nextOffset, sinceMicros);
-      if (keys.count(keyPlace, from, keysMax + 1) > keysMax) {
-        keys.index(keyPlace, from);
+      long from = keys.firstSince(keySource, indexedTo, nextOffset, sinceMicros);
+      if (keys.count(keySource, from, keysMax + 1) > keysMax) {
+        keys.index(keySource, from);
         return new Reading(Extent.STEP, indexedTo, List.of(), List.of(), List.of());
       }
-      rows = keys.hashes(keyPlace, from);
+      rows = keys.hashes(keySource, from);
     }
     List<Found> found = List.of();
     if (indexed) {
-      found = keys.probe(keyPlace, sinceMicros, asked.stream().map(DedupRead::bytes).toList());
+      found = keys.probe(keySource, sinceMicros, asked.stream().map(DedupRead::bytes).toList());
     }
     var minted = new ArrayList<Minted>(0);
     for (var key : asked) {
@@ -107,9 +107,9 @@ record DedupRead(
     if (toMicros <= sinceMicros) {
       return new Minted(key, DedupWindow.ABSENT, 0);
     }
-    long next = segments.firstSince(place, 0, nextOffset, fromMicros);
+    long next = segments.firstSince(source, 0, nextOffset, fromMicros);
     while (next < nextOffset) {
-      var some = segments.forward(place, next, nextOffset, SEGMENTS_AT_ONCE, BYTES_AT_ONCE);
+      var some = segments.forward(source, next, nextOffset, SEGMENTS_AT_ONCE, BYTES_AT_ONCE);
       for (var segment : some) {
         if (segment.createdAtMicros() >= toMicros) {
           return new Minted(key, DedupWindow.ABSENT, 0);

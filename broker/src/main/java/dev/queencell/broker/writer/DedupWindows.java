@@ -78,8 +78,8 @@ final class DedupWindows {
     boolean probesOnly = window != null && window.isIndexed() && window.keys() < openKeysMax();
     var read =
         new DedupRead(
-            partition.hashPlace(),
-            partition.place(),
+            partition.keySource(),
+            partition.source(),
             partition.nextOffset,
             since,
             asked,

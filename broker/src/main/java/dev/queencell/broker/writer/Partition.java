@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader.Place;
+import dev.queencell.broker.store.SegmentReader.Source;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -136,13 +136,13 @@ public final class Partition {
   }
 
   /** Where its segments are. */
-  Place place() {
-    return new Place(id, queue.bucketMax);
+  Source source() {
+    return new Source(id, queue.bucketMax);
   }
 
   /** Where its transaction keys are. */
-  Place hashPlace() {
-    return new Place(id, queue.hashBucketMax);
+  Source keySource() {
+    return new Source(id, queue.hashBucketMax);
   }
 
   /** There is nothing in it, and nobody is at it. */

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
  * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
  * did not reach its consumer. Thread-safe.
  */
-public final class PopCalls implements PopWork.Door {
+public final class PopCalls implements PopWork.Calls {
   private final Terms terms;
   private final WriterCalls calls;
   private final EngineCounters counters;
@@ -53,7 +53,7 @@ public final class PopCalls implements PopWork.Door {
 
   @Override
   public void forget(PopWork pop) {
-    pop.leavePlace();
+    pop.stopWaitingForTerm();
     var term = terms.now();
     if (term != null) {
       var _ = term.ask(pop.tenant, writer -> leave(writer, pop));

@@ -66,7 +66,7 @@ final class PopClaims {
     this.pop = pop;
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
-    this.patient = match.gatherings().goesOn(pop);
+    this.patient = match.reads().goesOn(pop);
     var chosen = pop.request.leaseId();
     this.leaseId = pop.request.autoAck() ? null : chosen == null ? match.commit.mint() : chosen;
   }
@@ -108,7 +108,7 @@ final class PopClaims {
   /** Remembers the reads that it has set off, after all partitions were looked at. */
   void looked() {
     if (!reading.isEmpty()) {
-      match.gatherings().round(pop, reading);
+      match.reads().round(pop, reading);
     }
   }
 

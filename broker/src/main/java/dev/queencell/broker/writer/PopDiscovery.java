@@ -65,7 +65,7 @@ public final class PopDiscovery {
         return false;
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
-      boolean waitsForReads = pop.request.waitMs() <= 0 || match.gatherings().isKnown(pop);
+      boolean waitsForReads = pop.request.waitMs() <= 0 || match.reads().isKnown(pop);
       return waitsForReads || (!group.ready.isEmpty() && group.queue.matches(pop.request));
     }
 
@@ -164,7 +164,7 @@ public final class PopDiscovery {
     now.forEach(
         (tenant, what) -> {
           for (var pop : List.copyOf(waiting.getOrDefault(tenant, Map.of()).keySet())) {
-            if (!match.gatherings().isReading(pop) && what.concerns(pop)) {
+            if (!match.reads().isReading(pop) && what.concerns(pop)) {
               look(pop, nanoTime);
             }
           }

@@ -33,7 +33,7 @@ public final class PopMatch {
   private final Set<Group> touched = new LinkedHashSet<>();
 
   private final PopDiscovery discovery;
-  private final PopReads gatherings = new PopReads();
+  private final PopReads reads = new PopReads();
 
   PopMatch(
       OpenCommit commit,
@@ -60,8 +60,8 @@ public final class PopMatch {
     return leases;
   }
 
-  PopReads gatherings() {
-    return gatherings;
+  PopReads reads() {
+    return reads;
   }
 
   /** A pop has come: it waits from here on, if only until the end of this pass. */
@@ -100,7 +100,7 @@ public final class PopMatch {
   }
 
   private void timedOut(PopWork pop) {
-    if (!pop.isOver() && gatherings.lastCall(pop)) {
+    if (!pop.isOver() && reads.lastCall(pop)) {
       lastCall(pop);
       return;
     }
@@ -129,7 +129,7 @@ public final class PopMatch {
 
   /** A pop waits no more. */
   public void leave(PopWork pop) {
-    gatherings.end(pop);
+    reads.end(pop);
     if (pop.group == null) {
       if (discovery.leave(pop)) {
         counters.parked.decrement();
@@ -297,7 +297,7 @@ public final class PopMatch {
   }
 
   private void serveParked(Group group, PopWork pop, long nanoTime) {
-    if (gatherings.isReading(pop)) {
+    if (reads.isReading(pop)) {
       moveBack(group, pop);
       return;
     }

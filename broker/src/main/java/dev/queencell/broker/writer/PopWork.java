@@ -19,7 +19,7 @@ public final class PopWork extends Work implements PopTicket {
   private static final long ANSWER_EARLY_NANOS = 10_000_000;
 
   /** What a pop needs of the outside. */
-  interface Door {
+  interface Calls {
     /**
      * Ends when there is a term, or there is none for it; cancelled by a pop that waits no more.
      */
@@ -54,22 +54,22 @@ public final class PopWork extends Work implements PopTicket {
   Timers.Timer timer;
 
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
-  private final Door door;
+  private final Calls calls;
   private volatile boolean cancelled;
 
   /** It was served by a commit of which nobody knows yet whether it happened. */
   private volatile boolean inDoubt;
 
   /** Guarded by this: where it waits for a term; null while it has one. */
-  private CompletableFuture<?> place;
+  private CompletableFuture<?> nextTerm;
 
   private volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
   private PopResult served;
 
-  public PopWork(PopRequest request, Door door, long nanoTime) {
+  public PopWork(PopRequest request, Calls calls, long nanoTime) {
     super(request.tenant());
     this.request = request;
-    this.door = door;
+    this.calls = calls;
     this.cameNanos = nanoTime;
     this.deadlineNanos = nanoTime + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
   }
@@ -81,7 +81,7 @@ public final class PopWork extends Work implements PopTicket {
   public void waitForTerm() {
     CompletableFuture<?> next;
     synchronized (this) {
-      if (place != null || inDoubt || !untake()) {
+      if (nextTerm != null || inDoubt || !untake()) {
         return;
       }
       group = null;
@@ -90,17 +90,17 @@ public final class PopWork extends Work implements PopTicket {
       next =
           isLate()
               ? CompletableFuture.failedFuture(EngineUnavailableException.termOver())
-              : door.nextTerm(this);
-      place = next;
+              : calls.nextTerm(this);
+      nextTerm = next;
     }
     var _ =
         next.whenComplete(
             (term, refusal) -> {
               synchronized (this) {
-                place = null;
+                nextTerm = null;
               }
               if (refusal == null) {
-                door.enter(this);
+                calls.enter(this);
               } else {
                 letGo(refusal);
               }
@@ -127,10 +127,10 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   /** Leaves the place where it waits for a term, if it does. */
-  public void leavePlace() {
+  public void stopWaitingForTerm() {
     CompletableFuture<?> left;
     synchronized (this) {
-      left = place;
+      left = nextTerm;
     }
     if (left != null) {
       left.cancel(false);
@@ -216,7 +216,7 @@ public final class PopWork extends Work implements PopTicket {
     inDoubt = false;
     future.complete(served);
     if (cancelled) {
-      door.giveBack(this, served.leaseId());
+      calls.giveBack(this, served.leaseId());
     }
   }
 
@@ -261,7 +261,7 @@ public final class PopWork extends Work implements PopTicket {
   @Override
   public void endWait() {
     if (endEmpty()) {
-      door.forget(this);
+      calls.forget(this);
     } else if (inDoubt && endsInDoubt()) {
       endDoubted();
     }
@@ -272,9 +272,9 @@ public final class PopWork extends Work implements PopTicket {
     cancelled = true;
     if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.cancel(false);
-      door.forget(this);
+      calls.forget(this);
     } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) {
-      door.giveBack(this, future.getNow(PopResult.EMPTY).leaseId());
+      calls.giveBack(this, future.getNow(PopResult.EMPTY).leaseId());
     }
   }
 }

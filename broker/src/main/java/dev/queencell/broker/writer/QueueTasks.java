@@ -41,7 +41,7 @@ public final class QueueTasks {
       writer.directory.write(queue);
       // What the options of before hid may show now.
       for (var partition : queue.partitions.values()) {
-        writer.expiry.watchAnew(partition);
+        writer.retention.watchAnew(partition);
         for (var cursor : partition.cursors()) {
           writer.delivery.endRest(cursor);
           writer.delivery.ready(cursor);

@@ -33,7 +33,7 @@ public final class Terms {
       Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES);
 
   /** Guarded by this; oldest first. */
-  private final Set<Guest> waiting = new LinkedHashSet<>();
+  private final Set<Waiter> waiting = new LinkedHashSet<>();
 
   /** Guarded by this: places that each tenant has. */
   private final Map<UUID, Integer> places = new HashMap<>();
@@ -49,14 +49,14 @@ public final class Terms {
   private record State(Role role, Term term, String ownerUrl) {}
 
   /** Who waits; each is only equal to itself. */
-  private static final class Guest {
-    final CompletableFuture<Term> place = new CompletableFuture<>();
+  private static final class Waiter {
+    final CompletableFuture<Term> next = new CompletableFuture<>();
     final UUID tenant;
 
     /** A pop that ends its wait itself: it takes none of the places. */
     final boolean parked;
 
-    Guest(UUID tenant, boolean parked) {
+    Waiter(UUID tenant, boolean parked) {
       this.tenant = tenant;
       this.parked = parked;
     }
@@ -68,12 +68,12 @@ public final class Terms {
 
   public void become(Role role, Term term, String ownerUrl) {
     var now = new State(role, term, ownerUrl);
-    List<Guest> leaving;
+    List<Waiter> leaving;
     synchronized (this) {
       state = now;
       leaving = role == Role.LOADING ? List.of() : List.copyOf(waiting);
     }
-    leaving.forEach(guest -> settle(guest.place, now));
+    leaving.forEach(waiter -> settle(waiter.next, now));
   }
 
   public Role role() {
@@ -104,58 +104,58 @@ public final class Terms {
    * @param deadlineNanos when the request has waited for long enough
    */
   public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
-    var place = enter(new Guest(tenant, false));
-    WriterCalls.PATIENCE.limit(place, deadlineNanos, () -> refusal(LOADING));
-    return place;
+    var next = enter(new Waiter(tenant, false));
+    WriterCalls.TIMEOUTS.limit(next, deadlineNanos, () -> refusal(LOADING));
+    return next;
   }
 
   /** The same for a pop that ends its wait itself, by completing this. */
   public CompletableFuture<Term> servingParked(UUID tenant) {
-    return enter(new Guest(tenant, true));
+    return enter(new Waiter(tenant, true));
   }
 
-  private CompletableFuture<Term> enter(Guest guest) {
+  private CompletableFuture<Term> enter(Waiter waiter) {
     State now;
     synchronized (this) {
       now = state;
       if (now.role() == Role.LOADING && !closed) {
-        if (!hasRoom(guest)) {
+        if (!hasRoom(waiter)) {
           return CompletableFuture.failedFuture(refusal(FULL));
         }
-        waiting.add(guest);
-        count(guest, 1);
-        var _ = guest.place.whenComplete((term, refusal) -> leave(guest));
-        return guest.place;
+        waiting.add(waiter);
+        count(waiter, 1);
+        var _ = waiter.next.whenComplete((term, refusal) -> leave(waiter));
+        return waiter.next;
       }
     }
-    settle(guest.place, now);
-    return guest.place;
+    settle(waiter.next, now);
+    return waiter.next;
   }
 
-  private boolean hasRoom(Guest guest) {
-    return guest.parked
+  private boolean hasRoom(Waiter waiter) {
+    return waiter.parked
         ? waiting.size() < Limits.PARKED_CONSUMERS_MAX
-        : places.getOrDefault(guest.tenant, 0) < requestsMax - taken;
+        : places.getOrDefault(waiter.tenant, 0) < requestsMax - taken;
   }
 
-  private void count(Guest guest, int change) {
-    if (!guest.parked) {
+  private void count(Waiter waiter, int change) {
+    if (!waiter.parked) {
       taken += change;
-      places.merge(guest.tenant, change, (a, b) -> a + b == 0 ? null : a + b);
+      places.merge(waiter.tenant, change, (a, b) -> a + b == 0 ? null : a + b);
     }
   }
 
-  private synchronized void leave(Guest guest) {
-    if (waiting.remove(guest)) {
-      count(guest, -1);
+  private synchronized void leave(Waiter waiter) {
+    if (waiting.remove(waiter)) {
+      count(waiter, -1);
     }
   }
 
-  private void settle(CompletableFuture<Term> place, State now) {
+  private void settle(CompletableFuture<Term> next, State now) {
     if (now.term() == null) {
-      place.completeExceptionally(refusal(now));
+      next.completeExceptionally(refusal(now));
     } else {
-      place.complete(now.term());
+      next.complete(now.term());
     }
   }
 
@@ -175,11 +175,11 @@ public final class Terms {
 
   /** There will be no other term: nobody waits for one any more. */
   public void close() {
-    List<Guest> left;
+    List<Waiter> left;
     synchronized (this) {
       closed = true;
       left = List.copyOf(waiting);
     }
-    left.forEach(guest -> guest.place.completeExceptionally(refusal(STOPPING)));
+    left.forEach(waiter -> waiter.next.completeExceptionally(refusal(STOPPING)));
   }
 }

@@ -43,8 +43,8 @@ public final class Writer {
   public final QueueDirectory directory;
   public final ColdReader reader;
   public final PopMatch delivery;
-  public final RetentionDue expiry;
-  public final TableSlots buckets = new TableSlots();
+  public final RetentionDue retention;
+  public final TableSlots slots = new TableSlots();
   final DedupWindows dedup;
 
   private final Journal journal;
@@ -82,7 +82,8 @@ public final class Writer {
     this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
     this.delivery = new PopMatch(commit, timers, reader, directory, history, counters);
     this.dedup = new DedupWindows(commit, reader, config.dedupBytes());
-    this.expiry = new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
+    this.retention =
+        new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
   }
 
   private void later(Runnable task) {
@@ -154,7 +155,7 @@ public final class Writer {
   /** Writes the open commit, if there is anything in it, and answers what it carried. */
   public void flush(long nanoTime) throws SQLException {
     sealSegments();
-    commit.closeCursors(nanoTime, expiry::completed);
+    commit.closeCursors(nanoTime, retention::completed);
     addCheckpoint(nanoTime);
     commit.closeContents();
     if (!commit.rows().isEmpty()) {
@@ -193,18 +194,18 @@ public final class Writer {
                   segment.base(),
                   segment.count(),
                   packed.codec(),
-                  buckets.bucket(partition.queue.segmentRing),
+                  slots.bucket(partition.queue.segmentRing),
                   createdAt,
                   packed.bytes()));
       var keys = open.keyBytes();
       if (keys != null) {
-        short bucket = buckets.bucket(partition.queue.hashRing);
+        short bucket = slots.bucket(partition.queue.hashRing);
         commit.rows().hashes(new HashRow(partition.id, segment.base(), bucket, createdAt, keys));
       }
       cache.add(partition, segment);
       partition.sealed(createdAt, packed.bytes().length);
       commit.checkpointDue(partition);
-      expiry.watch(partition);
+      retention.watch(partition);
       delivery.appended(partition);
     }
     opened.clear();
@@ -266,7 +267,7 @@ public final class Writer {
     commit.drop(queue);
     dedup.drop(queue);
     cache.drop(queue);
-    expiry.drop(queue);
+    retention.drop(queue);
     directory.remove(queue);
   }
 

@@ -20,7 +20,7 @@ import java.util.function.Function;
  * built on this. Thread-safe.
  */
 public final class WriterCalls {
-  static final AnswerTimeouts PATIENCE = new AnswerTimeouts();
+  static final AnswerTimeouts TIMEOUTS = new AnswerTimeouts();
 
   /**
    * An answer that takes longer is given as not done, or as in doubt: a little before published
@@ -93,7 +93,7 @@ public final class WriterCalls {
     Function<Term, CompletableFuture<T>> limited =
         term -> {
           var answer = body.apply(term);
-          PATIENCE.limit(answer, deadlineNanos, TimeoutException::new);
+          TIMEOUTS.limit(answer, deadlineNanos, TimeoutException::new);
           return answer;
         };
     var now = terms.now();
@@ -132,7 +132,7 @@ public final class WriterCalls {
 
   /** The value, which may be null; when it does not come in time, what was asked is in doubt. */
   public static <T> T joined(CompletableFuture<T> future) {
-    PATIENCE.limit(future, deadlineNanos(), TimeoutException::new);
+    TIMEOUTS.limit(future, deadlineNanos(), TimeoutException::new);
     try {
       return future.get();
     } catch (InterruptedException e) {
@@ -153,7 +153,7 @@ public final class WriterCalls {
    * refusal stays one.
    */
   static <T> CompletableFuture<T> later(CompletableFuture<T> future) {
-    PATIENCE.limit(future, deadlineNanos(), TimeoutException::new);
+    TIMEOUTS.limit(future, deadlineNanos(), TimeoutException::new);
     return future.exceptionally(
         failure -> {
           if (cause(failure) instanceof TimeoutException) {

@@ -90,7 +90,7 @@ class EngineGroupsIT {
     assertEquals(List.of("later", "new", "other"), texts(pop()).stream().sorted().toList());
     cell.groups().delete(TENANT, queue, null, true);
     cell.restart();
-    assertEquals(List.of(), cell.groups().places(TENANT, queue));
+    assertEquals(List.of(), cell.groups().positions(TENANT, queue));
     assertEquals(List.of(), cell.pop(request(true, null)));
   }
 

@@ -177,7 +177,7 @@ class EnginePopIT {
                 .anyMatch(place -> place.queue().equals(queue)));
     assertEquals(List.of(), pop(0));
     var place =
-        cell.groups().places(TENANT, "g").stream()
+        cell.groups().positions(TENANT, "g").stream()
             .filter(view -> view.queue().equals(queue))
             .findFirst()
             .orElseThrow();

@@ -97,7 +97,7 @@ class GroupsIT {
     return found.getFirst();
   }
 
-  private JsonNode place(String group, String partition) {
+  private JsonNode position(String group, String partition) {
     for (var entry :
         client.get("/api/v1/consumer-groups/" + group).json().get(queue).get("partitions")) {
       if (entry.get("partition").stringValue().equals(partition)) {
@@ -146,15 +146,15 @@ class GroupsIT {
   void aDetailIsKeyedByQueueAndShowsTheLease() {
     client.push(queue, "p", "1", "2", "3");
     var got = client.pop(queue, ALL + "&batch=2");
-    var place = place("g", "p");
-    assertTrue(place.get("leaseActive").booleanValue());
-    assertEquals(got.getFirst().leaseId(), place.get("workerId").stringValue());
-    assertEquals(3, place.get("offsetLag").intValue());
+    var position = position("g", "p");
+    assertTrue(position.get("leaseActive").booleanValue());
+    assertEquals(got.getFirst().leaseId(), position.get("workerId").stringValue());
+    assertEquals(3, position.get("offsetLag").intValue());
     ackAll(client, got);
-    place = place("g", "p");
-    assertFalse(place.get("leaseActive").booleanValue());
-    assertEquals(2, place.get("totalConsumed").intValue());
-    assertEquals(1, place.get("offsetLag").intValue());
+    position = position("g", "p");
+    assertFalse(position.get("leaseActive").booleanValue());
+    assertEquals(2, position.get("totalConsumed").intValue());
+    assertEquals(1, position.get("offsetLag").intValue());
     assertEquals("{}", client.get("/api/v1/consumer-groups/nobody").body());
   }
 
@@ -280,7 +280,7 @@ class GroupsIT {
     // An empty body means the end.
     assertTrue(seek("g", "/partitions/q", "").json().get("seekToEnd").booleanValue());
     assertEquals(List.of(), client.pop(queue, ALL + "&partitions=0"));
-    assertEquals(1, place("other", "p").get("offsetLag").intValue());
+    assertEquals(1, position("other", "p").get("offsetLag").intValue());
   }
 
   @Test

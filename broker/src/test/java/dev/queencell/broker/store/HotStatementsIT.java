@@ -115,8 +115,8 @@ class HotStatementsIT {
     prepare(statement, SegmentReader.class, "read_segments", "");
     prepare(statement, SegmentReader.class, "read_segments_back", "");
     prepare(statement, SegmentReader.class, "segment_at", "");
-    prepare(statement, RetentionStore.class, "expiry_heads", "");
-    prepare(statement, RetentionStore.class, "expiry_sweep", "");
+    prepare(statement, RetentionStore.class, "retention_heads", "");
+    prepare(statement, RetentionStore.class, "retention_sweep", "");
     prepare(statement, KeyReader.class, "read_hashes", "");
     prepare(statement, KeyReader.class, "key_count", "");
     prepare(statement, KeyReader.class, "key_mark", "");
@@ -158,10 +158,10 @@ class HotStatementsIT {
     explain(statement, "segment_at", "1, 0, 0, " + middle);
     explain(
         statement,
-        "expiry_heads",
+        "retention_heads",
         "%s, array_fill(%d::bigint, ARRAY[10]), array_fill(0::smallint, ARRAY[10]), 2"
             .formatted(ids(), middle));
-    explain(statement, "expiry_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10");
+    explain(statement, "retention_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10");
     explainKeys(statement, backlog);
     explain(statement, "insert_segments", "2000001, 0, 1, 0, 0, 5, '\\x00'");
     explain(
