@@ -19,7 +19,7 @@ import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
-import dev.queencell.broker.message.DirectMessages;
+import dev.queencell.broker.message.AsyncMessages;
 import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.PopRoutes;
@@ -43,8 +43,8 @@ import java.util.List;
 
 /**
  * The broker's HTTP API on an engine. The messages' own requests go without a thread, see {@link
- * DirectMessages}; every other one has a virtual thread, which blocks on the engine until its
- * answer is durable.
+ * AsyncMessages}; every other one has a virtual thread, which blocks on the engine until its answer
+ * is durable.
  *
  * <p>{@link #close()} stops the listener and leaves the engine alone; close the engine first, so
  * that parked pops are answered.
@@ -82,8 +82,8 @@ public final class BrokerApi implements AutoCloseable {
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
     // Checking a token may mean asking another server, and the routes add the headers for browsers.
     boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
-    var direct =
-        needsThreads ? null : new DirectMessages(engine, messages, tenancy, bodies, refusals, pops);
+    var async =
+        needsThreads ? null : new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
     var server =
         HttpServer.start(
             socket,
@@ -113,7 +113,7 @@ public final class BrokerApi implements AutoCloseable {
               new ApiDocument().register(routes);
               refusals.register(routes);
             },
-            new HttpServer.Async(direct, direct, null));
+            new HttpServer.Async(async, async, null));
     return new BrokerApi(server, pops);
   }
 

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Pushes and acknowledgements from their body to their {@link Reply}, whether {@link
- * DirectMessages} or {@link MessageRoutes} has read them. Thread-safe.
+ * Pushes and acknowledgements from their body to their {@link Reply}, whether {@link AsyncMessages}
+ * or {@link MessageRoutes} has read them. Thread-safe.
  */
 public final class Messages {
   private static final int RETRY_AFTER_SECONDS = 1;

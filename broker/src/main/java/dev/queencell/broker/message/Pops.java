@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * Pops from their query to their {@link Reply}, whether {@link DirectMessages} or {@link PopRoutes}
+ * Pops from their query to their {@link Reply}, whether {@link AsyncMessages} or {@link PopRoutes}
  * has read them. The first of four things ends a pop: messages, its deadline, an operator who
  * pauses pops, or the end of its client. Messages that do not get on the wire go back to the
  * engine.

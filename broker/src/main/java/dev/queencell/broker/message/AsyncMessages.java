@@ -21,7 +21,7 @@ import java.util.function.Function;
  * starts (for a share of the body budget, for the meaning of a name) is left to {@link
  * MessageRoutes} and {@link PopRoutes}.
  */
-public final class DirectMessages implements AsyncRoutes<AsyncExchange> {
+public final class AsyncMessages implements AsyncRoutes<AsyncExchange> {
   /** Reading more than this takes the selector's thread away from the others for too long. */
   private static final long BODY_BYTES_MAX = 256 * 1024;
 
@@ -35,7 +35,7 @@ public final class DirectMessages implements AsyncRoutes<AsyncExchange> {
   private final Refusals refusals;
   private final Pops pops;
 
-  public DirectMessages(
+  public AsyncMessages(
       Engine engine,
       Messages messages,
       Tenancy tenancy,
