@@ -18,7 +18,7 @@ public interface AnswerReceiver {
   /**
    * That was all that is here now.
    *
-   * @return false to be given no more before {@link AsyncClient.Call#resume}
+   * @return false to be given no more before {@link Call#resume}
    */
   boolean more();
 
@@ -41,7 +41,7 @@ public interface AnswerReceiver {
     TIMED_OUT,
     /** The request's own body ended early, see {@link Upload}. */
     CUT_SHORT,
-    /** {@link AsyncClient.Call#cancel} */
+    /** {@link Call#cancel} */
     CANCELLED
   }
 }

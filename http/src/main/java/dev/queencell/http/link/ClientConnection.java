@@ -82,7 +82,7 @@ final class ClientConnection extends AbstractConnection
   }
 
   /** Has it carry a call; false when it has ended. */
-  boolean begin(AsyncClient.Call call) {
+  boolean begin(Call call) {
     if (!current.compareAndSet(null, call)) {
       return false;
     }
@@ -102,7 +102,7 @@ final class ClientConnection extends AbstractConnection
   }
 
   /** Sends a call whose body is yet to come, on a thread of its own. */
-  private void upload(AsyncClient.Call call) {
+  private void upload(Call call) {
     try {
       boolean whole = call.upload.send(call, getEndPoint());
       client.later(() -> uploaded(call, whole));
@@ -112,7 +112,7 @@ final class ClientConnection extends AbstractConnection
     }
   }
 
-  private void uploaded(AsyncClient.Call call, boolean whole) {
+  private void uploaded(Call call, boolean whole) {
     uploading = false;
     call.uploaded(whole);
     if (whole && isEarly) {
@@ -140,7 +140,7 @@ final class ClientConnection extends AbstractConnection
     }
   }
 
-  private void notSent(AsyncClient.Call call) {
+  private void notSent(Call call) {
     if (current.get() == call) {
       ended();
     }
@@ -152,12 +152,12 @@ final class ClientConnection extends AbstractConnection
   }
 
   @Override
-  public void resume(AsyncClient.Call call) {
+  public void resume(Call call) {
     fillMore();
   }
 
   @Override
-  public void drop(AsyncClient.Call call) {
+  public void drop(Call call) {
     close();
   }
 
@@ -219,7 +219,7 @@ final class ClientConnection extends AbstractConnection
 
   /** Parses what was read; false when nothing more is to be read for now. */
   private boolean take(ByteBuffer buffer) {
-    if (!(current.get() instanceof AsyncClient.Call call)) {
+    if (!(current.get() instanceof Call call)) {
       ended();
       return false;
     }
@@ -237,7 +237,7 @@ final class ClientConnection extends AbstractConnection
     return call.more();
   }
 
-  private void completed(AsyncClient.Call call, boolean reusable) {
+  private void completed(Call call, boolean reusable) {
     complete = false;
     parser.reset();
     if (current.compareAndSet(call, null)) {
@@ -248,7 +248,7 @@ final class ClientConnection extends AbstractConnection
   /** The other side has ended it, which may be the end of an answer. */
   private void atEnd() {
     parser.atEOF();
-    if (current.get() instanceof AsyncClient.Call call) {
+    if (current.get() instanceof Call call) {
       parser.parseNext(BufferUtil.EMPTY_BUFFER);
       if (complete && !bad) {
         completed(call, false);
@@ -260,7 +260,7 @@ final class ClientConnection extends AbstractConnection
 
   private void ended() {
     var was = current.getAndSet(GONE);
-    if (was instanceof AsyncClient.Call call) {
+    if (was instanceof Call call) {
       client.later(() -> call.broke(this));
     } else if (was == null) {
       client.ended(this);
@@ -273,7 +273,7 @@ final class ClientConnection extends AbstractConnection
     status = code;
     headers = HttpFields.build();
     persistent = version == HttpVersion.HTTP_1_1;
-    parser.setHeadResponse(current.get() instanceof AsyncClient.Call call && call.isHead);
+    parser.setHeadResponse(current.get() instanceof Call call && call.isHead);
   }
 
   @Override
@@ -287,7 +287,7 @@ final class ClientConnection extends AbstractConnection
 
   @Override
   public boolean headerComplete() {
-    if (status > INTERIM_STATUS_MAX && current.get() instanceof AsyncClient.Call call) {
+    if (status > INTERIM_STATUS_MAX && current.get() instanceof Call call) {
       call.begins(status, headers, parser.isChunking() ? -1 : parser.getContentLength());
     }
     return false;
@@ -295,7 +295,7 @@ final class ClientConnection extends AbstractConnection
 
   @Override
   public boolean content(ByteBuffer bytes) {
-    if (current.get() instanceof AsyncClient.Call call) {
+    if (current.get() instanceof Call call) {
       call.body(bytes);
     }
     return false;

@@ -40,10 +40,10 @@ final class LinkClient extends LinkEnd implements Transport {
 
   /** A call that was sent and has not had its whole answer. */
   private static final class UnderWay {
-    private final AsyncClient.Call call;
+    private final Call call;
     private int bytesToCome;
 
-    UnderWay(AsyncClient.Call call) {
+    UnderWay(Call call) {
       this.call = call;
     }
   }
@@ -64,7 +64,7 @@ final class LinkClient extends LinkEnd implements Transport {
   }
 
   /** Carries a call; false when it can't. */
-  boolean begin(AsyncClient.Call call) {
+  boolean begin(Call call) {
     var request = call.request()[0];
     if (isClosed()
         || request.remaining() > REQUEST_BYTES_MAX
@@ -84,7 +84,7 @@ final class LinkClient extends LinkEnd implements Transport {
   }
 
   @Override
-  public void resume(AsyncClient.Call call) {
+  public void resume(Call call) {
     onSelector(
         () -> {
           if (calls.containsKey(call.number())) {
@@ -94,7 +94,7 @@ final class LinkClient extends LinkEnd implements Transport {
   }
 
   @Override
-  public void drop(AsyncClient.Call call) {
+  public void drop(Call call) {
     if (calls.containsKey(call.number())) {
       say(Kind.CANCEL, call.number());
       over(call.number());

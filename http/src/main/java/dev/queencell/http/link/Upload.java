@@ -47,7 +47,7 @@ public final class Upload {
    * @return false when the body broke off
    * @throws IOException when the other side takes no more
    */
-  boolean send(AsyncClient.Call call, EndPoint to) throws IOException {
+  boolean send(Call call, EndPoint to) throws IOException {
     begun = true;
     write(call, to, call.request());
     var piece = new byte[PIECE_BYTES];
@@ -74,8 +74,7 @@ public final class Upload {
     return true;
   }
 
-  private static void write(AsyncClient.Call call, EndPoint to, ByteBuffer... bytes)
-      throws IOException {
+  private static void write(Call call, EndPoint to, ByteBuffer... bytes) throws IOException {
     call.hasToTake(true);
     try (var written = Blocker.callback()) {
       to.write(written, bytes);

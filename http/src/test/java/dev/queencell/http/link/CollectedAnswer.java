@@ -23,7 +23,7 @@ public final class CollectedAnswer implements AnswerReceiver {
   volatile HttpFields fields;
   volatile long announced;
   private int inPiece;
-  AsyncClient.Call call;
+  Call call;
 
   public CollectedAnswer(boolean holds) {
     this.holds = holds;

@@ -2,7 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AnswerReceiver;
-import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpExchange;
@@ -54,7 +54,7 @@ final class Forwarding implements AnswerReceiver {
   private HttpProblem problem;
   private boolean cut;
 
-  private AsyncClient.Call call;
+  private Call call;
 
   /** Null until the broker's answer begins. */
   private Relay answer;

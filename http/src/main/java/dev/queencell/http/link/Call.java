@@ -1,0 +1,247 @@
+package dev.queencell.http.link;
+
+import dev.queencell.http.selector.SelectorTurn;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.eclipse.jetty.http.HttpFields;
+
+/** A request of an {@link AsyncClient} and what has become of it. */
+public final class Call {
+  private final AsyncClient client;
+  private final AsyncClient.Address address;
+  private final ByteBuffer request;
+  final boolean repeatable;
+  private final long timeoutNanos;
+  private final AnswerReceiver receiver;
+  private final AtomicReference<Transport> connection = new AtomicReference<>();
+  private int number;
+  boolean overHttp;
+  boolean isHead;
+
+  /** Null when it is part of the request, and at the end: the list of calls keeps this longer. */
+  private ByteBuffer body;
+
+  /** Null when the request is whole. */
+  Upload upload;
+
+  private volatile long deadlineNanos;
+  private volatile boolean held;
+  private volatile boolean answered;
+  private volatile boolean over;
+  private boolean repeated;
+
+  /** Seen by the looking thread alone. */
+  private boolean lasts;
+
+  Call(
+      AsyncClient client,
+      AsyncClient.Address address,
+      ByteBuffer request,
+      boolean repeatable,
+      long timeoutMs,
+      AnswerReceiver receiver) {
+    this.client = client;
+    this.address = address;
+    this.request = request;
+    this.repeatable = repeatable;
+    this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    this.receiver = receiver;
+    this.deadlineNanos = System.nanoTime() + timeoutNanos;
+  }
+
+  /** No link carries it: servers answer only a few kinds of requests there. */
+  public Call overHttp() {
+    overHttp = true;
+    return this;
+  }
+
+  /** Its answer has no body, whatever length that announces. */
+  public Call forHead() {
+    isHead = true;
+    return overHttp();
+  }
+
+  /** Its body, when that is too large to be copied behind its head. */
+  public Call with(byte[] large) {
+    body = ByteBuffer.wrap(large);
+    return overHttp();
+  }
+
+  /** Its body is yet to come. Nothing of the answer is read before that has been sent. */
+  public Call with(Upload body) {
+    upload = body;
+    held = true;
+    return overHttp();
+  }
+
+  /** Sends it. Once; the receiver may be told of its answer before this returns. */
+  public void send() {
+    client.inUse.incrementAndGet();
+    client.fresh.add(this);
+    if (SelectorTurn.isOne()) {
+      client.send(this);
+    } else {
+      client.later(() -> client.send(this));
+    }
+  }
+
+  /** Ends it as {@link AnswerReceiver.Failure#CANCELLED} soon, unless it has ended before. */
+  public void cancel() {
+    client.later(() -> fail(AnswerReceiver.Failure.CANCELLED));
+  }
+
+  /** The receiver takes more. */
+  public void resume() {
+    deadlineNanos = System.nanoTime() + timeoutNanos;
+    held = false;
+    var used = connection.get();
+    if (used != null && !over) {
+      used.resume(this);
+    }
+  }
+
+  AsyncClient.Address address() {
+    return address;
+  }
+
+  /** A link carries it under this number. */
+  void sentOver(LinkClient link, int asNumber) {
+    number = asNumber;
+    connection.set(link);
+  }
+
+  /** Sends it over a connection of its own; false when that has ended. */
+  boolean sendOver(ClientConnection own) {
+    connection.set(own);
+    return own.begin(this);
+  }
+
+  boolean isOver() {
+    return over;
+  }
+
+  int number() {
+    return number;
+  }
+
+  /**
+   * The other side has a piece of the upload to take, and as long for it as for an answer; or has
+   * taken it, and whoever sends the next one may take its time.
+   */
+  void hasToTake(boolean piece) {
+    deadlineNanos = System.nanoTime() + timeoutNanos;
+    held = !piece;
+  }
+
+  /** What was to follow the head has been sent, or broke off. On the selector's thread. */
+  void uploaded(boolean whole) {
+    deadlineNanos = System.nanoTime() + timeoutNanos;
+    held = false;
+    if (!whole) {
+      fail(AnswerReceiver.Failure.CUT_SHORT);
+    }
+  }
+
+  ByteBuffer[] request() {
+    return body == null
+        ? new ByteBuffer[] {request.duplicate()}
+        : new ByteBuffer[] {request.duplicate(), body.duplicate()};
+  }
+
+  void begins(int status, HttpFields headers, long lengthBytes) {
+    answered = true;
+    receiver.begins(status, headers, lengthBytes);
+  }
+
+  void body(ByteBuffer bytes) {
+    receiver.body(bytes);
+  }
+
+  boolean more() {
+    deadlineNanos = System.nanoTime() + timeoutNanos;
+    // Said before it is asked: the answer may be taken back on another thread at once.
+    held = true;
+    boolean goesOn = receiver.more();
+    if (goesOn) {
+      held = false;
+    }
+    return goesOn;
+  }
+
+  /** The whole answer was read. */
+  void ends(ClientConnection used, boolean reusable) {
+    if (reusable) {
+      client.idle.keep(used);
+    } else {
+      used.close();
+    }
+    ended();
+  }
+
+  /** The whole answer was read from a link. */
+  void ended() {
+    over = true;
+    body = null;
+    client.inUse.decrementAndGet();
+    receiver.ends();
+  }
+
+  /** What carried it broke. On the selector's thread. */
+  void broke(Transport broken) {
+    if (over || connection.get() != broken) {
+      return;
+    }
+    if (!answered) {
+      client.idle.closeAll(address);
+    }
+    if (!answered && repeatable && !repeated && broken.hasRested()) {
+      repeated = true;
+      client.repeats.incrementAndGet();
+      deadlineNanos = System.nanoTime() + timeoutNanos;
+      connection.set(null);
+      client.connect(this);
+    } else {
+      fail(AnswerReceiver.Failure.BROKEN);
+    }
+  }
+
+  void fail(AnswerReceiver.Failure failure) {
+    if (over) {
+      return;
+    }
+    over = true;
+    body = null;
+    client.inUse.decrementAndGet();
+    var used = connection.get();
+    if (used != null) {
+      used.drop(this);
+    }
+    receiver.fails(failure);
+  }
+
+  /** True once nothing more is to be done about it. */
+  boolean look(long nanoTime) {
+    if (over) {
+      return true;
+    }
+    if (!held && nanoTime - deadlineNanos >= 0) {
+      client.later(
+          () -> {
+            if (!held && System.nanoTime() - deadlineNanos >= 0) {
+              fail(AnswerReceiver.Failure.TIMED_OUT);
+            }
+          });
+    } else if (!lasts && !answered) {
+      lasts = true;
+      client.later(this::tellThatItLasts);
+    }
+    return false;
+  }
+
+  private void tellThatItLasts() {
+    if (!over && !answered) {
+      receiver.lasts();
+    }
+  }
+}
