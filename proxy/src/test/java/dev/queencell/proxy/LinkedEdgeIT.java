@@ -210,6 +210,17 @@ class LinkedEdgeIT {
   }
 
   @Test
+  void aParkedPopThatBreaksOnItsLinkIsRepeatedWithTheRestOfItsTimeout() throws Exception {
+    try (var socket = call("GET", POP + "parked?wait=true&timeout=25000").open()) {
+      broker.parked.take().abandon();
+      assertEquals(200, EdgeClient.read(socket.getInputStream(), "GET").status());
+    }
+    assertEquals(1, EdgeBench.metric(proxy, "queencell_proxy_broker_repeats"));
+    long askedMs = broker.popTimeoutsMs.remove();
+    assertTrue(askedMs > 0 && askedMs < 25_000, "asked for " + askedMs + " ms");
+  }
+
+  @Test
   void aPopWhoseBrokerStaysAwayEndsEmptyAtItsOwnTime() {
     broker.close();
     for (var way : new String[] {"q", "q/partition/a%2Fb"}) {
@@ -293,6 +304,7 @@ class LinkedEdgeIT {
     final AtomicInteger linked = new AtomicInteger();
     final AtomicInteger overHttp = new AtomicInteger();
     final Queue<String> pushQueries = new ConcurrentLinkedQueue<>();
+    final Queue<Long> popTimeoutsMs = new ConcurrentLinkedQueue<>();
     final BlockingQueue<Head> heads = new LinkedBlockingQueue<>();
     final BlockingQueue<AsyncExchange> parked = new LinkedBlockingQueue<>();
     final CompletableFuture<Void> lost = new CompletableFuture<>();
@@ -319,6 +331,9 @@ class LinkedEdgeIT {
       ctx.skipRemainingHandlers();
       if (!ctx.path().equals(POP + "empty")) {
         overHttp.incrementAndGet();
+      }
+      if (ctx.queryParam("timeout") != null) {
+        popTimeoutsMs.add(Long.valueOf(ctx.queryParam("timeout")));
       }
       int status = ctx.path().endsWith("/push") ? 201 : 200;
       if (status == 201) {

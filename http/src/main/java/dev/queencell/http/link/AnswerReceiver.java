@@ -31,6 +31,9 @@ public interface AnswerReceiver {
   /** It was not answered within a quarter of a second, and goes on. Told at most once. */
   void lasts();
 
+  /** The call broke unanswered and is about to be sent once more, see {@link Call#replace}. */
+  default void repeats() {}
+
   /** Why there is no answer. */
   enum Failure {
     /** No connection: nothing of the request was sent. */

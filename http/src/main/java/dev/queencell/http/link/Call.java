@@ -10,9 +10,9 @@ import org.eclipse.jetty.http.HttpFields;
 public final class Call {
   private final AsyncClient client;
   private final AsyncClient.Address address;
-  private final ByteBuffer request;
+  private ByteBuffer request;
   final boolean repeatable;
-  private final long timeoutNanos;
+  private volatile long timeoutNanos;
   private final AnswerReceiver receiver;
   private final AtomicReference<Transport> connection = new AtomicReference<>();
   private int number;
@@ -84,6 +84,12 @@ public final class Call {
     } else {
       client.later(() -> client.send(this));
     }
+  }
+
+  /** Replaces what is sent once more. Only within {@link AnswerReceiver#repeats}. */
+  public void replace(ByteBuffer next, long timeoutMs) {
+    request = next;
+    timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
   }
 
   /** Ends it as {@link AnswerReceiver.Failure#CANCELLED} soon, unless it has ended before. */
@@ -198,6 +204,7 @@ public final class Call {
     if (!answered && repeatable && !repeated && broken.hasRested()) {
       repeated = true;
       client.repeats.incrementAndGet();
+      receiver.repeats();
       deadlineNanos = System.nanoTime() + timeoutNanos;
       connection.set(null);
       client.connect(this);

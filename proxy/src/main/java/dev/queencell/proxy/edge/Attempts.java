@@ -2,14 +2,14 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.upstream.BrokerAddress;
+import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.util.concurrent.TimeUnit;
 
 /**
  * How often and how long one request is sent to its broker: until it is answered, as long as its
  * time lasts and another try can do no harm. What was not done is always sent again; what may have
- * been done, only if doing it twice is the same as doing it once. The same for both ways on which
- * requests cross.
+ * been done, only if doing it twice is the same as doing it once.
  *
  * <p>Confined to whoever serves the request.
  */
@@ -59,7 +59,7 @@ final class Attempts {
    * What the next try asks for: a pop that has waited for its broker waits no longer in all, and a
    * push says that it may have been stored.
    */
-  String pathAndQuery() {
+  private String pathAndQuery() {
     if (inDoubt && exchange.route() == Route.PUSH) {
       return exchange.rawPath() + "?again=true";
     }
@@ -68,11 +68,20 @@ final class Attempts {
         : exchange.rawPathAndQuery();
   }
 
-  /** Tells the broker what the request's own headers don't. */
-  void headers(ForwardedHeaders.Broker broker) {
+  /** The head of the next try, with room for a body behind it. */
+  RequestBytes head(BrokerAddress to, byte[] body) {
+    var head = new RequestBytes(exchange.method(), pathAndQuery(), to.host(), to.port(), body);
+    ForwardedHeaders.toBroker(
+        exchange.headers(), exchange.cluster(), policy.tenantHeader(), head::header);
     if (leaseId != null) {
-      broker.header(ForwardedHeaders.LEASE, leaseId);
+      head.header(ForwardedHeaders.LEASE, leaseId);
     }
+    return head;
+  }
+
+  /** Every try from here on has only the rest of the request's time. */
+  void repeat() {
+    again = true;
   }
 
   /** How long the broker may take for the next try. */
@@ -108,7 +117,7 @@ final class Attempts {
    * @param bytes of memory that it holds
    */
   WaitingRoom.Guest guest(Trouble trouble, long bytes, Runnable back, Runnable late) {
-    again = true;
+    repeat();
     inDoubt |= trouble == Trouble.IN_DOUBT;
     // A broker whose database is away keeps pushes on its disk.
     boolean needsOwner = exchange.route() != Route.PUSH || trouble != Trouble.UNREACHABLE;

@@ -111,6 +111,11 @@ final class Exchange {
     return method;
   }
 
+  /** True for GET and HEAD. */
+  boolean reads() {
+    return method.equals("GET") || method.equals("HEAD");
+  }
+
   /** As the client spelled it. */
   String rawPath() {
     return uri.getPath();

@@ -8,7 +8,7 @@ import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClassifier;
-import dev.queencell.proxy.upstream.RequestBytes;
+import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpFields;
@@ -54,6 +54,7 @@ final class Forwarding implements AnswerReceiver {
   private HttpProblem problem;
   private boolean cut;
 
+  private BrokerAddress owner;
   private Call call;
 
   /** Null until the broker's answer begins. */
@@ -126,45 +127,51 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void send() {
-    var cluster = exchange.cluster();
-    var broker = parts.room().ownerAt(attempts.broker());
-    boolean isHead = exchange.method().equals("HEAD");
-    boolean reads = isHead || exchange.method().equals("GET");
-    boolean isApart = upload != null || body.length > Relay.ONE_PIECE_BYTES_MAX;
-    var behindHead = isApart ? NOTHING : body;
-    var request =
-        new RequestBytes(
-            exchange.method(), attempts.pathAndQuery(), broker.host(), broker.port(), behindHead);
-    ForwardedHeaders.toBroker(
-        exchange.headers(), cluster, parts.policy().tenantHeader(), request::header);
-    attempts.headers(request::header);
-    if (upload != null) {
-      upload.announce(request::header);
-    } else if (isApart) {
-      request.header("Content-Length", Integer.toString(body.length));
-    }
+    owner = parts.room().ownerAt(attempts.broker());
+    boolean repeatable = exchange.reads() && upload == null;
     call =
         parts
             .brokers()
-            .call(
-                broker.host(),
-                broker.port(),
-                request.end(behindHead, !isApart && !reads),
-                reads && upload == null,
-                attempts.timeoutMs(),
-                this);
+            .call(owner.host(), owner.port(), request(), repeatable, attempts.timeoutMs(), this);
     if (upload != null) {
       call.with(upload);
-    } else if (isApart) {
+    } else if (isBodyApart()) {
       call.with(body);
     }
-    if (isHead) {
+    if (exchange.method().equals("HEAD")) {
       call.forHead();
     }
     if (!BrokerRoutes.isFrequent(exchange.route())) {
       call.overHttp();
     }
     call.send();
+  }
+
+  /** The head of the next try, and its body unless that is sent apart. */
+  private ByteBuffer request() {
+    if (!isBodyApart()) {
+      return attempts.head(owner, body).end(body, !exchange.reads());
+    }
+    var head = attempts.head(owner, NOTHING);
+    if (upload != null) {
+      upload.announce(head::header);
+    } else {
+      head.header("Content-Length", Integer.toString(body.length));
+    }
+    return head.end(NOTHING, false);
+  }
+
+  private boolean isBodyApart() {
+    return upload != null || body.length > Relay.ONE_PIECE_BYTES_MAX;
+  }
+
+  /** A parked pop that is repeated waits for the rest of its timeout only. */
+  @Override
+  public void repeats() {
+    if (parked) {
+      attempts.repeat();
+      call.replace(request(), attempts.timeoutMs());
+    }
   }
 
   /**

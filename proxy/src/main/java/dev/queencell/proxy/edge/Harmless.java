@@ -22,7 +22,7 @@ final class Harmless {
       case POP, EPHEMERAL_POP, READ -> true;
       case CONSUME_OTHER -> !isAcknowledgement(exchange) || all(body, "acknowledgments");
       case PUSH -> all(body, "items");
-      default -> exchange.method().equals("GET") || exchange.method().equals("HEAD");
+      default -> exchange.reads();
     };
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.proxy.upstream.BrokerAddress;
-import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -46,12 +45,7 @@ final class LateAcknowledgements {
       return;
     }
     var broker = attempts.broker();
-    var request =
-        new RequestBytes(
-            exchange.method(), exchange.rawPathAndQuery(), broker.host(), broker.port(), body);
-    ForwardedHeaders.toBroker(
-        exchange.headers(), exchange.cluster(), policy.tenantHeader(), request::header);
-    new Errand(broker, request.end(body, true)).await();
+    new Errand(broker, attempts.head(broker, body).end(body, true)).await();
   }
 
   /** Acknowledgements that a broker answered after their clients had been. */
