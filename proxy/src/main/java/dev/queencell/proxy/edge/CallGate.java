@@ -1,8 +1,13 @@
 package dev.queencell.proxy.edge;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Bounds the calls that run at the broker at once, parked pops and uploads that their clients pace
@@ -11,11 +16,18 @@ import java.util.concurrent.TimeUnit;
  * pushes come after everything else: what takes messages away is never more than what was brought,
  * and a flood of pushes must not keep the consumers from draining it.
  *
+ * <p>A call waits at most 30 s for its permit, also when the broker hangs and none comes free:
+ * while anybody waits, one sweep after the other ends the waits that are late.
+ *
  * <p>Thread-safe.
  */
 final class CallGate {
   private static final int CALLS_MAX = 256;
-  private static final long WAIT_MS_MAX = 30_000;
+  private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+  private static final long SWEEP_INTERVAL_MS = 100;
+
+  private final LongSupplier nanoTime;
+  private final Executor afterInterval;
 
   /** Guards what follows. */
   private final Object lock = new Object();
@@ -23,19 +35,27 @@ final class CallGate {
   private final Queue<Waiter> pushes = new ArrayDeque<>();
   private final Queue<Waiter> others = new ArrayDeque<>();
   private int running;
+  private boolean sweeping;
 
   /** Who waits, since when, and what it does with its permit. */
-  private record Waiter(long sinceNanos, Runnable permitted, Runnable late) {
-    boolean isLate() {
-      return System.nanoTime() - sinceNanos > TimeUnit.MILLISECONDS.toNanos(WAIT_MS_MAX);
-    }
+  private record Waiter(long sinceNanos, Runnable permitted, Runnable late) {}
+
+  CallGate() {
+    this(
+        System::nanoTime,
+        CompletableFuture.delayedExecutor(SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS));
+  }
+
+  CallGate(LongSupplier nanoTime, Executor afterInterval) {
+    this.nanoTime = nanoTime;
+    this.afterInterval = afterInterval;
   }
 
   /**
    * Takes a permit at once, or has it announced. Doesn't block.
    *
    * @param permitted is called with the permit when it is not given at once, on any thread, quickly
-   * @param late is called instead when a permit came free only after the longest wait
+   * @param late is called instead when the longest wait is over
    * @return true when the permit is there, and neither is called
    */
   boolean enter(boolean isPush, Runnable permitted, Runnable late) {
@@ -44,7 +64,11 @@ final class CallGate {
         running++;
         return true;
       }
-      (isPush ? pushes : others).add(new Waiter(System.nanoTime(), permitted, late));
+      (isPush ? pushes : others).add(new Waiter(nanoTime.getAsLong(), permitted, late));
+      if (!sweeping) {
+        afterInterval.execute(this::sweep);
+        sweeping = true;
+      }
       return false;
     }
   }
@@ -60,12 +84,32 @@ final class CallGate {
           return;
         }
       }
-      if (!next.isLate()) {
+      if (!isLate(next)) {
         next.permitted().run();
         return;
       }
       next.late().run();
     }
+  }
+
+  private void sweep() {
+    var late = new ArrayList<Waiter>();
+    synchronized (lock) {
+      for (var line : List.of(others, pushes)) {
+        while (!line.isEmpty() && isLate(line.peek())) {
+          late.add(line.poll());
+        }
+      }
+      sweeping = waiting() > 0;
+      if (sweeping) {
+        afterInterval.execute(this::sweep);
+      }
+    }
+    late.forEach(waiter -> waiter.late().run());
+  }
+
+  private boolean isLate(Waiter waiter) {
+    return nanoTime.getAsLong() - waiter.sinceNanos() >= WAIT_NANOS_MAX;
   }
 
   /** Calls that run. */

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,7 +20,9 @@ import org.junit.jupiter.api.Timeout;
 class CallGateTest {
   private static final int PERMITS = 256;
 
-  private final CallGate gate = new CallGate();
+  private final AtomicLong nanoTime = new AtomicLong();
+  private final List<Runnable> sweeps = new ArrayList<>();
+  private final CallGate gate = new CallGate(nanoTime::get, sweeps::add);
   private final List<String> permitted = new ArrayList<>();
 
   @Test
@@ -59,6 +63,36 @@ class CallGateTest {
     }
     assertTrue(most.get() <= PERMITS, most + " at once");
     assertEquals(0, gate.running());
+  }
+
+  @Test
+  void aWaitEndsAfterThirtySecondsAlthoughNoPermitComesFree() {
+    fill();
+    var late = new ArrayList<String>();
+    gate.enter(true, () -> fail("has no permit"), () -> late.add("transaction"));
+    passSeconds(10);
+    gate.enter(false, () -> fail("has no permit"), () -> late.add("ack"));
+    assertEquals(1, sweeps.size(), "one sweep serves all");
+    passSeconds(19);
+    assertEquals(List.of(), late);
+    passSeconds(1);
+    assertEquals(List.of("transaction"), late);
+    passSeconds(10);
+    assertEquals(List.of("transaction", "ack"), late);
+    assertEquals(List.of(), sweeps, "nobody waits");
+
+    gate.enter(true, () -> fail("has no permit"), () -> late.add("push"));
+    passSeconds(30);
+    assertEquals(List.of("transaction", "ack", "push"), late);
+    assertEquals(0, gate.waiting());
+    assertEquals(PERMITS, gate.running());
+  }
+
+  private void passSeconds(int seconds) {
+    nanoTime.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
+    var due = List.copyOf(sweeps);
+    sweeps.clear();
+    due.forEach(Runnable::run);
   }
 
   private void fill() {
