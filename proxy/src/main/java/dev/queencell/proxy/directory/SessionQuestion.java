@@ -1,10 +1,7 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Json;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import dev.queencell.http.token.Sha256;
 import java.util.Objects;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -30,12 +27,7 @@ public record SessionQuestion(String token, String clusterId, String actCluster,
             Objects.requireNonNullElse(clusterId, ""),
             Objects.requireNonNullElse(actCluster, ""),
             Boolean.toString(shared));
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java runtime has SHA-256", e);
-    }
+    return Sha256.hex(text);
   }
 
   ObjectNode body() {

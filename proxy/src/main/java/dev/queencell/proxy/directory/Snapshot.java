@@ -1,16 +1,15 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.token.Sha256;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
@@ -255,12 +254,6 @@ public final class Snapshot implements AutoCloseable {
   }
 
   private static SecretKeySpec key(String edgeToken) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      digest.update("queencell directory snapshot\n".getBytes(StandardCharsets.US_ASCII));
-      return new SecretKeySpec(digest.digest(edgeToken.getBytes(StandardCharsets.UTF_8)), "AES");
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java runtime has SHA-256", e);
-    }
+    return new SecretKeySpec(Sha256.of("queencell directory snapshot\n" + edgeToken), "AES");
   }
 }

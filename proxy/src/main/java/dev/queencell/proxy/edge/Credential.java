@@ -1,9 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import dev.queencell.http.token.Sha256;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 
@@ -53,9 +50,6 @@ sealed interface Credential {
     private static final int KEY_CHARS_MAX = 512;
     private static final int SESSION_CHARS_MAX = 4096;
 
-    /** Copied for each use: looking the algorithm up takes longer than hashing a key. */
-    private static final MessageDigest SHA_256 = sha256();
-
     private Tokens() {}
 
     private static Credential bearer(HttpFields headers) {
@@ -65,7 +59,7 @@ sealed interface Credential {
       }
       var token = value.substring(SCHEME.length()).strip();
       if (token.startsWith(KEY_PREFIX)) {
-        return token.length() <= KEY_CHARS_MAX ? new ApiKey(sha256(token)) : new None();
+        return token.length() <= KEY_CHARS_MAX ? new ApiKey(Sha256.hex(token)) : new None();
       }
       return isSession(token) ? new Session(token) : new None();
     }
@@ -88,23 +82,6 @@ sealed interface Credential {
 
     private static boolean isSession(String token) {
       return !token.isEmpty() && token.length() <= SESSION_CHARS_MAX;
-    }
-
-    private static String sha256(String text) {
-      try {
-        var digest = (MessageDigest) SHA_256.clone();
-        return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
-      } catch (CloneNotSupportedException e) {
-        throw new IllegalStateException("the runtime's own SHA-256 can be copied", e);
-      }
-    }
-
-    private static MessageDigest sha256() {
-      try {
-        return MessageDigest.getInstance("SHA-256");
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every Java runtime has SHA-256", e);
-      }
     }
   }
 }
