@@ -65,4 +65,13 @@ public final class Json {
     }
     throw HttpProblem.badRequest("bad body: expected a JSON object");
   }
+
+  /** Reads a body that is somebody else's to refuse: what is no JSON object reads as empty. */
+  public static ObjectNode readObjectOrEmpty(byte[] body) {
+    try {
+      return readObject(body);
+    } catch (HttpProblem e) {
+      return object();
+    }
+  }
 }

@@ -1,12 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.body.UnreadableBodyException;
 import dev.queencell.proxy.route.Route;
 import java.util.Set;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Whether a batch makes the tenant's data grow, asked only while pushes are blocked. Closed by
@@ -31,14 +29,8 @@ final class BlockedBatches {
   /** True when one operation of a batch grows something, or it can't be read. */
   static boolean grows(Route route, byte[] body) {
     var harmless = route == Route.KV_BATCH ? KV_HARMLESS : TIMERS_HARMLESS;
-    JsonNode batch;
-    try {
-      batch = Json.readObject(body);
-    } catch (HttpProblem e) {
-      return true;
-    }
     boolean any = false;
-    for (var list : batch) {
+    for (var list : Json.readObjectOrEmpty(body)) {
       for (var operation : list) {
         any = true;
         if (!harmless.contains(operation.path("op").asString(""))) {

@@ -36,15 +36,9 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
    * @param retryAfter value of the header; null for none
    */
   static BrokerRefusal of(int status, String done, String retryAfter, byte[] body) {
-    String text = null;
-    String code = null;
-    try {
-      var said = Json.readObject(body);
-      text = said.path("error").asString(null);
-      code = said.path("code").asString(null);
-    } catch (HttpProblem e) {
-      // Somebody else's page.
-    }
+    var said = Json.readObjectOrEmpty(body);
+    var text = said.path("error").asString(null);
+    var code = said.path("code").asString(null);
     Trouble trouble = null;
     if (status == ELSEWHERE) {
       trouble = Trouble.REFUSED;

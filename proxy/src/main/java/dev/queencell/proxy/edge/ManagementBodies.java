@@ -1,6 +1,5 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterLimits;
@@ -26,10 +25,7 @@ final class ManagementBodies {
   }
 
   void configure(Pass pass, byte[] bytes) {
-    var body = read(bytes);
-    if (body == null) {
-      return;
-    }
+    var body = Json.readObjectOrEmpty(bytes);
     long ceiling = pass.cluster().limits().retentionSeconds();
     if (ceiling != ClusterLimits.UNLIMITED) {
       checkRetention(pass, body, "", ceiling);
@@ -44,10 +40,7 @@ final class ManagementBodies {
   }
 
   void replay(Pass pass, byte[] bytes) {
-    var body = bytes.length == 0 ? null : read(bytes);
-    if (body == null) {
-      return;
-    }
+    var body = Json.readObjectOrEmpty(bytes);
     var queue = half(body.path("queue"));
     var partition = half(body.path("partition"));
     if (queue == null && partition == null) {
@@ -92,13 +85,5 @@ final class ManagementBodies {
 
   private static String half(JsonNode value) {
     return value.isString() && !value.stringValue().isBlank() ? value.stringValue().strip() : null;
-  }
-
-  private static ObjectNode read(byte[] bytes) {
-    try {
-      return Json.readObject(bytes);
-    } catch (HttpProblem e) {
-      return null;
-    }
   }
 }

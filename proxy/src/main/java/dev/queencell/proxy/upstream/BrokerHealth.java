@@ -1,6 +1,5 @@
 package dev.queencell.proxy.upstream;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.io.IOException;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
@@ -57,19 +56,10 @@ final class BrokerHealth {
   private Answer ask(BrokerAddress broker, String path) {
     try {
       var answer = calls.send(new HttpGet(broker.url(path)), TIMEOUT_MS, ANSWER_BYTES_MAX);
-      return new Answer(answer.status(), document(answer.body()));
+      return new Answer(answer.status(), Json.readObjectOrEmpty(answer.body()));
     } catch (IOException | IllegalArgumentException e) {
       // The last: a broker may call itself by an address that is none.
       return null;
-    }
-  }
-
-  /** What is no object says nothing. */
-  private static ObjectNode document(byte[] bytes) {
-    try {
-      return Json.readObject(bytes);
-    } catch (HttpProblem e) {
-      return Json.object();
     }
   }
 }
