@@ -6,6 +6,7 @@ import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.selector.SelectorTurn;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
@@ -70,8 +71,8 @@ final class LinkExchange implements AsyncExchange {
             number,
             text(bytes, at, afterMethod),
             text(bytes, afterMethod + 1, afterTarget),
-            copy(bytes, fields, line + 1),
-            copy(bytes, next + 1, end));
+            Arrays.copyOfRange(bytes, fields, line + 1),
+            Arrays.copyOfRange(bytes, next + 1, end));
       }
       line = next;
     }
@@ -311,11 +312,5 @@ final class LinkExchange implements AsyncExchange {
 
   private static String text(byte[] bytes, int from, int end) {
     return new String(bytes, from, end - from, StandardCharsets.ISO_8859_1);
-  }
-
-  private static byte[] copy(byte[] bytes, int from, int end) {
-    var copy = new byte[end - from];
-    System.arraycopy(bytes, from, copy, 0, copy.length);
-    return copy;
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.body;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Walks JSON byte by byte and reports every member of an object whose value is a string, a number,
@@ -144,14 +145,6 @@ abstract class ScalarScan implements AnswerCount {
   }
 
   private static boolean matches(byte[] text, int length, byte[] wanted) {
-    if (length != wanted.length) {
-      return false;
-    }
-    for (int i = 0; i < length; i++) {
-      if (text[i] != wanted[i]) {
-        return false;
-      }
-    }
-    return true;
+    return length == wanted.length && Arrays.equals(text, 0, length, wanted, 0, length);
   }
 }

@@ -35,7 +35,7 @@ final class Admission {
   void begin(int bodyBytes) {
     forward.guarded(
         () -> {
-          takeRequest();
+          quota.takeRequest(exchange.pass());
           http.readBody(
               bodyBytes,
               body -> forward.guarded(() -> inspectAtOnce(body)),
@@ -49,13 +49,9 @@ final class Admission {
         () -> {
           var cluster = parts.gatekeeper().admit(exchange);
           exchange.admittedTo(cluster, parts.cell().of(cluster));
-          takeRequest();
+          quota.takeRequest(exchange.pass());
           return inspected();
         });
-  }
-
-  private void takeRequest() {
-    quota.takeRequest(exchange.pass());
   }
 
   private void bodyBroke() {

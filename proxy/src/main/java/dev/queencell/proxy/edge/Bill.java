@@ -7,6 +7,7 @@ import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClass;
+import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * What one answered request costs its cluster: counted from what the broker says that it did, piece
@@ -17,9 +18,6 @@ import dev.queencell.proxy.route.RouteClass;
  * <p>Not thread-safe; one use.
  */
 final class Bill {
-  private static final int SUCCESS_MIN = 200;
-  private static final int SUCCESS_MAX = 299;
-
   private final Meter meter;
   private final LimitNotes notes;
   private final Exchange exchange;
@@ -29,15 +27,13 @@ final class Bill {
   private boolean settled;
   private long messagesMetered;
   private long bytesOut;
-  private long bytesMetered;
 
   Bill(Meter meter, LimitNotes notes, Exchange exchange, int status) {
     this.meter = meter;
     this.notes = notes;
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route());
-    boolean success = status >= SUCCESS_MIN && status <= SUCCESS_MAX;
-    this.counter = success ? counter(exchange) : null;
+    this.counter = HttpStatus.isSuccess(status) ? counter(exchange) : null;
   }
 
   /** A request that the broker never answered: it counts, and nothing else does. */
@@ -106,9 +102,7 @@ final class Bill {
         requestMetered ? 0 : 1,
         0,
         requestMetered ? 0 : exchange.bytesIn(),
-        bytesOut - bytesMetered);
-    bytesMetered = bytesOut;
-    requestMetered = true;
+        bytesOut);
   }
 
   /** Room that was taken for messages which were not stored. */

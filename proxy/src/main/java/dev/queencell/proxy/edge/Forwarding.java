@@ -12,6 +12,7 @@ import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,6 @@ final class Forwarding implements AnswerReceiver {
 
   private static final byte[] NOTHING = new byte[0];
   private static final int NO_CONTENT = 204;
-  private static final int SUCCESS = 2;
 
   private final BrokerRoutes.Parts parts;
   private final HttpExchange http;
@@ -318,7 +318,7 @@ final class Forwarding implements AnswerReceiver {
       http.abandon();
       return;
     }
-    if (exchange.route() == Route.QUEUE_DELETE && answer.status() / 100 == SUCCESS) {
+    if (exchange.route() == Route.QUEUE_DELETE && HttpStatus.isSuccess(answer.status())) {
       exchange.use().queues().remove(RouteClassifier.deletedQueue(exchange.rawPath()));
     }
     parts.metrics().answered(label, answer.status(), exchange.startedNs());
