@@ -6,13 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.LoggedErrors;
-import dev.queencell.testsupport.TestDatabase;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -21,55 +16,26 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Requests that take no thread, over HTTP: which they are, and what a broken side does to the other
  * one. For the same over links see {@link LinkedEdgeIT}.
  */
-class AsyncEdgeIT {
-  private static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
+class AsyncEdgeIT extends EdgeFixture {
   private static final String POP = "/api/v1/pop/queue/q";
 
   /** More than the sockets of all three sides hold. */
   private static final int HUGE_BYTES = 64 * 1024 * 1024;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
-
-  private static EdgeBench bench;
-  private ProxyMain proxy;
-  private EdgeClient client;
-  private TenantState.Tenant tenant;
-
-  @BeforeAll
-  static void startBench() {
-    bench = new EdgeBench(DATABASE);
-  }
-
-  @AfterAll
-  static void stopBench() {
-    bench.close();
-  }
-
   @BeforeEach
   void startProxy() {
     bench.broker.reset();
-    bench.state.useBroker(bench.broker.port());
-    tenant = bench.state.tenant("bench");
+    state.useBroker(bench.broker.port());
+    tenant = state.tenant("bench");
     start(Map.of());
-  }
-
-  @AfterEach
-  void stopProxy() {
-    bench.closeProxies();
   }
 
   private void start(Map<String, String> more) {
@@ -83,10 +49,6 @@ class AsyncEdgeIT {
   /** From now on neither the key nor the cluster has to be asked for. */
   private void remember() {
     assertEquals(204, call("GET", POP).send().status());
-  }
-
-  private EdgeClient.Call call(String method, String path) {
-    return client.call(method, path).host(tenant.host()).key(tenant.key());
   }
 
   private double asyncRequests() {
@@ -242,7 +204,7 @@ class AsyncEdgeIT {
     try (var socket = call("GET", POP + "?wait=true&timeout=60000").open()) {
       Await.until("the pop is parked", () -> bench.broker.parked() == 1);
       assertEquals(before + 1, asyncRequests());
-      bench.state.revoke(tenant);
+      state.revoke(tenant);
       assertEquals(401, EdgeClient.read(socket.getInputStream(), "GET").status());
     }
     Await.until("its connection is closed", () -> connectionsInUse() == 0);
@@ -266,7 +228,7 @@ class AsyncEdgeIT {
   @Test
   void onlyAReadIsSentOnceMoreWhenItsConnectionEndsWithoutAnAnswer() throws Exception {
     try (var flaky = new FlakyBroker()) {
-      bench.state.useBroker(flaky.port());
+      state.useBroker(flaky.port());
       Await.until("it is asked", () -> call("GET", POP).send().status() == 200);
       assertEquals(200, taken(true, call("GET", POP)).status());
       flaky.dropNext();
@@ -355,7 +317,7 @@ class AsyncEdgeIT {
   }
 
   private void use(ScriptedBroker scripted) {
-    bench.state.useBroker(scripted.port());
+    state.useBroker(scripted.port());
     Await.until(
         "the proxy asks the new broker",
         () -> {
@@ -363,62 +325,5 @@ class AsyncEdgeIT {
           call("POST", "/api/v1/ack").body("{}").send();
           return scripted.requests() > before;
         });
-  }
-
-  /** Reads one request per connection, sends fixed bytes and closes. */
-  private static final class ScriptedBroker implements AutoCloseable {
-    private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    private final AtomicInteger requests = new AtomicInteger();
-    private final byte[] answer;
-
-    ScriptedBroker(String answer) throws IOException {
-      this.answer = answer.getBytes(StandardCharsets.US_ASCII);
-      Thread.ofVirtual().start(this::serve);
-    }
-
-    int port() {
-      return listener.getLocalPort();
-    }
-
-    int requests() {
-      return requests.get();
-    }
-
-    private void serve() {
-      while (!listener.isClosed()) {
-        try (var socket = listener.accept()) {
-          serve(socket);
-        } catch (IOException e) {
-          // Closed, or the other side has gone.
-        }
-      }
-    }
-
-    private void serve(Socket socket) throws IOException {
-      var in =
-          new BufferedReader(
-              new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
-      int length = 0;
-      var line = in.readLine();
-      // Whether it is well is none of a test's requests.
-      if (line == null || !line.endsWith("HTTP/1.1") || line.startsWith("GET /health ")) {
-        return;
-      }
-      for (; line != null && !line.isEmpty(); line = in.readLine()) {
-        if (line.regionMatches(true, 0, "content-length:", 0, 15)) {
-          length = Integer.parseInt(line.substring(15).strip());
-        }
-      }
-      for (int i = 0; i < length; i++) {
-        in.read();
-      }
-      requests.incrementAndGet();
-      socket.getOutputStream().write(answer);
-    }
-
-    @Override
-    public void close() throws IOException {
-      listener.close();
-    }
   }
 }

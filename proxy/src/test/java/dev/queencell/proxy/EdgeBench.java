@@ -22,22 +22,31 @@ final class EdgeBench implements AutoCloseable {
     state.useBroker(broker.port());
   }
 
-  /** One more proxy. */
+  /** One more proxy, which enforces limits and waits only shortly for a broker. */
   ProxyMain proxy(Map<String, String> settings) {
-    var proxy = ProxyMain.start(ProxyConfig.read(new Settings(environment(settings))));
+    return plainProxy(environment(settings));
+  }
+
+  /** One more proxy, with the product's own defaults. */
+  ProxyMain plainProxy(Map<String, String> settings) {
+    var proxy = ProxyMain.start(ProxyConfig.read(new Settings(withAddresses(settings))));
     proxies.push(proxy);
     return proxy;
   }
 
   /** The settings of a proxy, to start it as a process. */
   Map<String, String> environment(Map<String, String> settings) {
-    var environment = new TreeMap<String, String>();
-    environment.put("QUEEN_PROXY_PORT", "0");
-    environment.put("QUEEN_PROXY_ENFORCE", "true");
-    environment.put("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
-    environment.put("QUEENCELL_STATE_URL", state.url().toString());
-    environment.put("QUEENCELL_EDGE_TOKEN", TenantState.EDGE_TOKEN);
-    environment.putAll(settings);
+    var environment = withAddresses(settings);
+    environment.putIfAbsent("QUEEN_PROXY_ENFORCE", "true");
+    environment.putIfAbsent("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
+    return environment;
+  }
+
+  private Map<String, String> withAddresses(Map<String, String> settings) {
+    var environment = new TreeMap<>(settings);
+    environment.putIfAbsent("QUEEN_PROXY_PORT", "0");
+    environment.putIfAbsent("QUEENCELL_STATE_URL", state.url().toString());
+    environment.putIfAbsent("QUEENCELL_EDGE_TOKEN", TenantState.EDGE_TOKEN);
     return environment;
   }
 

@@ -6,87 +6,26 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Settings;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.LoggedErrors;
-import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may do what, on the real tenant state: conformance checks 1 to 7, 14, 15, 18 and 20. */
-class EdgeIT {
-  private static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
-
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
-
-  private static TenantState state;
-  private static RecordingBroker broker;
-  private ProxyMain proxy;
-  private EdgeClient client;
-
-  @BeforeAll
-  static void startStateAndBroker() {
-    state = TenantState.start(DATABASE);
-    broker = new RecordingBroker(0);
-    state.useBroker(broker.port());
-  }
-
-  @AfterAll
-  static void stopStateAndBroker() {
-    broker.close();
-    state.close();
-  }
+class EdgeIT extends EdgeFixture {
+  private final RecordingBroker broker = bench.broker;
 
   @BeforeEach
   void startProxy() {
     broker.reset();
     restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
-  }
-
-  @AfterEach
-  void stopProxy() {
-    broker.release();
-    proxy.close();
-  }
-
-  private void restart(Map<String, String> settings) {
-    if (proxy != null) {
-      proxy.close();
-    }
-    var environment = new TreeMap<>(settings);
-    environment.put("QUEEN_PROXY_PORT", "0");
-    environment.put("QUEENCELL_STATE_URL", state.url().toString());
-    environment.put("QUEENCELL_EDGE_TOKEN", TenantState.EDGE_TOKEN);
-    proxy = ProxyMain.start(ProxyConfig.read(new Settings(environment)));
-    client = new EdgeClient(proxy.port());
-  }
-
-  private EdgeClient.Answer push(TenantState.Tenant tenant, String body) {
-    return client.post("/api/v1/push").host(tenant.host()).key(tenant.key()).body(body).send();
-  }
-
-  private EdgeClient.Answer get(TenantState.Tenant tenant, String path) {
-    return client.get(path).host(tenant.host()).key(tenant.key()).send();
-  }
-
-  private static void assertRefused(int status, String code, EdgeClient.Answer answer) {
-    assertEquals(status, answer.status(), answer::text);
-    assertEquals(code, answer.code());
-    assertEquals("application/json", answer.header("content-type"));
   }
 
   @ParameterizedTest

@@ -6,55 +6,28 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Settings;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.LoggedErrors;
-import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How requests and answers cross, and what a broken side does to the other one. */
-class ForwardingIT {
-  private static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
-
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
-
-  private static TenantState state;
+class ForwardingIT extends EdgeFixture {
   private RecordingBroker broker;
-  private ProxyMain proxy;
-  private EdgeClient client;
-  private TenantState.Tenant tenant;
-
-  @BeforeAll
-  static void startState() {
-    state = TenantState.start(DATABASE);
-  }
-
-  @AfterAll
-  static void stopState() {
-    state.close();
-  }
 
   @BeforeEach
   void startBrokerAndProxy() {
@@ -67,26 +40,15 @@ class ForwardingIT {
   @AfterEach
   void stopProxyAndBroker() {
     broker.release();
-    proxy.close();
+    bench.closeProxies();
     broker.close();
   }
 
   private void start(Map<String, String> settings) {
-    if (proxy != null) {
-      proxy.close();
-    }
     var environment = new TreeMap<>(settings);
-    environment.put("QUEEN_PROXY_PORT", "0");
     environment.put("QUEENCELL_PROXY_LINK", "false");
     environment.putIfAbsent("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
-    environment.put("QUEENCELL_STATE_URL", state.url().toString());
-    environment.put("QUEENCELL_EDGE_TOKEN", TenantState.EDGE_TOKEN);
-    proxy = ProxyMain.start(ProxyConfig.read(new Settings(environment)));
-    client = new EdgeClient(proxy.port());
-  }
-
-  private EdgeClient.Call call(String method, String path) {
-    return client.call(method, path).host(tenant.host()).key(tenant.key());
+    restart(environment);
   }
 
   @ParameterizedTest
@@ -268,7 +230,7 @@ class ForwardingIT {
         List.of(
             "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\npartial",
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n7\r\npartial\r\n")) {
-      try (var raw = new RawBroker(head)) {
+      try (var raw = new ScriptedBroker(head)) {
         state.useBroker(raw.port());
         Await.until(
             "the proxy asks the new broker",
@@ -283,7 +245,7 @@ class ForwardingIT {
 
   @Test
   void aShortAnswerThatBreaksOffIsABadGateway() throws Exception {
-    try (var raw = new RawBroker("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial")) {
+    try (var raw = new ScriptedBroker("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial")) {
       state.useBroker(raw.port());
       Await.until(
           "the proxy asks the new broker",
@@ -298,7 +260,7 @@ class ForwardingIT {
   @Test
   void aPushIsNeverSentTwice() throws Exception {
     // The broker takes the request and breaks off without an answer.
-    try (var raw = new RawBroker("")) {
+    try (var raw = new ScriptedBroker("")) {
       state.useBroker(raw.port());
       Await.until("the proxy asks the new broker", () -> call("GET", "/x").send().status() == 502);
       int before = raw.requests();
@@ -583,52 +545,5 @@ class ForwardingIT {
     var bytes = new byte[count];
     new Random(count).nextBytes(bytes);
     return bytes;
-  }
-
-  /** Reads one request per connection, sends fixed bytes and closes. */
-  private static final class RawBroker implements AutoCloseable {
-    private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    private final AtomicInteger requests = new AtomicInteger();
-    private final byte[] answer;
-
-    RawBroker(String answer) throws IOException {
-      this.answer = answer.getBytes(StandardCharsets.US_ASCII);
-      Thread.ofVirtual().start(this::serve);
-    }
-
-    int port() {
-      return listener.getLocalPort();
-    }
-
-    int requests() {
-      return requests.get();
-    }
-
-    private void serve() {
-      var buffer = new byte[10_000];
-      while (true) {
-        try (var socket = listener.accept()) {
-          int read = socket.getInputStream().read(buffer);
-          var text = new String(buffer, 0, Math.max(read, 0), StandardCharsets.US_ASCII);
-          if (text.startsWith("GET /health ")) {
-            // Whether it is well is none of a test's requests.
-            continue;
-          }
-          if (Arrays.stream(text.split("\r\n", -1)).anyMatch(line -> line.endsWith("HTTP/1.1"))) {
-            requests.incrementAndGet();
-          }
-          socket.getOutputStream().write(answer);
-        } catch (IOException e) {
-          if (listener.isClosed()) {
-            return;
-          }
-        }
-      }
-    }
-
-    @Override
-    public void close() throws IOException {
-      listener.close();
-    }
   }
 }

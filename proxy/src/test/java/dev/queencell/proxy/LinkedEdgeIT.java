@@ -11,8 +11,6 @@ import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.LoggedErrors;
-import dev.queencell.testsupport.TestDatabase;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,43 +22,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The proxy and a broker that offers a link: what crosses it, and what a broken side does. */
-class LinkedEdgeIT {
-  private static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
+class LinkedEdgeIT extends EdgeFixture {
   private static final String POP = "/api/v1/pop/queue/";
   private static final int LARGE_BYTES = 64 * 1024 * 1024;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
-
-  private static EdgeBench bench;
   private LinkedBroker broker;
-  private ProxyMain proxy;
-  private EdgeClient client;
-  private TenantState.Tenant tenant;
-
-  @BeforeAll
-  static void startBench() {
-    bench = new EdgeBench(DATABASE);
-  }
-
-  @AfterAll
-  static void stopBench() {
-    bench.close();
-  }
 
   @BeforeEach
   void start() {
     broker = new LinkedBroker(0);
-    bench.state.useBroker(broker.port());
-    tenant = bench.state.tenant("bench");
+    state.useBroker(broker.port());
+    tenant = state.tenant("bench");
     start(Map.of("QUEEN_PROXY_METER_FLUSH_MS", "100"));
   }
 
@@ -86,10 +63,6 @@ class LinkedEdgeIT {
           return broker.linked.get() > before;
         });
     broker.heads.clear();
-  }
-
-  private EdgeClient.Call call(String method, String path) {
-    return client.call(method, path).host(tenant.host()).key(tenant.key());
   }
 
   @Test

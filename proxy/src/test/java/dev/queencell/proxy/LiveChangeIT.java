@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.LoggedErrors;
-import dev.queencell.testsupport.TestDatabase;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -14,69 +12,38 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What changes while requests are under way, who signs in, and who smuggles. */
-class LiveChangeIT {
+class LiveChangeIT extends EdgeFixture {
   private static final Duration SOON = Duration.ofSeconds(2);
   private static final String WAITING = "/api/v1/pop/queue/q?wait=true&timeout=60000";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
-
-  private static EdgeBench bench;
-  private ProxyMain proxy;
-  private TenantState.Tenant tenant;
-
   private int loginAttempts;
-
-  @BeforeAll
-  static void start() {
-    bench = new EdgeBench(DATABASE);
-  }
-
-  @AfterAll
-  static void stop() {
-    bench.close();
-  }
 
   @BeforeEach
   void startProxy() {
     bench.broker.reset();
-    tenant = bench.state.tenant("bench");
+    tenant = state.tenant("bench");
     proxy = bench.proxy(Map.of());
-  }
-
-  @AfterEach
-  void stopProxies() {
-    bench.broker.release();
-    bench.closeProxies();
-  }
-
-  private EdgeClient.Call call(String method, String path) {
-    return new EdgeClient(proxy.port()).call(method, path).host(tenant.host()).key(tenant.key());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"revoked", "suspended"})
   void aPopThatWaitsEndsSoonWhenItMayNoLongerBeThere(String how) throws Exception {
-    var other = bench.state.tenant("bench");
+    var other = state.tenant("bench");
     var otherPop =
         new EdgeClient(proxy.port()).get(WAITING).host(other.host()).key(other.key()).open();
     try (otherPop;
         var socket = call("GET", WAITING).open()) {
       Await.until("both wait", () -> bench.broker.parked() == 2);
       if (how.equals("revoked")) {
-        bench.state.revoke(tenant);
+        state.revoke(tenant);
       } else {
-        bench.state.tenantStatus(tenant, "suspended");
+        state.tenantStatus(tenant, "suspended");
       }
       Await.until("the broker is left", SOON, () -> bench.broker.left() == 1);
       var answer = EdgeClient.read(socket.getInputStream(), "GET");
@@ -88,19 +55,19 @@ class LiveChangeIT {
 
   @Test
   void enforcementIsSwitchedLive() {
-    bench.state.overrides(tenant, "{\"max_queues\": 0}");
+    state.overrides(tenant, "{\"max_queues\": 0}");
     var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
     Await.until(
         "the cap is there", () -> call("POST", "/api/v1/push").body(push).send().status() == 403);
     try {
-      bench.state.enforce(false);
+      state.enforce(false);
       Await.until("it is only noted", SOON, () -> !enforces());
       assertEquals(201, call("POST", "/api/v1/push").body(push).send().status());
-      bench.state.enforce(true);
+      state.enforce(true);
       Await.until("it is enforced", SOON, this::enforces);
       assertEquals(403, call("POST", "/api/v1/push").body(push).send().status());
     } finally {
-      bench.state.enforce(null);
+      state.enforce(null);
     }
     assertTrue(
         bench.number(
@@ -141,7 +108,7 @@ class LiveChangeIT {
   @Test
   void aPersonWorksByCookieWithARoleUntilSigningOut() {
     var email = tenant.slug() + "@example.test";
-    bench.state.person(tenant, email, "a password of the test");
+    state.person(tenant, email, "a password of the test");
     var login =
         new EdgeClient(proxy.port())
             .post("/auth/login")
@@ -171,7 +138,7 @@ class LiveChangeIT {
             .body("{}")
             .send()
             .status());
-    var other = bench.state.tenant("bench");
+    var other = state.tenant("bench");
     assertEquals(
         403,
         new EdgeClient(proxy.port())
@@ -190,7 +157,7 @@ class LiveChangeIT {
   @Test
   void tooManyLoginsAreRefusedAtOnce() {
     var email = tenant.slug() + "@throttle.test";
-    bench.state.person(tenant, email, "a password of the test");
+    state.person(tenant, email, "a password of the test");
     for (int i = 0; i < 10; i++) {
       assertEquals(401, login(email, "another password").status());
     }
@@ -279,7 +246,7 @@ class LiveChangeIT {
   void aReadWhoseConnectionEndedWithoutAWordIsSentOnceMoreAndAPushWithoutAnIdIsNot()
       throws Exception {
     try (var flaky = new FlakyBroker()) {
-      bench.state.useBroker(flaky.port());
+      state.useBroker(flaky.port());
       Await.until("the new address is known", () -> call("GET", "/health").send().status() == 200);
       flaky.dropNext();
       assertEquals(200, call("GET", "/health").send().status());
@@ -292,7 +259,7 @@ class LiveChangeIT {
       assertEquals("bad_gateway", push.code());
       assertEquals("1", push.header("retry-after"));
     } finally {
-      bench.state.useBroker(bench.broker.port());
+      state.useBroker(bench.broker.port());
     }
   }
 }

@@ -5,49 +5,28 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.LoggedErrors;
-import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The quotas that last: storage, the month, queues; conformance checks 9, 12 and 13. */
-class QuotaIT {
-  private static final String ONE = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
+class QuotaIT extends EdgeFixture {
+  private static final String ONE_FOR_Q = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
   private static final Map<String, String> QUICK =
       Map.of("QUEEN_PROXY_RECONCILE_MS", "50", "QUEEN_PROXY_METER_FLUSH_MS", "50");
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
   @TempDir private Path folder;
 
-  private static EdgeBench bench;
   private volatile String queues = "";
-  private ProxyMain proxy;
-  private TenantState.Tenant tenant;
-
-  @BeforeAll
-  static void start() {
-    bench = new EdgeBench(DATABASE);
-  }
-
-  @AfterAll
-  static void stop() {
-    bench.close();
-  }
 
   @BeforeEach
   void prepare() {
@@ -64,11 +43,6 @@ class QuotaIT {
         });
   }
 
-  @AfterEach
-  void stopProxies() {
-    bench.closeProxies();
-  }
-
   private static void usual(io.javalin.http.Context ctx, RecordingBroker.Seen seen)
       throws IOException {
     if (seen.pathAndQuery().startsWith("/api/v1/push")) {
@@ -83,12 +57,8 @@ class QuotaIT {
         .formatted(name, partitions, retainedBytes);
   }
 
-  private EdgeClient.Call call(String method, String path) {
-    return new EdgeClient(proxy.port()).call(method, path).host(tenant.host()).key(tenant.key());
-  }
-
   private EdgeClient.Answer push() {
-    return call("POST", "/api/v1/push").body(ONE).send();
+    return call("POST", "/api/v1/push").body(ONE_FOR_Q).send();
   }
 
   private void awaitPush(int status, String code) {
@@ -104,8 +74,8 @@ class QuotaIT {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void overTheStorageCapPushesStopAndTheRestGoesOnUntilNineTenths(boolean enforce) {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
     queues = queue("q", 1, 1001L);
     var settings = new java.util.TreeMap<>(QUICK);
     settings.put("QUEEN_PROXY_ENFORCE", Boolean.toString(enforce));
@@ -132,8 +102,8 @@ class QuotaIT {
 
   @Test
   void whatIsOnItsWayCountsBeforeTheBrokerSaysSo() {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"max_retained_bytes\": 10}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retained_bytes\": 10}");
     proxy = bench.proxy(Map.of());
     for (int i = 0; i < 10; i++) {
       assertEquals(201, push().status(), "byte " + (i + 1));
@@ -145,8 +115,8 @@ class QuotaIT {
 
   @Test
   void duplicatesTakeNoRoom() {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"max_retained_bytes\": 2}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retained_bytes\": 2}");
     bench.broker.answerWith(
         (ctx, seen) -> RecordingBroker.json(ctx, 201, "[{\"status\":\"duplicate\"}]"));
     proxy = bench.proxy(Map.of());
@@ -158,8 +128,8 @@ class QuotaIT {
   /** A refused push gives the new proxy nothing to remember the cluster by. */
   @Test
   void aBlockThatAProxyFoundEndsThoughNothingButPushesCome() {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
     queues = queue("q", 1, 5000L);
     proxy = bench.proxy(QUICK);
     awaitPush(403, "storage_quota_exceeded");
@@ -172,8 +142,8 @@ class QuotaIT {
 
   @Test
   void aBlockOutlivesTheProxyAndTheAbsenceOfTheTenantState() throws Exception {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
     queues = queue("q", 1, 5000L);
     proxy = bench.proxy(QUICK);
     awaitPush(403, "storage_quota_exceeded");
@@ -182,14 +152,14 @@ class QuotaIT {
     proxy = bench.proxy(spool);
     assertEquals("storage_quota_exceeded", push().code());
     assertEquals(200, call("GET", "/api/v1/pop/queue/q").send().status());
-    var suspended = bench.state.tenant("bench");
+    var suspended = state.tenant("bench");
     assertEquals(200, get(suspended).status());
-    bench.state.tenantStatus(suspended, "suspended");
+    state.tenantStatus(suspended, "suspended");
     Await.until("the suspension arrives", () -> get(suspended).status() == 403);
     // An answer that was asked for while the change came is not remembered; the next one is.
     assertEquals(403, get(suspended).status());
     bench.closeProxies();
-    bench.state.process().pause();
+    state.process().pause();
     try {
       proxy = bench.proxy(spool);
       assertEquals("storage_quota_exceeded", push().code());
@@ -197,7 +167,7 @@ class QuotaIT {
       assertEquals("cluster_suspended", get(suspended).code());
       assertEquals(502, get(new TenantState.Tenant("other", "", "", "", "qk_x_y")).status());
     } finally {
-      bench.state.process().resume();
+      state.process().resume();
     }
   }
 
@@ -207,8 +177,8 @@ class QuotaIT {
 
   @Test
   void theMonthIsUsedUpByWhatTheBrokerTook() {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"monthly_msgs_quota\": 10, \"max_retained_bytes\": 1000}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"monthly_msgs_quota\": 10, \"max_retained_bytes\": 1000}");
     proxy = bench.proxy(QUICK);
     for (int i = 0; i < 9; i++) {
       assertEquals(201, push().status());
@@ -224,14 +194,14 @@ class QuotaIT {
     awaitPush(403, "storage_quota_exceeded");
     queues = queue("q", 1, 1L);
     awaitPush(403, "quota_exceeded");
-    bench.state.overrides(tenant, "{\"monthly_msgs_quota\": 10000, \"max_retained_bytes\": 1000}");
+    state.overrides(tenant, "{\"monthly_msgs_quota\": 10000, \"max_retained_bytes\": 1000}");
     awaitPush(201, null);
   }
 
   @Test
   void aRestartForgetsNoQueueAndNoPartition() {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(tenant, "{\"max_queues\": 2, \"max_partitions_per_queue\": 2}");
+    tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_queues\": 2, \"max_partitions_per_queue\": 2}");
     queues = queue("q1", 2, 1L) + "," + queue("q2", 1, 1L);
     bench.broker.answerWith(
         (ctx, seen) -> {
@@ -269,8 +239,8 @@ class QuotaIT {
 
   @Test
   void everyAnswerTellsTheRateThatAppliesAndWhatIsLeft() {
-    tenant = bench.state.tenant("bench");
-    bench.state.overrides(
+    tenant = state.tenant("bench");
+    state.overrides(
         tenant, "{\"max_req_per_sec\":1,\"req_burst\":3,\"max_msgs_per_sec\":1,\"msgs_burst\":2}");
     proxy = bench.proxy(Map.of());
     var first = push();
@@ -299,8 +269,8 @@ class QuotaIT {
         "/streams/v1/cycle | {\"push_items\":[{\"queue\":\"q\",\"payload\":1}]} | 403",
       })
   void whilePushesAreBlockedABatchPassesThatOnlyShrinks(String path, String body, int status) {
-    tenant = bench.state.tenant("bench");
-    bench.state.clusterStatus(tenant, "push_blocked");
+    tenant = state.tenant("bench");
+    state.clusterStatus(tenant, "push_blocked");
     proxy = bench.proxy(Map.of());
     var answer = call("POST", path).body(body).send();
     assertEquals(status, answer.status(), answer::text);

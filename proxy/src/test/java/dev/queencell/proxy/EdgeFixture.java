@@ -1,0 +1,69 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** One {@link EdgeBench} for all tests of a class; each test has a proxy of its own. */
+abstract class EdgeFixture {
+  static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
+
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
+
+  static EdgeBench bench;
+  static TenantState state;
+  ProxyMain proxy;
+  EdgeClient client;
+
+  /** Whose requests {@link #call} makes. */
+  TenantState.Tenant tenant;
+
+  @BeforeAll
+  static void startBench() {
+    bench = new EdgeBench(DATABASE);
+    state = bench.state;
+  }
+
+  @AfterAll
+  static void stopBench() {
+    bench.close();
+  }
+
+  @AfterEach
+  void stopProxies() {
+    bench.broker.release();
+    bench.closeProxies();
+  }
+
+  /** Replaces the proxy by one with these settings and the product's own defaults. */
+  void restart(Map<String, String> settings) {
+    bench.closeProxies();
+    proxy = bench.plainProxy(settings);
+    client = new EdgeClient(proxy.port());
+  }
+
+  EdgeClient.Call call(String method, String path) {
+    return new EdgeClient(proxy.port()).call(method, path).host(tenant.host()).key(tenant.key());
+  }
+
+  EdgeClient.Answer push(TenantState.Tenant whose, String body) {
+    return client.post("/api/v1/push").host(whose.host()).key(whose.key()).body(body).send();
+  }
+
+  EdgeClient.Answer get(TenantState.Tenant whose, String path) {
+    return client.get(path).host(whose.host()).key(whose.key()).send();
+  }
+
+  static void assertRefused(int status, String code, EdgeClient.Answer answer) {
+    assertEquals(status, answer.status(), answer::text);
+    assertEquals(code, answer.code());
+    assertEquals("application/json", answer.header("content-type"));
+  }
+}
