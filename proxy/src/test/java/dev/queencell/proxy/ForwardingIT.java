@@ -2,7 +2,6 @@ package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,46 +10,17 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How requests and answers cross, and what a broken side does to the other one. */
-class ForwardingIT extends EdgeFixture {
-  private RecordingBroker broker;
-
-  @BeforeEach
-  void startBrokerAndProxy() {
-    broker = new RecordingBroker(0);
-    state.useBroker(broker.port());
-    tenant = state.tenant("bench");
-    start(Map.of("QUEEN_PROXY_ENFORCE", "true"));
-  }
-
-  @AfterEach
-  void stopProxyAndBroker() {
-    broker.release();
-    bench.closeProxies();
-    broker.close();
-  }
-
-  private void start(Map<String, String> settings) {
-    var environment = new TreeMap<>(settings);
-    environment.put("QUEENCELL_PROXY_LINK", "false");
-    environment.putIfAbsent("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
-    restart(environment);
-  }
-
+/** How requests and answers cross, also those of clients that are slow or leave. */
+class ForwardingIT extends ForwardingFixture {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 1000, 65_536, 65_537, 3_000_000})
   void anAnswerOfAnySizeComesThroughByteForByte(int bytes) {
@@ -189,216 +159,6 @@ class ForwardingIT extends EdgeFixture {
   }
 
   @Test
-  void aBrokerThatIsDownIsABadGateway() {
-    broker.close();
-    var answer = call("POST", "/api/v1/push").body(ONE).send();
-    assertEquals(502, answer.status());
-    assertEquals("bad_gateway", answer.code());
-    // Consumers of published libraries go on only if an error speaks of a timeout.
-    assertEquals("upstream timeout: the broker can't be reached", answer.error());
-    assertEquals("1", answer.header("retry-after"));
-  }
-
-  @Test
-  void aBrokerThatStaysSilentTimesOut() {
-    start(Map.of("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "300"));
-    var silence = new CountDownLatch(1);
-    broker.answerWith((ctx, seen) -> silence.await());
-    var answer = call("GET", "/x").send();
-    silence.countDown();
-    assertEquals(504, answer.status());
-    assertEquals("upstream_timeout", answer.code());
-  }
-
-  @Test
-  void aWaitingPopMayTakeItsTimeoutAndTheMargin() throws Exception {
-    start(
-        Map.of(
-            "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "100",
-            "QUEEN_PROXY_LONGPOLL_MAX_MS", "400",
-            "QUEEN_PROXY_LONGPOLL_MARGIN_MS", "200"));
-    long startNs = System.nanoTime();
-    var answer = call("GET", "/api/v1/pop/queue/q?wait=true&timeout=90000").send();
-    long tookMs = Duration.ofNanos(System.nanoTime() - startNs).toMillis();
-    assertEquals(504, answer.status());
-    assertTrue(tookMs >= 590, "gave up after " + tookMs + " ms");
-  }
-
-  @Test
-  void anAnswerThatBreaksOffNeverLooksComplete() throws Exception {
-    for (var head :
-        List.of(
-            "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\npartial",
-            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n7\r\npartial\r\n")) {
-      try (var raw = new ScriptedBroker(head)) {
-        state.useBroker(raw.port());
-        Await.until(
-            "the proxy asks the new broker",
-            () -> {
-              var answer = call("GET", "/x").send();
-              return raw.requests() > 0
-                  && (answer.status() == 502 || (answer.status() == 200 && !answer.complete()));
-            });
-      }
-    }
-  }
-
-  @Test
-  void aShortAnswerThatBreaksOffIsABadGateway() throws Exception {
-    try (var raw = new ScriptedBroker("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial")) {
-      state.useBroker(raw.port());
-      Await.until(
-          "the proxy asks the new broker",
-          () -> {
-            int before = raw.requests();
-            var answer = call("GET", "/x").send();
-            return raw.requests() > before && answer.status() == 502;
-          });
-    }
-  }
-
-  @Test
-  void aPushIsNeverSentTwice() throws Exception {
-    // The broker takes the request and breaks off without an answer.
-    try (var raw = new ScriptedBroker("")) {
-      state.useBroker(raw.port());
-      Await.until("the proxy asks the new broker", () -> call("GET", "/x").send().status() == 502);
-      int before = raw.requests();
-      var answer = call("POST", "/api/v1/push").body(ONE).send();
-      assertEquals(502, answer.status());
-      assertTrue(raw.requests() <= before + 1);
-    }
-  }
-
-  @Test
-  void aBrokerThatWasRestartedIsNoErrorForTheNextRequest() {
-    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
-    int port = broker.port();
-    broker.close();
-    broker = new RecordingBroker(port);
-    // Its old connection rests dead in the pool for longer than one may unlooked at.
-    long startNs = System.nanoTime();
-    Await.until("it rested", () -> System.nanoTime() - startNs > 400_000_000L);
-    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
-    assertEquals(1, broker.seen().size());
-  }
-
-  @Test
-  void aPushWhoseClientLeavesWhileTheBrokerIsAwayIsNotSent() throws Exception {
-    start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "60000"));
-    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
-    int port = broker.port();
-    broker.close();
-    for (var push :
-        List.of(
-            call("POST", "/api/v1/push").body(ONE), call("POST", "/api/v1/push").chunked(ONE))) {
-      try (var socket = push.open()) {
-        Await.until("it waits", () -> gauge("queencell_proxy_broker_waits").equals("1.0"));
-        assertTrue(socket.isConnected());
-      }
-      Await.until("it is dropped", () -> gauge("queencell_proxy_broker_waits").equals("0.0"));
-    }
-    broker = new RecordingBroker(port);
-    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
-    // Whether it is well may have been asked beside that.
-    assertEquals(1, broker.seen().stream().filter(seen -> seen.method().equals("POST")).count());
-  }
-
-  @Test
-  void aParkedPopIsGivenUpWhenItsClientLeaves() throws Exception {
-    for (boolean reset : new boolean[] {false, true}) {
-      int left = broker.left();
-      try (var socket = call("GET", "/api/v1/pop/queue/q?wait=true&timeout=60000").open()) {
-        Await.until("the pop is parked", () -> broker.parked() == 1);
-        assertEquals("1.0", gauge("queencell_proxy_parked_pops"));
-        if (reset) {
-          socket.setSoLinger(true, 0);
-        }
-      }
-      Await.until("the broker notices", Duration.ofSeconds(5), () -> broker.left() == left + 1);
-      Await.until(
-          "the slot is free",
-          Duration.ofSeconds(5),
-          () -> gauge("queencell_proxy_parked_pops").equals("0.0"));
-    }
-  }
-
-  @Test
-  void aClientThatSendsItsNextRequestEarlyLosesNothing() throws Exception {
-    try (var socket = call("GET", "/api/v1/pop/queue/q?wait=true").open()) {
-      Await.until("the pop is parked", () -> broker.parked() == 1);
-      var next =
-          "GET /second HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n\r\n"
-              .formatted(tenant.host(), tenant.key());
-      socket.getOutputStream().write(next.getBytes(StandardCharsets.US_ASCII));
-      broker.release();
-      assertEquals(204, EdgeClient.read(socket.getInputStream(), "GET").status());
-      assertEquals(200, EdgeClient.read(socket.getInputStream(), "GET").status());
-    }
-    assertEquals("/second", broker.last().pathAndQuery());
-  }
-
-  @Test
-  void theFiftyFirstParkedPopOnFreeWaitsAndALeaverMakesRoom() throws Exception {
-    var free = state.tenant("free");
-    state.overrides(free, "{\"max_req_per_sec\": null}");
-    var parked = new ArrayList<Socket>();
-    try {
-      for (int i = 0; i < 50; i++) {
-        parked.add(pop(free).open());
-      }
-      Await.until("fifty are parked", () -> broker.parked() == 50);
-      var refused = pop(free).send();
-      assertEquals(429, refused.status());
-      assertEquals("rate_limited", refused.code());
-      assertEquals("5", refused.header("retry-after"));
-      // Those that don't wait, and those of others, are not concerned.
-      assertEquals(204, popNow(free).status());
-      parked.removeLast().close();
-      Await.until("its slot is free", () -> broker.parked() == 49);
-      parked.add(pop(free).open());
-      Await.until("another one is parked", () -> broker.parked() == 50);
-    } finally {
-      for (var socket : parked) {
-        socket.close();
-      }
-    }
-  }
-
-  private EdgeClient.Call pop(TenantState.Tenant whose) {
-    return client
-        .get("/api/v1/pop/queue/q?wait=true&timeout=60000")
-        .host(whose.host())
-        .key(whose.key());
-  }
-
-  private EdgeClient.Answer popNow(TenantState.Tenant whose) {
-    return client.get("/api/v1/pop/queue/q").host(whose.host()).key(whose.key()).send();
-  }
-
-  @Test
-  void theWholeCellHasABoundOnParkedPopsToo() throws Exception {
-    start(Map.of("QUEEN_PROXY_ENFORCE", "true", "QUEEN_PROXY_CELL_MAX_PARKED", "1"));
-    var other = state.tenant("bench");
-    try (var socket = pop(tenant).open()) {
-      Await.until("one is parked", () -> broker.parked() == 1);
-      assertEquals(429, pop(other).send().status());
-      assertTrue(socket.isConnected());
-    }
-  }
-
-  @Test
-  void inShadowModeTheSlotIsTakenOverTheCap() throws Exception {
-    start(Map.of("QUEEN_PROXY_CELL_MAX_PARKED", "1"));
-    try (var one = pop(tenant).open();
-        var two = pop(tenant).open()) {
-      Await.until("both are parked", () -> broker.parked() == 2);
-      assertEquals("2.0", gauge("queencell_proxy_parked_pops"));
-      assertTrue(one.isConnected() && two.isConnected());
-    }
-  }
-
-  @Test
   void aClientThatLeavesAmidAnAnswerTakesTheCallWithIt() throws Exception {
     var failed = new AtomicInteger();
     broker.answerWith(
@@ -470,75 +230,6 @@ class ForwardingIT extends EdgeFixture {
         socket.close();
       }
     }
-  }
-
-  @Test
-  void knownTenantsOutliveTheStateServiceAndRevokedKeysDont() {
-    var revoked = state.tenant("bench");
-    assertEquals(200, get(tenant).status());
-    assertEquals(200, get(revoked).status());
-    state.revoke(revoked);
-    Await.until("the key is refused", () -> get(revoked).status() == 401);
-    state.process().pause();
-    try {
-      long startNs = System.nanoTime();
-      var known = get(tenant);
-      assertEquals(200, known.status(), known::text);
-      assertEquals(401, get(revoked).status());
-      assertTrue(System.nanoTime() - startNs < 2_000_000_000L, "what is known needs no question");
-      var unknown = client.get("/x").host("somebody.else").key(tenant.key()).send();
-      assertEquals(502, unknown.status());
-      assertEquals("bad_gateway", unknown.code());
-    } finally {
-      state.process().resume();
-    }
-    assertEquals(421, client.get("/x").host("somebody.else").key(tenant.key()).send().status());
-  }
-
-  @Test
-  void keysAreInNoLogAndInNoErrorBody() {
-    var key = tenant.key();
-    var bodies = new ArrayList<String>();
-    bodies.add(client.get("/x").host("nobody").key(key).send().text());
-    bodies.add(client.get("/api/v1/pop").host(tenant.host()).key(key).send().text());
-    bodies.add(client.get("/x").host(tenant.host()).key(key + "x").send().text());
-    bodies.add(client.get("/x").host(state.tenant("bench").host()).key(key).send().text());
-    bodies.add(
-        client
-            .get("/x")
-            .host(tenant.host())
-            .key(key)
-            .header("x-queen-act-cluster", "x")
-            .send()
-            .text());
-    broker.close();
-    bodies.add(call("POST", "/api/v1/push").body(ONE).send().text());
-    for (var body : bodies) {
-      assertTrue(body.contains("\"code\""), body);
-      assertFalse(body.contains("qk_"), body);
-      assertFalse(body.contains(TenantState.CELL_SECRET), body);
-    }
-    assertFalse(String.join("\n", state.process().output()).contains(key));
-    assertFalse(
-        new EdgeClient(proxy.adminPort())
-            .get("/metrics/prometheus")
-            .host("x")
-            .send()
-            .text()
-            .contains("qk_"));
-  }
-
-  private EdgeClient.Answer get(TenantState.Tenant whose) {
-    return client.get("/x").host(whose.host()).key(whose.key()).send();
-  }
-
-  private String gauge(String name) {
-    var text = new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text();
-    return text.lines()
-        .filter(line -> line.startsWith(name + " "))
-        .map(line -> line.substring(name.length() + 1))
-        .findFirst()
-        .orElseThrow(() -> new AssertionError(name + " is not in:\n" + text));
   }
 
   private static byte[] randomBytes(int count) {

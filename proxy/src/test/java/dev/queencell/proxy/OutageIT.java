@@ -1,0 +1,192 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/** What tenants see of a broker or a tenant state that is down, silent or breaks off. */
+class OutageIT extends ForwardingFixture {
+  @Test
+  void aBrokerThatIsDownIsABadGateway() {
+    broker.close();
+    var answer = call("POST", "/api/v1/push").body(ONE).send();
+    assertEquals(502, answer.status());
+    assertEquals("bad_gateway", answer.code());
+    // Consumers of published libraries go on only if an error speaks of a timeout.
+    assertEquals("upstream timeout: the broker can't be reached", answer.error());
+    assertEquals("1", answer.header("retry-after"));
+  }
+
+  @Test
+  void aBrokerThatStaysSilentTimesOut() {
+    start(Map.of("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "300"));
+    var silence = new CountDownLatch(1);
+    broker.answerWith((ctx, seen) -> silence.await());
+    var answer = call("GET", "/x").send();
+    silence.countDown();
+    assertEquals(504, answer.status());
+    assertEquals("upstream_timeout", answer.code());
+  }
+
+  @Test
+  void aWaitingPopMayTakeItsTimeoutAndTheMargin() throws Exception {
+    start(
+        Map.of(
+            "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "100",
+            "QUEEN_PROXY_LONGPOLL_MAX_MS", "400",
+            "QUEEN_PROXY_LONGPOLL_MARGIN_MS", "200"));
+    long startNs = System.nanoTime();
+    var answer = call("GET", "/api/v1/pop/queue/q?wait=true&timeout=90000").send();
+    long tookMs = Duration.ofNanos(System.nanoTime() - startNs).toMillis();
+    assertEquals(504, answer.status());
+    assertTrue(tookMs >= 590, "gave up after " + tookMs + " ms");
+  }
+
+  @Test
+  void anAnswerThatBreaksOffNeverLooksComplete() throws Exception {
+    for (var head :
+        List.of(
+            "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\npartial",
+            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n7\r\npartial\r\n")) {
+      try (var raw = new ScriptedBroker(head)) {
+        state.useBroker(raw.port());
+        Await.until(
+            "the proxy asks the new broker",
+            () -> {
+              var answer = call("GET", "/x").send();
+              return raw.requests() > 0
+                  && (answer.status() == 502 || (answer.status() == 200 && !answer.complete()));
+            });
+      }
+    }
+  }
+
+  @Test
+  void aShortAnswerThatBreaksOffIsABadGateway() throws Exception {
+    try (var raw = new ScriptedBroker("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial")) {
+      state.useBroker(raw.port());
+      Await.until(
+          "the proxy asks the new broker",
+          () -> {
+            int before = raw.requests();
+            var answer = call("GET", "/x").send();
+            return raw.requests() > before && answer.status() == 502;
+          });
+    }
+  }
+
+  @Test
+  void aPushIsNeverSentTwice() throws Exception {
+    // The broker takes the request and breaks off without an answer.
+    try (var raw = new ScriptedBroker("")) {
+      state.useBroker(raw.port());
+      Await.until("the proxy asks the new broker", () -> call("GET", "/x").send().status() == 502);
+      int before = raw.requests();
+      var answer = call("POST", "/api/v1/push").body(ONE).send();
+      assertEquals(502, answer.status());
+      assertTrue(raw.requests() <= before + 1);
+    }
+  }
+
+  @Test
+  void aBrokerThatWasRestartedIsNoErrorForTheNextRequest() {
+    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
+    int port = broker.port();
+    broker.close();
+    broker = new RecordingBroker(port);
+    // Its old connection rests dead in the pool for longer than one may unlooked at.
+    long startNs = System.nanoTime();
+    Await.until("it rested", () -> System.nanoTime() - startNs > 400_000_000L);
+    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
+    assertEquals(1, broker.seen().size());
+  }
+
+  @Test
+  void aPushWhoseClientLeavesWhileTheBrokerIsAwayIsNotSent() throws Exception {
+    start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "60000"));
+    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
+    int port = broker.port();
+    broker.close();
+    for (var push :
+        List.of(
+            call("POST", "/api/v1/push").body(ONE), call("POST", "/api/v1/push").chunked(ONE))) {
+      try (var socket = push.open()) {
+        Await.until("it waits", () -> gauge("queencell_proxy_broker_waits").equals("1.0"));
+        assertTrue(socket.isConnected());
+      }
+      Await.until("it is dropped", () -> gauge("queencell_proxy_broker_waits").equals("0.0"));
+    }
+    broker = new RecordingBroker(port);
+    assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
+    // Whether it is well may have been asked beside that.
+    assertEquals(1, broker.seen().stream().filter(seen -> seen.method().equals("POST")).count());
+  }
+
+  @Test
+  void knownTenantsOutliveTheStateServiceAndRevokedKeysDont() {
+    var revoked = state.tenant("bench");
+    assertEquals(200, get(tenant).status());
+    assertEquals(200, get(revoked).status());
+    state.revoke(revoked);
+    Await.until("the key is refused", () -> get(revoked).status() == 401);
+    state.process().pause();
+    try {
+      long startNs = System.nanoTime();
+      var known = get(tenant);
+      assertEquals(200, known.status(), known::text);
+      assertEquals(401, get(revoked).status());
+      assertTrue(System.nanoTime() - startNs < 2_000_000_000L, "what is known needs no question");
+      var unknown = client.get("/x").host("somebody.else").key(tenant.key()).send();
+      assertEquals(502, unknown.status());
+      assertEquals("bad_gateway", unknown.code());
+    } finally {
+      state.process().resume();
+    }
+    assertEquals(421, client.get("/x").host("somebody.else").key(tenant.key()).send().status());
+  }
+
+  @Test
+  void keysAreInNoLogAndInNoErrorBody() {
+    var key = tenant.key();
+    var bodies = new ArrayList<String>();
+    bodies.add(client.get("/x").host("nobody").key(key).send().text());
+    bodies.add(client.get("/api/v1/pop").host(tenant.host()).key(key).send().text());
+    bodies.add(client.get("/x").host(tenant.host()).key(key + "x").send().text());
+    bodies.add(client.get("/x").host(state.tenant("bench").host()).key(key).send().text());
+    bodies.add(
+        client
+            .get("/x")
+            .host(tenant.host())
+            .key(key)
+            .header("x-queen-act-cluster", "x")
+            .send()
+            .text());
+    broker.close();
+    bodies.add(call("POST", "/api/v1/push").body(ONE).send().text());
+    for (var body : bodies) {
+      assertTrue(body.contains("\"code\""), body);
+      assertFalse(body.contains("qk_"), body);
+      assertFalse(body.contains(TenantState.CELL_SECRET), body);
+    }
+    assertFalse(String.join("\n", state.process().output()).contains(key));
+    assertFalse(
+        new EdgeClient(proxy.adminPort())
+            .get("/metrics/prometheus")
+            .host("x")
+            .send()
+            .text()
+            .contains("qk_"));
+  }
+
+  private EdgeClient.Answer get(TenantState.Tenant whose) {
+    return client.get("/x").host(whose.host()).key(whose.key()).send();
+  }
+}

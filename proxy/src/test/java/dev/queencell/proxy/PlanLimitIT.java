@@ -1,0 +1,235 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a plan and its overrides limit: sizes, rates, queues, retention and features. */
+class PlanLimitIT extends EdgeFixture {
+  private final RecordingBroker broker = bench.broker;
+
+  @BeforeEach
+  void startProxy() {
+    broker.reset();
+    restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anItemOneByteOverTheCapIsRefusedAlsoInShadowMode(boolean enforce) {
+    restart(Map.of("QUEEN_PROXY_ENFORCE", Boolean.toString(enforce)));
+    var tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_payload_bytes\": 10, \"max_batch_items\": 3}");
+    var item = "{\"queue\":\"q\",\"payload\":\"%s\"}";
+    var fits = item.formatted("12345678");
+    var over = item.formatted("123456789");
+    assertEquals(
+        201, push(tenant, "{\"items\":[" + String.join(",", fits, fits, fits) + "]}").status());
+    var refused = push(tenant, "{\"items\":[" + fits + "," + over + "]}");
+    assertRefused(413, "payload_too_large", refused);
+    assertTrue(refused.error().contains("item 1 is 11 bytes"), refused.error());
+    assertRefused(
+        413,
+        "payload_too_large",
+        push(tenant, "{\"items\":[" + String.join(",", fits, fits, fits, fits) + "]}"));
+    assertRefused(
+        413,
+        "payload_too_large",
+        client
+            .post("/api/v1/push")
+            .host(tenant.host())
+            .key(tenant.key())
+            .chunked("{\"items\":[" + over + "]}")
+            .send());
+    assertEquals(1, broker.seen().size());
+  }
+
+  @Test
+  void aBodyOverTheCapIsRefusedWhetherItsLengthIsAnnouncedOrNot() {
+    restart(Map.of("QUEEN_PROXY_MAX_BODY_BYTES", "100"));
+    var tenant = state.tenant("bench");
+    var body = "{\"items\":[" + " ".repeat(100) + "]}";
+    assertRefused(413, "payload_too_large", push(tenant, body));
+    assertRefused(
+        413,
+        "payload_too_large",
+        client.post("/api/v1/push").host(tenant.host()).key(tenant.key()).chunked(body).send());
+    // What is not looked at is the broker's to bound.
+    assertEquals(
+        200,
+        client
+            .post("/api/v1/ack")
+            .host(tenant.host())
+            .key(tenant.key())
+            .body(body)
+            .send()
+            .status());
+  }
+
+  @Test
+  void theTwentySixthRequestOnFreeWaitsAndRefusalsDontDeepenTheDeficit() {
+    var tenant = state.tenant("free");
+    int granted = 0;
+    EdgeClient.Answer refused = null;
+    long startNs = System.nanoTime();
+    for (int i = 0; i < 60; i++) {
+      var answer = get(tenant, "/health");
+      if (answer.status() == 200) {
+        granted++;
+      } else {
+        refused = answer;
+      }
+    }
+    double seconds = (System.nanoTime() - startNs) / 1e9;
+    assertTrue(granted >= 25 && granted <= 26 + 5 * seconds, granted + " in " + seconds + " s");
+    if (refused == null) {
+      throw new AssertionError("60 requests in " + seconds + " s were all granted");
+    }
+    assertRefused(429, "rate_limited", refused);
+    assertEquals("1", refused.header("retry-after"));
+    Await.until(
+        "a token is back", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 200);
+  }
+
+  @Test
+  void inShadowModeTheRequestPassesAndIsNoted() {
+    restart(Map.of());
+    var tenant = state.tenant("free");
+    for (int i = 0; i < 60; i++) {
+      assertEquals(200, get(tenant, "/health").status());
+    }
+    var metrics =
+        new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text();
+    assertTrue(
+        metrics
+            .lines()
+            .anyMatch(
+                line -> line.startsWith("queencell_proxy_would_block_total{limit=\"requests\"}")),
+        metrics);
+  }
+
+  @Test
+  void messagesAreCountedWhenPushedAndWhenDelivered() {
+    var tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 10}");
+    var three = "{\"items\":[{\"payload\":1},{\"payload\":2},{\"payload\":3}]}";
+    assertEquals(201, push(tenant, three).status());
+    broker.answerWith(
+        (ctx, seen) ->
+            RecordingBroker.json(
+                ctx, 200, "{\"messages\":[" + "{\"data\":1},".repeat(29) + "{\"data\":1}]}"));
+    assertEquals(200, get(tenant, "/api/v1/pop/queue/q").status());
+    var refused = push(tenant, three);
+    assertRefused(429, "rate_limited", refused);
+    int retryAfter = Integer.parseInt(refused.header("retry-after"));
+    assertTrue(retryAfter > 15 && retryAfter <= 26, "7 - 30 of a burst of 10: " + retryAfter);
+    assertEquals(201, statusOfPush(tenant, "{\"items\":[]}"), "no messages are always free");
+  }
+
+  private int statusOfPush(TenantState.Tenant tenant, String body) {
+    broker.answerWith((ctx, seen) -> RecordingBroker.json(ctx, 201, "[]"));
+    return push(tenant, body).status();
+  }
+
+  @Test
+  void aBrokenPushBodyIsTheBrokersToRefuse() {
+    var tenant = state.tenant("free");
+    broker.answerWith((ctx, seen) -> RecordingBroker.json(ctx, 400, "{\"error\":\"bad body: x\"}"));
+    var answer = push(tenant, "{\"items\":[");
+    assertEquals(400, answer.status());
+    assertEquals("{\"error\":\"bad body: x\"}", answer.text());
+  }
+
+  @Test
+  void queuesAndPartitionsAreCapped() {
+    var tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_queues\": 2, \"max_partitions_per_queue\": 2}");
+    // A change of the cluster starts the counting over, so it must not arrive in the middle.
+    restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
+    assertEquals(201, push(tenant, item("q1", "a")).status());
+    assertEquals(201, push(tenant, item("q1", "b")).status());
+    assertRefused(403, "quota_exceeded", push(tenant, item("q1", "c")));
+    assertEquals(201, push(tenant, item("q2", "a")).status());
+    assertRefused(403, "quota_exceeded", push(tenant, item("q3", "a")));
+    assertEquals(201, push(tenant, item("q1", "a")).status(), "existing lanes keep working");
+    client
+        .call("DELETE", "/api/v1/resources/queues/q2")
+        .host(tenant.host())
+        .key(tenant.key())
+        .send();
+    assertEquals(201, push(tenant, item("q3", "a")).status());
+  }
+
+  private static String item(String queue, String partition) {
+    return "{\"items\":[{\"queue\":\"%s\",\"partition\":\"%s\",\"payload\":1}]}"
+        .formatted(queue, partition);
+  }
+
+  @Test
+  void retentionBeyondTheCeilingIsRefusedByName() {
+    var tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retention_seconds\": 100}");
+    var refused = configure(tenant, "{\"queue\":\"q\",\"options\":{\"retentionSeconds\":101}}");
+    assertRefused(403, "quota_exceeded", refused);
+    assertTrue(refused.error().contains("retentionSeconds is 101"), refused.error());
+    assertEquals(
+        403, configure(tenant, "{\"queue\":\"q\",\"completedRetentionSeconds\":\"1e9\"}").status());
+    assertEquals(200, configure(tenant, "{\"queue\":\"q\",\"retentionSeconds\":0}").status());
+    assertEquals(200, configure(tenant, "{\"queue\":\"q\",\"retentionSeconds\":100}").status());
+  }
+
+  private EdgeClient.Answer configure(TenantState.Tenant tenant, String body) {
+    return client.post("/api/v1/configure").host(tenant.host()).key(tenant.key()).body(body).send();
+  }
+
+  @Test
+  void aFeatureThatThePlanLacksIsGatedBeforeAnybodyIsAsked() {
+    var tenant = state.tenant("free");
+    assertRefused(403, "feature_gated", client.get("/api/v1/kv/ns/k").host(tenant.host()).send());
+    state.plan(tenant, "bench");
+    Await.until(
+        "the plan arrives",
+        Duration.ofSeconds(2),
+        () -> get(tenant, "/api/v1/kv/ns/k").status() == 200);
+  }
+
+  @Test
+  void overridesTakeEffectAtOnce() throws Exception {
+    var tenant = state.tenant("free");
+    state.overrides(tenant, "{\"max_req_per_sec\": 0}");
+    Await.until(
+        "a number wins", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 429);
+    assertEquals("60", get(tenant, "/health").header("retry-after"));
+    state.overrides(tenant, "{\"max_req_per_sec\": null}");
+    Await.until(
+        "null lifts it", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 200);
+    for (int i = 0; i < 40; i++) {
+      assertEquals(200, get(tenant, "/health").status());
+    }
+    // A text can only come from somebody's own SQL: the plan's 5 per second stand.
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      statement.execute(
+          "UPDATE queen_proxy.clusters SET limit_overrides = '{\"max_req_per_sec\": \"900\"}'"
+              + " WHERE slug = '"
+              + tenant.slug()
+              + "'");
+      statement.execute(
+          "INSERT INTO queen_proxy.changes (kind, cluster_id, cluster_slug) SELECT 'cluster', id,"
+              + " slug FROM queen_proxy.clusters WHERE slug = '"
+              + tenant.slug()
+              + "'");
+    }
+    Await.until(
+        "the plan's value stands",
+        Duration.ofSeconds(20),
+        () -> get(tenant, "/health").status() == 429);
+  }
+}
