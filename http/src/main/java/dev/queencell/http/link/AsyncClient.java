@@ -2,7 +2,6 @@ package dev.queencell.http.link;
 
 import dev.queencell.http.selector.OutboundConnection;
 import dev.queencell.http.selector.WatchedConnector;
-import dev.queencell.http.server.HttpServer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls other servers on the threads of an {@link HttpServer}: a request goes out on the thread
+ * Calls other servers on the threads of an {@code HttpServer}: a request goes out on the thread
  * that asks for it, and its answer is handed on by the selector's thread that read it, so that
  * nothing is handed from thread to thread and nothing waits. HTTP/1.1 in the plain, one call at a
  * time on a connection, the one that was used last first.
