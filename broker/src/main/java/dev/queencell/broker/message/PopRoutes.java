@@ -16,8 +16,6 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** The three routes of {@link Pops}, for requests with a thread. */
 public final class PopRoutes {
@@ -25,9 +23,6 @@ public final class PopRoutes {
   private static final String DISCOVERY = "/api/v1/pop";
   private static final String QUEUE = DISCOVERY + "/queue/{queue}";
   private static final String PARTITION = QUEUE + "/partition/{partition}";
-
-  /** A pop that finds messages ends sooner; watching a connection costs the selector a turn. */
-  private static final long WATCH_AFTER_MS = 10;
 
   private final Engine engine;
   private final Pops pops;
@@ -88,13 +83,8 @@ public final class PopRoutes {
 
   /** Waits until the pop has a result, or its client has left. */
   private static void await(Context ctx, Pop pop) {
-    var ended = new CountDownLatch(1);
-    var _ = pop.result().whenComplete((result, failure) -> ended.countDown());
     try {
-      if (!ended.await(WATCH_AFTER_MS, TimeUnit.MILLISECONDS) && pop.waits()) {
-        pop.park(onGone -> ClientWatch.open(ctx, onGone), null, ended::countDown);
-      }
-      ended.await();
+      pop.await(onGone -> ClientWatch.open(ctx, onGone));
     } catch (InterruptedException e) {
       if (pop.claim()) {
         pop.abandon();

@@ -17,6 +17,8 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
@@ -26,8 +28,9 @@ import java.util.function.Function;
  * pauses pops, or the end of its client. Messages that do not get on the wire go back to the
  * engine.
  *
- * <p>A parked pop costs its ticket and its connection. One thread looks after all that wait for
- * long: it watches their connections, and ends those that the engine left alone.
+ * <p>A parked pop without a thread costs its ticket and its connection. One thread looks after
+ * those that wait for long: it watches their connections, and ends those that the engine left
+ * alone.
  */
 public final class Pops implements AutoCloseable {
   /** What was taken once must not come again from somebody's cache. */
@@ -40,7 +43,10 @@ public final class Pops implements AutoCloseable {
   /** The engine is asked to end a wait this much before the client's deadline. */
   private static final long ENGINE_MARGIN_MS = 25;
 
-  /** What it did not answer this much before the client's deadline is given up. */
+  /**
+   * What it did not answer this much before the client's deadline is given up; without a thread, at
+   * the next look.
+   */
   private static final long DEADLINE_MARGIN_MS = 10;
 
   /**
@@ -48,6 +54,9 @@ public final class Pops implements AutoCloseable {
    * would never reach one whose wait is shorter than a slow commit.
    */
   private static final long DEADLINE_MS_MIN = 1000;
+
+  /** A pop that finds messages ends sooner; watching a connection costs the selector a turn. */
+  private static final long WATCH_AFTER_MS = 10;
 
   private final Engine engine;
   private final Maintenance maintenance;
@@ -101,7 +110,11 @@ public final class Pops implements AutoCloseable {
         query
             .request(tenant, queue, partition, waitMs, chosen)
             .leasedAs(leaseId == null ? null : Uuids.parse(leaseId));
-    return new Pop(engine.pop(request), query, queue == null ? "" : queue, chosen);
+    var pop = new Pop(engine.pop(request), query, queue == null ? "" : queue, chosen);
+    if (query.longPoll()) {
+      maintenance.onPopPause(pop.endWait);
+    }
+    return pop;
   }
 
   /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */
@@ -125,7 +138,7 @@ public final class Pops implements AutoCloseable {
     private final Runnable endWait;
     private Runnable onGone;
 
-    /** Opens the watch of a long wait; null where the first one lasts. */
+    /** Opens the watch of a long wait. */
     private Function<Runnable, ClientWatch> longWatch;
 
     /** Of the thread that parks and answers. */
@@ -153,10 +166,10 @@ public final class Pops implements AutoCloseable {
     }
 
     /**
-     * Looks after a pop that waits.
+     * Has the looking thread look after a pop that waits without a thread of its own.
      *
      * @param watch opens a watch on the client now
-     * @param longWatch opens a dearer one when the wait gets long; null for none
+     * @param longWatch opens a dearer one when the wait gets long
      * @param onGone runs when the client has left
      */
     void park(
@@ -169,14 +182,23 @@ public final class Pops implements AutoCloseable {
       fresh.add(this);
     }
 
+    /** Waits on the request's own thread until there is a result, or the client has left. */
+    void await(Function<Runnable, ClientWatch> watch) throws InterruptedException {
+      var ended = new CountDownLatch(1);
+      var _ = result().whenComplete((result, failure) -> ended.countDown());
+      if (waits() && !ended.await(WATCH_AFTER_MS, TimeUnit.MILLISECONDS)) {
+        onGone = ended::countDown;
+        first = watch.apply(this::gone);
+        if (!ended.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          ticket.endWait();
+        }
+      }
+      ended.await();
+    }
+
     private synchronized void waitsForLong() {
       if (!over.get()) {
-        later = longWatch == null ? null : longWatch.apply(this::gone);
-        maintenance.onPopPause(endWait);
-        if (over.get()) {
-          // Its client left meanwhile.
-          maintenance.forget(endWait);
-        }
+        later = longWatch.apply(this::gone);
       }
     }
 
@@ -185,13 +207,13 @@ public final class Pops implements AutoCloseable {
       if (!over.compareAndSet(false, true)) {
         return false;
       }
+      maintenance.forget(endWait);
       if (first != null) {
         first.close();
         synchronized (this) {
           if (later != null) {
             later.close();
           }
-          maintenance.forget(endWait);
         }
       }
       return true;

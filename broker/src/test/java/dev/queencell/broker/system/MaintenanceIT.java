@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** The two pauses, over HTTP. */
@@ -169,6 +171,18 @@ class MaintenanceIT {
         "Pop maintenance mode is OFF. Normal operation.",
         api.get(POP).json().get("message").stringValue());
     assertEquals(List.of("a"), WireClient.texts(ann.pop("q", "batch=10")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/queue/late.q?", "?namespace=late&"})
+  void aPopThatHasJustParkedGetsNothingThatIsPushedAfterThePause(String route) throws Exception {
+    var parked =
+        CompletableFuture.supplyAsync(
+            () -> ann.get("/api/v1/pop" + route + "wait=true&timeout=100000&autoAck=true"));
+    Await.until("the pop is parked", () -> engine.stats().parkedConsumers() == 1);
+    pause(POP, true);
+    ann.push("late.q", "p", "a");
+    assertEquals(204, parked.get().status());
   }
 
   @Test
