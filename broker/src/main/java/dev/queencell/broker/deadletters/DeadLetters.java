@@ -138,6 +138,10 @@ public final class DeadLetters {
   /** Deletes the dead letters of one message, of every group; returns how many. */
   int delete(UUID tenant, String partitionId, Slice transactionId) {
     var term = calls.term();
+    var id = PartitionId.parse(partitionId);
+    if (id == null || term.queues.find(id.queue()) == null) {
+      return 0;
+    }
     return inTurn(
         term, tenant, () -> remove(term, tenant, ofAddress(tenant, partitionId, transactionId)));
   }
