@@ -1,14 +1,11 @@
 package dev.queencell.loader.provision;
 
 import dev.queencell.client.ControlPlane;
+import dev.queencell.http.token.Sha256;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -104,7 +101,7 @@ public record Provisioner(
   /** Plain keys that are still accepted, with the cluster that each opens. */
   private Map<String, String> acceptedKeys(Map<Integer, BenchTenant> held) {
     var keyByHash = new HashMap<String, String>();
-    held.values().forEach(t -> keyByHash.put(sha256Hex(t.apiKey()), t.apiKey()));
+    held.values().forEach(t -> keyByHash.put(Sha256.hex(t.apiKey()), t.apiKey()));
     var hashes = new ArrayList<>(keyByHash.keySet());
     var accepted = new HashMap<String, String>();
     for (int from = 0; from < hashes.size(); from += ControlPlane.KEY_HASHES_MAX) {
@@ -114,14 +111,5 @@ public record Provisioner(
           .forEach((hash, cluster) -> accepted.put(keyByHash.get(hash), cluster));
     }
     return accepted;
-  }
-
-  private static String sha256Hex(String text) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
   }
 }

@@ -1,12 +1,10 @@
 package dev.queencell.state.control;
 
+import dev.queencell.http.token.Sha256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.zip.CRC32;
 
 /**
@@ -37,7 +35,7 @@ record KeyText(String text, String hash) {
             .putInt(checksum(prefix, random))
             .array();
     var text = prefix + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
-    return new KeyText(text, sha256(text));
+    return new KeyText(text, Sha256.hex(text));
   }
 
   static int checksum(String prefix, byte[] random) {
@@ -50,14 +48,5 @@ record KeyText(String text, String hash) {
   @Override
   public String toString() {
     return "KeyText[hidden]";
-  }
-
-  static String sha256(String text) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java runtime has SHA-256", e);
-    }
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.state.control;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
+import dev.queencell.http.token.Sha256;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
@@ -61,7 +62,7 @@ public final class Keys {
 
   /** What a key is known by: the lower-case hex SHA-256 of its text. */
   public static String hash(String text) {
-    return KeyText.sha256(text);
+    return Sha256.hex(text);
   }
 
   /**

@@ -1,11 +1,10 @@
 package dev.queencell.state.http;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.token.Sha256;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * Lets a call pass that carries the one right token in one header. Both sides are hashed first and
@@ -19,7 +18,7 @@ final class TokenGuard implements Handler {
 
   TokenGuard(String header, String token) {
     this.header = header;
-    this.wanted = digest(token);
+    this.wanted = Sha256.of(token);
   }
 
   /**
@@ -30,17 +29,9 @@ final class TokenGuard implements Handler {
   @Override
   public void handle(Context ctx) {
     var sent = ctx.req().getHeader(header);
-    if (sent == null || !MessageDigest.isEqual(digest(sent), wanted)) {
+    if (sent == null || !MessageDigest.isEqual(Sha256.of(sent), wanted)) {
       throw new HttpProblem(
           401, "the header %s is missing or wrong".formatted(header), "unauthorized");
-    }
-  }
-
-  private static byte[] digest(String token) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java runtime has SHA-256", e);
     }
   }
 }

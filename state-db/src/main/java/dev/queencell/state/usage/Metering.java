@@ -2,18 +2,16 @@ package dev.queencell.state.usage;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Tx;
+import dev.queencell.http.token.Sha256;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Takes in the edge's batches. A batch is one transaction that notes its id and adds its rows to
@@ -149,14 +147,6 @@ public final class Metering {
 
   /** Over the sorted rows, so that their order in a repetition doesn't matter. */
   private static String digest(List<Sample> samples) {
-    try {
-      var sha256 = MessageDigest.getInstance("SHA-256");
-      for (var sample : samples) {
-        sha256.update((sample + "\n").getBytes(StandardCharsets.UTF_8));
-      }
-      return HexFormat.of().formatHex(sha256.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java runtime has SHA-256", e);
-    }
+    return Sha256.hex(samples.stream().map(sample -> sample + "\n").collect(Collectors.joining()));
   }
 }
