@@ -26,7 +26,7 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
 
   static AckResult parse(byte[] body, int expected) {
     var counts = new Counts();
-    try (var parser = HttpExchange.JSON.createParser(body)) {
+    try (var parser = Json.MAPPER.createParser(body)) {
       var first = parser.nextToken();
       if (first == JsonToken.START_OBJECT) {
         counts.readRow(parser);

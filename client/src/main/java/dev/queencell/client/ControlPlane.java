@@ -82,8 +82,8 @@ public final class ControlPlane {
   }
 
   private JsonNode post(String path, Object request) {
-    var body = HttpExchange.JSON.writeValueAsBytes(request);
+    var body = Json.MAPPER.writeValueAsBytes(request);
     var answer = exchange.send("POST", path, headers, body, body.length, timeoutMs);
-    return HttpExchange.JSON.readTree(answer.body());
+    return Json.MAPPER.readTree(answer.body());
   }
 }

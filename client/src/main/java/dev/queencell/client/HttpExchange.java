@@ -32,7 +32,6 @@ import org.apache.hc.core5.pool.PoolReusePolicy;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * One request, one answer, over a pool of kept-alive connections; beside its {@link ConnectionPool}
@@ -45,7 +44,6 @@ import tools.jackson.databind.json.JsonMapper;
  * Thread-safe; blocks the calling thread, which should be a virtual one.
  */
 final class HttpExchange implements AutoCloseable {
-  static final JsonMapper JSON = JsonMapper.builder().build();
 
   /** The check costs a read with a 1 ms timeout, so busy connections must not pay for it. */
   private static final long VALIDATE_AFTER_IDLE_MS = 5_000;
@@ -206,7 +204,7 @@ final class HttpExchange implements AutoCloseable {
     var code = "";
     var error = "";
     try {
-      var node = JSON.readTree(answer.body());
+      var node = Json.MAPPER.readTree(answer.body());
       code = node.path("code").asString("").toLowerCase(Locale.ROOT);
       error = node.path("error").asString("");
     } catch (JacksonException e) {

@@ -41,7 +41,7 @@ public final class PopResult {
 
   static PopResult parse(byte[] body) {
     var result = new PopResult(body, new int[FIELDS * CAPACITY_MESSAGES], 0);
-    try (var parser = HttpExchange.JSON.createParser(body)) {
+    try (var parser = Json.MAPPER.createParser(body)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw BadAnswer.of("pop", "expected an object");
       }

@@ -93,7 +93,7 @@ public final class PoppedMessage {
     var body = result.body();
     for (int i = start; i < end; i++) {
       if (body[i] == '\\') {
-        return HttpExchange.JSON.readTree(body, start, end - start).asString();
+        return Json.MAPPER.readTree(body, start, end - start).asString();
       }
     }
     return new String(body, start + 1, end - start - 2, StandardCharsets.UTF_8);

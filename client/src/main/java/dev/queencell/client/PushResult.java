@@ -29,7 +29,7 @@ public final class PushResult {
   static PushResult parse(byte[] body, int expected) {
     var statuses = new PushStatus[expected];
     int count = 0;
-    try (var parser = HttpExchange.JSON.createParser(body)) {
+    try (var parser = Json.MAPPER.createParser(body)) {
       if (parser.nextToken() != JsonToken.START_ARRAY) {
         throw BadAnswer.of("push", "expected an array");
       }
@@ -75,7 +75,7 @@ public final class PushResult {
   public List<Item> items() {
     var items = new ArrayList<Item>(statuses.length);
     int index = 0;
-    for (var row : HttpExchange.JSON.readTree(body)) {
+    for (var row : Json.MAPPER.readTree(body)) {
       items.add(
           new Item(
               row.path("message_id").asString(""),

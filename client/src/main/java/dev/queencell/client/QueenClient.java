@@ -155,9 +155,9 @@ public final class QueenClient {
   }
 
   private JsonNode document(String method, String path, Object request) {
-    var body = request == null ? null : HttpExchange.JSON.writeValueAsBytes(request);
+    var body = request == null ? null : Json.MAPPER.writeValueAsBytes(request);
     var answer = call(method, path, body, body == null ? 0 : body.length, timeoutMs);
-    return HttpExchange.JSON.readTree(answer.body());
+    return Json.MAPPER.readTree(answer.body());
   }
 
   private HttpExchange.Answer call(

@@ -25,7 +25,7 @@ public record QueueInfo(
     var counts = node.has("totals") ? node.path("totals") : node.path("messages");
     var options = new java.util.LinkedHashMap<String, Object>();
     for (var option : node.path("options").properties()) {
-      options.put(option.getKey(), HttpExchange.JSON.treeToValue(option.getValue(), Object.class));
+      options.put(option.getKey(), Json.MAPPER.treeToValue(option.getValue(), Object.class));
     }
     return new QueueInfo(
         node.path("name").asString(""),

@@ -12,7 +12,7 @@ import tools.jackson.core.JacksonException;
 public record TransactionResult(boolean committed, String reason, String error) {
   static TransactionResult parse(byte[] body) {
     try {
-      var node = HttpExchange.JSON.readTree(body);
+      var node = Json.MAPPER.readTree(body);
       if (!node.path("success").isBoolean()) {
         throw BadAnswer.of("transaction", "expected a boolean under success");
       }
