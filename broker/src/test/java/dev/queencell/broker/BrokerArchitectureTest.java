@@ -1,15 +1,11 @@
 package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Which package may know which, and how many files may know each other in a circle. */
+/** Which package may know which. */
 class BrokerArchitectureTest {
   private static final String ROOT = "dev.queencell.broker";
 
@@ -64,9 +60,6 @@ class BrokerArchitectureTest {
               Map.entry("crypto", List.of()),
               Map.entry("auth", List.of())));
 
-  /** Files that know each other, directly or over others. */
-  private static final int CIRCLE_FILES_MAX = 8;
-
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
@@ -88,43 +81,6 @@ class BrokerArchitectureTest {
     assertEquals("", String.join("\n", against));
   }
 
-  @Test
-  void noCircleOfFilesIsLargerThanTheLargestToday() {
-    var files = new HashMap<String, Set<String>>();
-    for (var type : CLASSES) {
-      files
-          .computeIfAbsent(fileOf(type), key -> new HashSet<>())
-          .addAll(used(type).stream().map(BrokerArchitectureTest::fileOf).toList());
-    }
-    var reached =
-        files.keySet().stream().collect(Collectors.toMap(file -> file, file -> reach(files, file)));
-    var largest = new TreeSet<String>();
-    for (var file : files.keySet()) {
-      var circle = new TreeSet<String>();
-      for (var other : reached.get(file)) {
-        if (reached.get(other).contains(file)) {
-          circle.add(other);
-        }
-      }
-      largest = circle.size() > largest.size() ? circle : largest;
-    }
-    assertTrue(
-        largest.size() <= CIRCLE_FILES_MAX, "%d files: %s".formatted(largest.size(), largest));
-  }
-
-  /** All files that one leads to. */
-  private static Set<String> reach(Map<String, Set<String>> files, String from) {
-    var reached = new HashSet<String>();
-    var next = new ArrayDeque<>(files.get(from));
-    while (!next.isEmpty()) {
-      var file = next.remove();
-      if (reached.add(file)) {
-        next.addAll(files.get(file));
-      }
-    }
-    return reached;
-  }
-
   private static Set<JavaClass> used(JavaClass type) {
     return type.getDirectDependenciesFromSelf().stream()
         .map(dependency -> dependency.getTargetClass().getBaseComponentType())
@@ -134,9 +90,5 @@ class BrokerArchitectureTest {
 
   private static String packageOf(JavaClass type) {
     return type.getPackageName().substring(ROOT.length()).replaceFirst("^\\.", "");
-  }
-
-  private static String fileOf(JavaClass type) {
-    return type.getName().replaceFirst("\\$.*", "");
   }
 }

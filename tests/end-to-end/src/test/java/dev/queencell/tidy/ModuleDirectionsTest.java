@@ -2,14 +2,21 @@ package dev.queencell.tidy;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -30,6 +37,9 @@ class ModuleDirectionsTest {
           "proxy", List.of("http"),
           "loader", List.of("client", "http"),
           "measure", List.of("cell"));
+
+  /** Files that know each other, directly or over others. */
+  private static final int CIRCLE_FILES_MAX = 12;
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -59,5 +69,53 @@ class ModuleDirectionsTest {
     return DescribedPredicate.describe(
         "are in " + module,
         target -> (target.getPackageName() + ".").startsWith(ROOT + module + "."));
+  }
+
+  @Test
+  void noCircleOfFilesIsLargerThanADozen() {
+    var files = new HashMap<String, Set<String>>();
+    for (var type : CLASSES) {
+      files
+          .computeIfAbsent(fileOf(type), key -> new HashSet<>())
+          .addAll(used(type).stream().map(ModuleDirectionsTest::fileOf).toList());
+    }
+    var reached =
+        files.keySet().stream().collect(Collectors.toMap(file -> file, file -> reach(files, file)));
+    var largest = new TreeSet<String>();
+    for (var file : files.keySet()) {
+      var circle = new TreeSet<String>();
+      for (var other : reached.get(file)) {
+        if (reached.get(other).contains(file)) {
+          circle.add(other);
+        }
+      }
+      largest = circle.size() > largest.size() ? circle : largest;
+    }
+    assertTrue(
+        largest.size() <= CIRCLE_FILES_MAX, "%d files: %s".formatted(largest.size(), largest));
+  }
+
+  /** All files that one leads to. */
+  private static Set<String> reach(Map<String, Set<String>> files, String from) {
+    var reached = new HashSet<String>();
+    var next = new ArrayDeque<>(files.get(from));
+    while (!next.isEmpty()) {
+      var file = next.remove();
+      if (reached.add(file)) {
+        next.addAll(files.get(file));
+      }
+    }
+    return reached;
+  }
+
+  private static Set<JavaClass> used(JavaClass type) {
+    return type.getDirectDependenciesFromSelf().stream()
+        .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+        .filter(used -> used.getPackageName().startsWith(ROOT))
+        .collect(Collectors.toSet());
+  }
+
+  private static String fileOf(JavaClass type) {
+    return type.getName().replaceFirst("\\$.*", "");
   }
 }
