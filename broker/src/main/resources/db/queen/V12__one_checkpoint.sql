@@ -1,4 +1,4 @@
--- A broker of format 1 may have had several writers, and may have been killed before one of them wrote its first mark.
+-- An earlier broker may have had several writers, and may have been killed before one of them wrote its first mark.
 -- The marks go back to the oldest segment that its partition's row does not count, so that they cover all partitions.
 -- One step of the segments' primary key for each partition.
 SET LOCAL jit = off;

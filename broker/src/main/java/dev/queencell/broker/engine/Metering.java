@@ -24,7 +24,7 @@ public interface Metering {
   /**
    * The newest minute that was written.
    *
-   * @param ageSeconds since the end of the oldest of them; -1 when there is none
+   * @param ageSeconds since its end; -1 when there is none
    */
   record LastMinute(long ageSeconds, List<QueueMinute> queues) {}
 
@@ -41,8 +41,8 @@ public interface Metering {
   /**
    * How works of one kind came in and shared commits, since the start of the process.
    *
-   * @param waiting for their writer, now
-   * @param admitted taken up by their writer
+   * @param waiting for the writer, now
+   * @param admitted taken up by the writer
    * @param waitNanos what those waited in all
    * @param commits that carried at least one
    * @param requests that were carried

@@ -34,7 +34,8 @@ public final class Messages {
   }
 
   /**
-   * A call under way. The outcome comes on the writer's thread, so another one writes the reply.
+   * A call under way. The outcome comes on a thread that must not be held up: another one writes
+   * the reply.
    */
   record Call<T>(CompletableFuture<T> outcome, Function<T, Reply> reply) {
     Reply await() {

@@ -146,7 +146,7 @@ final class AckGroup {
     return Step.REFUSED;
   }
 
-  /** The queue that the partition's id names, if it is this tenant's and on the writer; or null. */
+  /** The queue that the partition's id names, if it is this tenant's; or null. */
   Queue queue(Writer writer) {
     var queue = writer.queues.find(partitionId.queue());
     return queue == null || !queue.key.tenant().equals(tenant) ? null : queue;

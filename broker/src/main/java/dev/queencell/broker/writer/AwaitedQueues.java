@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Queues of the writer that are only popped from: nothing was pushed to them or configured yet.
- * They hold the groups of consumers that have come first, so that these miss nothing; for everybody
- * else there is no such queue. A tenant has a bounded number of them: the oldest one at which
- * nobody waits makes room. Used by the writer's thread.
+ * Queues that are only popped from: nothing was pushed to them or configured yet. They hold the
+ * groups of consumers that have come first, so that these miss nothing; for everybody else there is
+ * no such queue. A tenant has a bounded number of them: the oldest one at which nobody waits makes
+ * room. Used by the writer's thread.
  */
 public final class AwaitedQueues {
   private final Map<UUID, Map<String, Queue>> byTenant = new HashMap<>();

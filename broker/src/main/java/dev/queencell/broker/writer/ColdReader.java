@@ -46,7 +46,7 @@ public final class ColdReader {
   private volatile Connection connection;
 
   /**
-   * The reader of the writer.
+   * Makes the reader; its thread and session start with the first read.
    *
    * @param opener opens its session when it is first needed
    * @param failed ends the term

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * What waits for the writer. Tenants take turns: each gather takes a share of every tenant's queue
  * in rotation, so that one tenant's flood can't starve another's acknowledgement; within a tenant
- * order is kept. Thread-safe for many producers and the the writer's thread.
+ * order is kept. Thread-safe for many producers and the writer's thread.
  *
  * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
  */

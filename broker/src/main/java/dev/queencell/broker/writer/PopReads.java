@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The pops of the writer that wait for reads, so that they are not answered with less than they
- * asked for while there is more: a pop that meets partitions whose next segments are not in memory
- * takes nothing until they are, then all of it at once. Bounded by rounds of reading and by the
- * pop's own time; after that it takes what is there. Used by the writer's thread.
+ * The pops that wait for reads, so that they are not answered with less than they asked for while
+ * there is more: a pop that meets partitions whose next segments are not in memory takes nothing
+ * until they are, then all of it at once. Bounded by rounds of reading and by the pop's own time;
+ * after that it takes what is there. Used by the writer's thread.
  */
 final class PopReads {
   /** A pop has partitions read for it so many times. */
