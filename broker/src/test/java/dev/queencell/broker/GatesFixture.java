@@ -12,6 +12,8 @@ import dev.queencell.broker.spool.Spool;
 import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.testsupport.Await;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 
 /** Gates of an API under test: open, without a spool and without a key unless told otherwise. */
 public final class GatesFixture implements AutoCloseable {
@@ -67,17 +69,20 @@ public final class GatesFixture implements AutoCloseable {
   }
 
   private static final class Remembered implements Switches {
-    private State state = new State(false, false);
+    private final Set<Kind> paused = new HashSet<>();
 
     @Override
-    public synchronized State read() {
-      return state;
+    public synchronized Set<Kind> read() {
+      return Set.copyOf(paused);
     }
 
     @Override
     public synchronized void write(Kind kind, boolean enabled) {
-      state =
-          kind == Kind.PUSH ? new State(enabled, state.pop()) : new State(state.push(), enabled);
+      if (enabled) {
+        paused.add(kind);
+      } else {
+        paused.remove(kind);
+      }
     }
 
     @Override

@@ -5,6 +5,8 @@ import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.EnumSet;
+import java.util.Set;
 
 /** The switches in the table {@code queen.maintenance}, over one session that is kept. */
 public final class DatabaseSwitches implements Switches {
@@ -20,10 +22,12 @@ public final class DatabaseSwitches implements Switches {
   }
 
   @Override
-  public State read() throws SQLException {
+  public Set<Kind> read() throws SQLException {
     try {
       var enabled = new Tx(session(), SQL).list("read_switches", row -> row.getString(1));
-      return new State(enabled.contains(Kind.PUSH.rowName), enabled.contains(Kind.POP.rowName));
+      var paused = EnumSet.allOf(Kind.class);
+      paused.removeIf(kind -> !enabled.contains(kind.rowName()));
+      return paused;
     } catch (SQLException e) {
       close();
       throw e;
@@ -33,7 +37,7 @@ public final class DatabaseSwitches implements Switches {
   @Override
   public void write(Kind kind, boolean enabled) throws SQLException {
     try {
-      new Tx(session(), SQL).change("write_switch", enabled, kind.rowName);
+      new Tx(session(), SQL).change("write_switch", enabled, kind.rowName());
     } catch (SQLException e) {
       close();
       throw e;

@@ -1,7 +1,6 @@
 package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.maintenance.Switches.Kind;
-import dev.queencell.broker.maintenance.Switches.State;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +30,7 @@ public final class Maintenance implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Set<Runnable> popPauseListeners = ConcurrentHashMap.newKeySet();
   private final Thread reader;
-  private volatile State state;
+  private volatile Set<Kind> state;
 
   /** Starts to follow the switches. */
   public Maintenance(Switches switches) {
@@ -63,16 +62,13 @@ public final class Maintenance implements AutoCloseable {
     }
   }
 
-  private void become(State now) {
+  private void become(Set<Kind> now) {
     var before = state;
     state = now;
     if (before != null && !before.equals(now)) {
-      LOG.info(
-          "pushes {}, pops {}",
-          now.push() ? "go to the spool" : "are served",
-          now.pop() ? "get nothing" : "are served");
+      LOG.info("paused: {}", now.isEmpty() ? "nothing" : now);
     }
-    if (now.pop() && (before == null || !before.pop())) {
+    if (now.contains(Kind.POP) && (before == null || !before.contains(Kind.POP))) {
       popPauseListeners.forEach(Runnable::run);
     }
   }
@@ -85,19 +81,23 @@ public final class Maintenance implements AutoCloseable {
   /** Whether pushes go to the spool, and what is spooled stays there. */
   public boolean pushPaused() {
     var now = state;
-    return now == null || now.push();
+    return now == null || now.contains(Kind.PUSH);
   }
 
   /** Whether pops are answered with nothing. */
   public boolean popPaused() {
-    var now = state;
-    return now != null && now.pop();
+    return paused(Kind.POP);
   }
 
   /** Whether an operator has paused pushes, as far as is known. */
   public boolean pushSwitch() {
+    return paused(Kind.PUSH);
+  }
+
+  /** Whether an operator has paused a kind of call, as far as is known. */
+  public boolean paused(Kind kind) {
     var now = state;
-    return now != null && now.push();
+    return now != null && now.contains(kind);
   }
 
   /**

@@ -1,15 +1,16 @@
 package dev.queencell.broker.maintenance;
 
 import java.sql.SQLException;
+import java.util.Locale;
+import java.util.Set;
 
 /** Where the switches are kept, for all brokers of a database. Used by one thread at a time. */
 public interface Switches extends AutoCloseable {
-  /** Both of them. */
-  record State(boolean push, boolean pop) {}
 
-  State read() throws SQLException;
+  /** The switches that are on. */
+  Set<Kind> read() throws SQLException;
 
-  /** Changes one of them, durably. */
+  /** Changes one switch, durably. */
   void write(Kind kind, boolean enabled) throws SQLException;
 
   @Override
@@ -17,13 +18,17 @@ public interface Switches extends AutoCloseable {
 
   /** What can be paused. */
   enum Kind {
-    PUSH("push"),
-    POP("pop");
+    PUSH,
+    POP,
+    KV,
+    TIMERS_SCHEDULE,
+    TIMERS_FIRE,
+    STREAMS,
+    EPHEMERAL,
+    FETCH;
 
-    final String rowName;
-
-    Kind(String rowName) {
-      this.rowName = rowName;
+    String rowName() {
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 }

@@ -1,2 +1,2 @@
--- The switches that are on, of two rows.
+-- The switches that are on, of a few rows.
 SELECT name FROM queen.maintenance WHERE enabled

@@ -1,4 +1,3 @@
 -- One row by its primary key; locks that row only.
-UPDATE queen.maintenance
-SET enabled = ?, changed_at = now()
-WHERE name = ?
+INSERT INTO queen.maintenance (enabled, name) VALUES (?, ?)
+ON CONFLICT (name) DO UPDATE SET enabled = excluded.enabled, changed_at = now()

@@ -3,13 +3,14 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.http.sql.Statements;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A start finds the segments behind the checkpoint, whichever marks a killed broker has left. */
 @Timeout(120)
@@ -19,16 +20,17 @@ class CheckpointIT {
   private static final String NO_MARK = "DELETE FROM queen.checkpoints";
   private static final String AN_OLDER_MARK_OF_A_SECOND_WRITER =
       "INSERT INTO queen.checkpoints SELECT 1, min(created_at_micros) FROM queen.segments";
-  private static final String FORMAT_1_WITH_A_WRITER_THAT_LEFT_NO_MARK =
-      "DELETE FROM queen.flyway_schema_history WHERE version = '12'";
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
+  static List<String> marks() {
+    return List.of(
         NO_MARK,
         AN_OLDER_MARK_OF_A_SECOND_WRITER,
-        FORMAT_1_WITH_A_WRITER_THAT_LEFT_NO_MARK
-      })
+        // Format 1 with a writer that left no mark, as the upgrade leaves it.
+        "SET search_path = queen; " + new Statements("/db/queen/").named("V12__one_checkpoint"));
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("marks")
   void nothingIsLostAndOneMarkCoversAllAfterwards(String marks) throws Exception {
     DATABASE.reset();
     try (var cell = new EngineFixture(DATABASE, 1 << 20)) {
