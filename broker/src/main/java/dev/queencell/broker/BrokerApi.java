@@ -5,6 +5,7 @@ import dev.queencell.broker.browse.MessageBrowser;
 import dev.queencell.broker.deadletters.DeadLetterRoutes;
 import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.fetch.FetchRoutes;
 import dev.queencell.broker.groups.GroupRoutes;
 import dev.queencell.broker.groups.Groups;
 import dev.queencell.broker.history.Analytics;
@@ -103,6 +104,9 @@ public final class BrokerApi implements AutoCloseable {
                   .register(routes);
               new BrowseRoutes(new MessageBrowser(calls), tenancy, gates.cipher()).register(routes);
               new TraceRoutes(new Traces(calls), tenancy, bodies).register(routes);
+              metrics
+                  .measured(new FetchRoutes(calls, tenancy, bodies, gates.cipher()))
+                  .register(routes);
               new GroupRoutes(engine, new Groups(calls), tenancy, bodies).register(routes);
               new OverviewRoutes(engine, analytics, tenancy).register(routes);
               new AnalyticsRoutes(analytics, tenancy).register(routes);

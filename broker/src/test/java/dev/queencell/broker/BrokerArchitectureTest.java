@@ -52,6 +52,9 @@ class BrokerArchitectureTest {
                       "store")),
               Map.entry("traces", List.of("http", "json", "writer", "journal", "engine", "store")),
               Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "store")),
+              Map.entry(
+                  "fetch",
+                  List.of("http", "json", "writer", "maintenance", "journal", "crypto", "store")),
               Map.entry("history", List.of("http", "json", "writer", "engine", "store")),
               Map.entry(
                   "system", List.of("http", "json", "spool", "maintenance", "engine", "store")),

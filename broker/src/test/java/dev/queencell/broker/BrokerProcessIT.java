@@ -134,14 +134,23 @@ class BrokerProcessIT {
     }
   }
 
+  /** A broker with tenants, on a free port. */
+  static JavaProcess startOn(TestDatabase database) throws IOException {
+    return start(database, freePort());
+  }
+
   private static JavaProcess start(int port) {
+    return start(DATABASE, port);
+  }
+
+  private static JavaProcess start(TestDatabase database, int port) {
     return JavaProcess.ofClass(MAIN)
         .env("PORT", Integer.toString(port))
-        .env("PG_HOST", DATABASE.host())
-        .env("PG_PORT", Integer.toString(DATABASE.port()))
-        .env("PG_USER", DATABASE.user())
-        .env("PG_PASSWORD", DATABASE.password())
-        .env("PG_DB", DATABASE.database())
+        .env("PG_HOST", database.host())
+        .env("PG_PORT", Integer.toString(database.port()))
+        .env("PG_USER", database.user())
+        .env("PG_PASSWORD", database.password())
+        .env("PG_DB", database.database())
         .env("QUEENCELL_LANES", "1")
         .env("QUEEN_TENANCY_HEADER", "true")
         .env("QUEEN_KV_TRUSTED_PROXY", "true")

@@ -103,8 +103,6 @@ class OpenApiTest {
             "GET /api/v1/ephemeral/queues",
             "GET /api/v1/ephemeral/queues/q/depth",
             "DELETE /api/v1/ephemeral/queue/q",
-            "POST /api/v1/fetch",
-            "POST /api/v1/partitions/changed",
             "POST /streams/v1/queries",
             "POST /streams/v1/state/get",
             "POST /streams/v1/cycle",

@@ -64,7 +64,11 @@ public final class OwnerForward {
 
   /** Asked twice, they do what they do once; as does every request that is no POST. */
   private static final Pattern HARMLESS =
-      Pattern.compile("/api/v1/(ack|ack/batch|configure|lease/[^/]+/extend)");
+      Pattern.compile(
+          "/api/v1/(ack|ack/batch|configure|fetch|partitions/changed|lease/[^/]+/extend)");
+
+  /** A fetch names its wait in its body: the owner may take the longest one. */
+  private static final long FETCH_WAIT_MS_MAX = 30_000;
 
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
 
@@ -225,13 +229,14 @@ public final class OwnerForward {
 
     private HttpRequest request(String ownerUrl) {
       long leftMs = Math.max(1, leftMs());
+      long answerMs = ctx.path().equals("/api/v1/fetch") ? FETCH_WAIT_MS_MAX : leftMs;
       var target = escaped(ctx.req().getRequestURI());
       if (query != null) {
         target += "?" + escaped(waits ? withTimeout(leftMs) : query);
       }
       var request =
           HttpRequest.newBuilder(URI.create(ownerUrl + target))
-              .timeout(Duration.ofMillis(leftMs + MARGIN_MS))
+              .timeout(Duration.ofMillis(answerMs + MARGIN_MS))
               .header(FORWARDED, "true")
               .method(
                   ctx.req().getMethod(),

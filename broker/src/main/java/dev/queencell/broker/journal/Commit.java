@@ -11,6 +11,8 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -20,6 +22,7 @@ import java.util.UUID;
  * per cursor and one segment per partition. Filled and used by one thread.
  */
 public final class Commit {
+  final List<Change> changes = new ArrayList<>();
   final List<QueueRow> queues = new ArrayList<>();
   final List<PartitionRow> partitions = new ArrayList<>();
   final List<GroupRow> groups = new ArrayList<>();
@@ -38,6 +41,15 @@ public final class Commit {
   CellMinuteRow cellMinute;
   long checkpointMicros;
   private long segmentBytes;
+
+  /** A rare statement of a subject on a table of its own. Running it twice does no harm. */
+  public interface Change {
+    void write(Connection session) throws SQLException;
+  }
+
+  public void change(Change change) {
+    changes.add(change);
+  }
 
   /** A line of the checkpoint. */
   record PartitionContents(long partitionId, Contents contents) {}
@@ -125,6 +137,7 @@ public final class Commit {
   /** Nothing in it but rows of the hot path. */
   boolean isPlain() {
     return queues.isEmpty()
+        && changes.isEmpty()
         && groups.isEmpty()
         && deadLetters.isEmpty()
         && deadLettersGone.isEmpty()

@@ -161,6 +161,9 @@ public final class Journal implements AutoCloseable {
   }
 
   private void writeParts(Commit commit) throws SQLException {
+    for (var change : commit.changes) {
+      change.write(connection);
+    }
     // A name may be another's in the same commit: what had it goes first.
     if (!commit.deletedQueues.isEmpty()) {
       run("delete_queues", s -> arrays.bindIds(s, commit.deletedQueues));

@@ -7,7 +7,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reads stored segments and what belongs to them, always by primary key range and never more than
@@ -40,9 +42,33 @@ public final class SegmentReader {
    */
   public List<Segment> forward(
       Source source, long from, long to, int segmentsMax, long packedBytesMax) throws SQLException {
+    return forward(source, from, to, segmentsMax, packedBytesMax, SegmentReader::segment);
+  }
+
+  /** The same, up to the segment whose unpacked frames reach {@code bytesMax} in all. */
+  public List<Segment> forwardUnpacked(
+      Source source, long from, long to, int segmentsMax, long bytesMax) throws SQLException {
+    var bytes = new AtomicLong();
+    Tx.Row<Segment> wanted =
+        row -> {
+          if (bytes.get() >= bytesMax) {
+            return null;
+          }
+          var segment = segment(row);
+          bytes.addAndGet(segment.frames().length);
+          return segment;
+        };
+    return forward(source, from, to, segmentsMax, bytesMax, wanted).stream()
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private List<Segment> forward(
+      Source source, long from, long to, int segmentsMax, long packedBytesMax, Tx.Row<Segment> row)
+      throws SQLException {
     return tx.list(
         "read_segments",
-        SegmentReader::segment,
+        row,
         source.partitionId(),
         source.bucketMax(),
         source.partitionId(),

@@ -16,6 +16,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.JvmAllocation;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -76,6 +77,12 @@ public final class MetricsPages {
     counter("queencell.http.redirects", "Requests sent to the owner", http.redirects::sum);
     counter("queencell.http.unavailable", "Requests refused for now", http.unavailable::sum);
     gauge("queencell.http.body.budget.free.bytes", "Free request budget", bodies::freeBytes);
+  }
+
+  /** Adds the meters of a subject that counts for itself. */
+  public <T extends MeterBinder> T measured(T subject) {
+    subject.bindTo(registry);
+    return subject;
   }
 
   /** The JSON page. Rates are 0 by contract: whoever wants one takes two pages. */

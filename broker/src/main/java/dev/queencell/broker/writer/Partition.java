@@ -135,8 +135,13 @@ public final class Partition {
     queue.deadLetters.addAndGet(more);
   }
 
+  /** The offset behind its sealed segments: messages of an open segment are not counted. */
+  public long sealedEnd() {
+    return open == null ? nextOffset : Math.max(firstOffset, open.base);
+  }
+
   /** Where its segments are. */
-  Source source() {
+  public Source source() {
     return new Source(id, queue.bucketMax);
   }
 

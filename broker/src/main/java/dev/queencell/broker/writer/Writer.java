@@ -35,6 +35,7 @@ public final class Writer {
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
   public final Inbox inbox;
+  public final AppendWatch appends = new AppendWatch();
 
   public final TermQueues queues;
 
@@ -111,6 +112,7 @@ public final class Writer {
       }
       stopInOrder();
     } finally {
+      appends.wakeAll();
       codec.close();
     }
   }
@@ -207,6 +209,7 @@ public final class Writer {
       commit.checkpointDue(partition);
       retention.watch(partition);
       delivery.appended(partition);
+      appends.appended(partition);
     }
     opened.clear();
   }
@@ -267,6 +270,7 @@ public final class Writer {
     commit.drop(queue);
     dedup.drop(queue);
     cache.drop(queue);
+    appends.drop(queue);
     retention.drop(queue);
     directory.remove(queue);
   }

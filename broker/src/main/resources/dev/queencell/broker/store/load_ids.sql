@@ -6,6 +6,7 @@ SELECT greatest((SELECT coalesce(max(id), 0) FROM queen.queues),
   greatest((SELECT coalesce(max(id), 0) FROM queen.groups),
     (SELECT coalesce(max(group_id), 0) FROM queen.group_reclaims)) AS group_id,
   greatest(
+    (SELECT told_micros FROM queen.safe_time),
     (SELECT coalesce(max(created_at_micros), 0) FROM queen.checkpoints),
     (SELECT coalesce(max(created_at_micros), 0) FROM queen.segments
       WHERE created_at_micros >= coalesce((SELECT max(created_at_micros) FROM queen.checkpoints), 0)))

@@ -1,0 +1,181 @@
+package dev.queencell.broker.fetch;
+
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.writer.Partition;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Json;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Lists the partitions of queues, by name or by their last write, and tells the safe time.
+ *
+ * <p>The safe time is one microsecond below the time of the open commit. That commit stores it, and
+ * every later owner starts its clock above the stored time, whatever its wall clock says. The lists
+ * are made afterwards, so they hold every write up to the safe time. Thread-safe.
+ */
+final class ChangedPartitions {
+  private static final Statements SQL = Statements.beside(ChangedPartitions.class);
+  private static final int ENTRIES_MAX = 64;
+  private static final int PAGE_MAX = 1_000;
+
+  /** In place of a time: all partitions, by name. */
+  private static final long BY_NAME = -1;
+
+  private final WriterCalls calls;
+
+  ChangedPartitions(WriterCalls calls) {
+    this.calls = calls;
+  }
+
+  private record Entry(String queue, long sinceMicros, String after, int limit) {
+    static Entry read(Fields entry) {
+      var text = entry.text("since");
+      var since = text == null ? Instant.EPOCH : Times.parse(text);
+      if (since == null) {
+        throw entry.bad("since", "a time such as 2026-01-31T12:00:00Z");
+      }
+      long micros =
+          Math.max(0, TimeUnit.MICROSECONDS.convert(Duration.between(Instant.EPOCH, since)));
+      return new Entry(
+          entry.queue(),
+          text == null ? BY_NAME : micros,
+          entry.text("after"),
+          entry.clamped("limit", PAGE_MAX, 1, PAGE_MAX));
+    }
+  }
+
+  /** A place in a list; as a text, the cursor of a page. */
+  private record Place(long micros, String name) implements Comparable<Place> {
+    @Override
+    public int compareTo(Place other) {
+      return micros == other.micros
+          ? name.compareTo(other.name)
+          : Long.compare(micros, other.micros);
+    }
+
+    String cursor() {
+      return Base64.getUrlEncoder()
+          .encodeToString((micros + ":" + name).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** The place that an entry starts behind; null for a cursor of no such list. */
+    static Place before(Entry entry) {
+      if (entry.after() == null) {
+        return new Place(Long.MIN_VALUE, "");
+      }
+      try {
+        var parts =
+            new String(Base64.getUrlDecoder().decode(entry.after()), StandardCharsets.UTF_8)
+                .split(":", 2);
+        long micros = Long.parseLong(parts[0]);
+        boolean fits = parts.length == 2 && (micros == BY_NAME) == (entry.sinceMicros() == BY_NAME);
+        return fits ? new Place(micros, parts[1]) : null;
+      } catch (IllegalArgumentException e) {
+        return null;
+      }
+    }
+  }
+
+  private record Row(Place place, UUID id, long lastOffset, long logStart, long writtenMicros) {}
+
+  /**
+   * Answers a request.
+   *
+   * @param rowsMax of all entries together; beyond it, a page has one row
+   */
+  ObjectNode answer(UUID tenant, Fields body, int rowsMax) {
+    var entries = body.entries(ENTRIES_MAX).stream().map(Entry::read).toList();
+    long safeMicros = calls.onWriter(tenant, ChangedPartitions::tellSafeTime);
+    var answer = Json.object().put("safeTime", time(safeMicros)).put("safeTimeDegraded", false);
+    var pages = answer.putArray("entries");
+    int rowsLeft = rowsMax;
+    for (var entry : entries) {
+      var page = page(tenant, entry, Math.clamp(rowsLeft, 1, entry.limit()));
+      rowsLeft -= page.get("partitions").size();
+      pages.add(page);
+    }
+    return answer;
+  }
+
+  private static long tellSafeTime(Writer writer) {
+    long micros = writer.commit.createdAtMicros() - 1;
+    writer.commit.rows().change(session -> new Tx(session, SQL).change("tell_safe_time", micros));
+    return micros;
+  }
+
+  private ObjectNode page(UUID tenant, Entry entry, int limit) {
+    var page = Json.object().put("queue", entry.queue()).putNull("next");
+    var partitions = page.putArray("partitions");
+    var after = Place.before(entry);
+    if (after == null) {
+      return page.put("error", "BAD_CURSOR");
+    }
+    var found =
+        calls.onWriter(
+            tenant,
+            writer ->
+                Optional.ofNullable(writer.directory.find(tenant, entry.queue()))
+                    .map(
+                        queue ->
+                            first(
+                                queue.partitions.values(), entry.sinceMicros(), after, limit + 1)));
+    if (found.isEmpty()) {
+      return page.put("error", LogView.UNKNOWN);
+    }
+    var rows = found.get();
+    for (var row : rows.subList(0, Math.min(limit, rows.size()))) {
+      partitions
+          .addObject()
+          .put("name", row.place().name())
+          .put("id", row.id().toString())
+          .put("lastOffset", row.lastOffset())
+          .put("logStart", row.logStart())
+          .put("lastWriteAt", time(row.writtenMicros()));
+    }
+    return rows.size() > limit ? page.put("next", rows.get(limit - 1).place().cursor()) : page;
+  }
+
+  /** One pass over the partitions: an index by time would cost every push. */
+  private static List<Row> first(
+      Collection<Partition> partitions, long sinceMicros, Place after, int count) {
+    var rows = new TreeMap<Place, Row>();
+    for (var partition : partitions) {
+      long written = Math.max(partition.createdAtMicros, partition.newestAtMicros);
+      var place = new Place(sinceMicros == BY_NAME ? BY_NAME : written, partition.name);
+      if (written >= sinceMicros
+          && place.compareTo(after) > 0
+          && (rows.size() < count || place.compareTo(rows.lastKey()) < 0)) {
+        rows.put(
+            place,
+            new Row(
+                place,
+                partition.uuid(),
+                partition.sealedEnd() - 1,
+                partition.firstOffset,
+                written));
+        if (rows.size() > count) {
+          rows.pollLastEntry();
+        }
+      }
+    }
+    return List.copyOf(rows.values());
+  }
+
+  private static String time(long micros) {
+    return Times.text(Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
+  }
+}

@@ -1,0 +1,127 @@
+package dev.queencell.broker.fetch;
+
+import static dev.queencell.broker.json.JsonOut.ascii;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterCalls;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Writes the answer of a fetch, and reads the segments that the tail cache lacks. The records of an
+ * entry begin at its offset and have no gap. An entry ends behind a segment; a full answer ends
+ * behind any record, and has at least one. Used by the request's thread.
+ */
+final class FetchAnswer {
+  private static final int COLD_SEGMENTS_MAX = 4_096;
+  private static final byte[] OFFSET = ascii("{\"offset\":");
+  private static final byte[] TRANSACTION_ID = ascii(",\"transactionId\":");
+  private static final byte[] PAYLOAD = ascii(",\"payload\":");
+  private static final byte[] TS = ascii(",\"ts\":");
+
+  private final JsonOut out = new JsonOut(4_096);
+  private final WriterCalls calls;
+  private final PayloadCipher cipher;
+  private final UUID tenant;
+  private long bytesLeft;
+  private int records;
+
+  /** Of the entry that is being written: its next offset, and the frames that it may still take. */
+  private long next;
+
+  private long entryBytesLeft;
+
+  FetchAnswer(WriterCalls calls, PayloadCipher cipher, UUID tenant, long bytesMax) {
+    this.calls = calls;
+    this.cipher = cipher;
+    this.tenant = tenant;
+    this.bytesLeft = bytesMax;
+  }
+
+  JsonOut write(List<LogView> views) {
+    out.raw(ascii("{\"entries\":["));
+    for (var view : views) {
+      separate();
+      out.raw(ascii("{\"queue\":")).string(view.entry().queue());
+      out.raw(ascii(",\"partition\":")).string(view.entry().partition());
+      out.raw(ascii(",\"records\":["));
+      var bounds = view.error() == null ? writeRecords(view) : view;
+      out.raw(ascii("],\"highWatermark\":")).number(bounds.end());
+      out.raw(ascii(",\"logStartOffset\":")).number(bounds.start());
+      if (bounds.error() != null) {
+        out.raw(ascii(",\"error\":")).string(bounds.error());
+      }
+      out.raw('}');
+    }
+    return out.raw(']').raw('}');
+  }
+
+  int records() {
+    return records;
+  }
+
+  /** Returns the view whose bounds are to be told. */
+  private LogView writeRecords(LogView view) {
+    next = view.entry().offset();
+    entryBytesLeft = view.entry().bytesMax();
+    view.cached().forEach(this::writeSegment);
+    long wantedBytes = Math.min(entryBytesLeft, bytesLeft);
+    if (next >= view.end() || wantedBytes <= 0) {
+      return view;
+    }
+    calls
+        .read(
+            session ->
+                new SegmentReader(session)
+                    .forwardUnpacked(
+                        view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
+        .forEach(this::writeSegment);
+    if (next > view.entry().offset()) {
+      return view;
+    }
+    // Retention or a deletion took the rows after the writer had looked.
+    var boundsOnly = new FetchRequest(List.of(view.entry()), 0, 0);
+    return calls
+        .onWriter(tenant, writer -> LogView.of(writer, tenant, boundsOnly, null))
+        .getFirst();
+  }
+
+  private void writeSegment(Segment segment) {
+    if (next < segment.base() || next >= segment.end()) {
+      return;
+    }
+    entryBytesLeft -= segment.frames().length;
+    var frame = new Frames.Reader(segment.frames());
+    frame.skip((int) (next - segment.base()));
+    while (bytesLeft > 0 && frame.next()) {
+      int before = out.size();
+      separate();
+      out.raw(OFFSET).number(next++).raw(TRANSACTION_ID).string(frame.transactionId()).raw(PAYLOAD);
+      writePayload(frame);
+      out.raw(TS).time(segment.createdAtMicros()).raw('}');
+      bytesLeft -= out.size() - before;
+      records++;
+    }
+  }
+
+  private void writePayload(Frames.Reader frame) {
+    var opened = cipher.open(frame.array(), frame.payloadOffset(), frame.payloadLength());
+    var payload = opened == null ? frame.payload() : Slice.of(opened);
+    if (payload.length() == 0) {
+      out.raw(ascii("null"));
+    } else {
+      out.raw(payload.array(), payload.offset(), payload.length());
+    }
+  }
+
+  private void separate() {
+    if (out.buffer()[out.size() - 1] != '[') {
+      out.raw(',');
+    }
+  }
+}

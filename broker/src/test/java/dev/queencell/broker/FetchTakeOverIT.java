@@ -1,0 +1,119 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.DocumentedClient.each;
+import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Reading by offset through a standby, while the owner is killed. */
+@Timeout(300)
+class FetchTakeOverIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String PUSH = "{'items':[{'queue':'q','payload':1}]}";
+
+  private final ApiFixture document = new ApiFixture(new FixtureEngine(), true);
+  private final DocumentedClient neighbour = new DocumentedClient(document);
+
+  /** The safe time that was told last, and the offset behind all that was read after it. */
+  private String safeTime = "";
+
+  private long next;
+
+  @AfterEach
+  void close() {
+    document.close();
+  }
+
+  @Test
+  void noMessageAppearsAtOrBelowASafeTimeThatWasTold() throws Exception {
+    // The owner's clock runs a day ahead of the standby's.
+    ApiFixture.engineOn(DATABASE).close();
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      statement.execute(
+          "UPDATE queen.safe_time SET told_micros = (extract(epoch FROM now()) + 86400) * 1e6");
+    }
+    try (var owner = BrokerProcessIT.startOn(DATABASE)) {
+      var direct = new DocumentedClient(document).at(owner.awaitReady());
+      try (var standby = BrokerProcessIT.startOn(DATABASE)) {
+        var client = direct.at(standby.awaitReady());
+        neighbour.at(direct.broker()).post("push", PUSH.replace("1", "'theirs'"));
+        readBesidePushes(client);
+        var waiting = meanwhile(() -> client.post("fetch", fetch(next, 30_000)));
+        direct.awaitMetric("queencell_fetch_waiting", 1);
+        readOn(client);
+        assertEquals(Instant.parse(safeTime), storedSafeTime());
+        assertTrue(Instant.parse(safeTime).isAfter(Instant.now().plusSeconds(80_000)));
+
+        owner.kill9();
+
+        client.awaitMetric("queencell_fetch_waiting", 1);
+        readBesidePushes(client);
+        assertEquals(40, waiting.join().at("/entries/0/records/0/offset").asInt());
+        assertEquals(80, next);
+        assertEquals(
+            "theirs",
+            each(
+                neighbour.at(client.broker()).post("fetch", fetch(0, 0)).at("/entries/0/records"),
+                "payload"));
+      }
+    }
+  }
+
+  private static Instant storedSafeTime() throws SQLException {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement();
+        var row = statement.executeQuery("SELECT told_micros FROM queen.safe_time")) {
+      row.next();
+      return Instant.EPOCH.plus(row.getLong(1), ChronoUnit.MICROS);
+    }
+  }
+
+  private void readBesidePushes(DocumentedClient client) {
+    long end = next + 40;
+    var producers =
+        Stream.generate(
+                () ->
+                    meanwhile(
+                        () -> Stream.generate(() -> client.post("push", PUSH)).limit(10).toList()))
+            .limit(4)
+            .toList();
+    Await.until(
+        "everything is read",
+        Duration.ofMinutes(2),
+        () -> {
+          readOn(client);
+          return next == end;
+        });
+    producers.forEach(CompletableFuture::join);
+  }
+
+  private void readOn(DocumentedClient client) {
+    var told = client.post("partitions/changed", "{'entries':[]}").get("safeTime").asString();
+    assertTrue(told.compareTo(safeTime) >= 0, told + " after " + safeTime);
+    for (var record : client.post("fetch", fetch(next, 0)).at("/entries/0/records")) {
+      assertEquals(next++, record.get("offset").asLong());
+      assertTrue(
+          record.get("ts").asString().compareTo(safeTime) > 0, record + " after " + safeTime);
+    }
+    safeTime = told;
+  }
+
+  private static String fetch(long offset, int waitMs) {
+    return "{'maxWaitMs':%d,'entries':[{'queue':'q','offset':%d}]}".formatted(waitMs, offset);
+  }
+}
