@@ -48,6 +48,7 @@ final class TenantState implements AutoCloseable {
             .env("QUEENCELL_ADMIN_TOKEN", ADMIN_TOKEN)
             .env("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN)
             .env("QUEEN_PROXY_JWT_SECRET", "a secret of the test that is long enough for HS256")
+            .env("QUEEN_PROXY_OPERATOR_ENABLED", "true")
             .env("PXDB_HOST", database.host())
             .env("PXDB_PORT", Integer.toString(database.port()))
             .env("PXDB_USER", database.user())
@@ -95,6 +96,14 @@ final class TenantState implements AutoCloseable {
     var body = Json.object().put("tenant_slug", tenant.slug());
     body.put("plan", "bench").put("admin_email", email).put("password", password);
     call("POST", "/api/cp/bootstrap", body.toString());
+  }
+
+  /** The cell's first operator, or a new password for that account. */
+  void operator(String email, String password) {
+    call(
+        "PUT",
+        "/api/cp/operators/first",
+        Json.object().put("email", email).put("password", password).toString());
   }
 
   /** One more key of a tenant. */

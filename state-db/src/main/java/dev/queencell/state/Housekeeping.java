@@ -28,10 +28,15 @@ final class Housekeeping implements AutoCloseable {
 
   /** Does it now, and so long after each time that it was done. */
   void every(String what, long intervalMs, Runnable work) {
+    every(what, 0, intervalMs, work);
+  }
+
+  /** The same, with a wait before the first time. */
+  void every(String what, long firstAfterMs, long intervalMs, Runnable work) {
     // A round never throws, so that the future has nothing to tell.
     var _ =
         executor.scheduleWithFixedDelay(
-            () -> round(what, work), 0, intervalMs, TimeUnit.MILLISECONDS);
+            () -> round(what, work), firstAfterMs, intervalMs, TimeUnit.MILLISECONDS);
   }
 
   /** Lets a running round end, for a while; what is left of it comes again after the next start. */

@@ -5,6 +5,8 @@ import dev.queencell.state.http.StateApi;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;
+import dev.queencell.state.watch.CellHistory;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /**
@@ -14,9 +16,16 @@ import java.util.Optional;
  * @param database where the tenant state lives
  * @param usage sums and warnings
  * @param sessions how people log in
+ * @param history what is sampled for the console
+ * @param points the folder of measured points, or null
  */
 record StateConfig(
-    StateApi.Access access, Database.Address database, Usage usage, Sessions.Rules sessions) {
+    StateApi.Access access,
+    Database.Address database,
+    Usage usage,
+    Sessions.Rules sessions,
+    CellHistory.Sources history,
+    Path points) {
   /**
    * How usage is summed up and warned about.
    *
@@ -31,6 +40,8 @@ record StateConfig(
   private static final long ROLL_UP_MS_MIN = 1_000;
   private static final long ROLL_UP_MS_MAX = 86_400_000;
   private static final int KEEP_DAYS_MAX = 3650;
+  private static final long SAMPLE_MS_MIN = 100;
+  private static final long SAMPLE_MS_MAX = 3_600_000;
 
   /**
    * Reads the environment.
@@ -60,12 +71,21 @@ record StateConfig(
             settings.integer("QUEEN_PROXY_QUOTA_WARN_PERCENT", 80, 1, 100));
     var cookieDomain = Optional.ofNullable(settings.text("QUEEN_PROXY_COOKIE_DOMAIN", null));
     var sessions = SessionSettings.read(settings);
+    var history =
+        new CellHistory.Sources(
+            settings.text("QUEENCELL_STATE_CELL", null),
+            settings.text("QUEENCELL_STATE_CGROUP", null),
+            settings.integer("QUEENCELL_PROXY_ADMIN_PORT", 0, 0, PORT_MAX),
+            settings.number("QUEENCELL_STATE_SAMPLE_MS", 10_000, SAMPLE_MS_MIN, SAMPLE_MS_MAX));
+    var points = settings.text("QUEENCELL_STATE_POINTS_DIR", null);
     settings.conclude();
     return new StateConfig(
         new StateApi.Access(host, port, adminToken, edgeToken, cookieDomain),
         database,
         usage,
-        sessions);
+        sessions,
+        history,
+        points == null ? null : Path.of(points));
   }
 
   private static String token(Settings settings, String name) {

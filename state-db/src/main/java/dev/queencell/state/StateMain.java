@@ -14,6 +14,8 @@ import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.RollUp;
+import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.MeasuredPoints;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -66,12 +68,14 @@ public final class StateMain implements AutoCloseable {
       var ledger = new Ledger(database, feed::wake);
       var quotas = new MonthlyQuotas(ledger, config.usage().warnPercent());
       var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
+      var history = new CellHistory(config.history(), ledger);
       var server =
           StateApi.start(
               config.access(),
               database,
               ledger,
-              new StateApi.Parts(feed, quotas, sessions),
+              new StateApi.Parts(
+                  feed, quotas, sessions, history, new MeasuredPoints(config.points())),
               BuildIdentity.read());
       var housekeeping = new Housekeeping("housekeeping");
       // A broker that hangs must not keep keys from expiring.
@@ -88,7 +92,13 @@ public final class StateMain implements AutoCloseable {
       housekeeping.every("forget ended sessions", SWEEP_INTERVAL_MS, sessions::sweep);
       housekeeping.every("end rotated keys", EXPIRY_INTERVAL_MS, new KeyRotation(ledger)::expire);
       purging.every("purge", PURGE_INTERVAL_MS, new Purger(database, ledger, PURGE_SETTLE)::run);
-      return new StateMain(database, feed, server, List.of(housekeeping, purging));
+      var sampling = new Housekeeping("sample");
+      if (config.history().cell() != null) {
+        // The first sample waits, and leaves the CPU to the processes that are starting.
+        long intervalMs = config.history().intervalMs();
+        sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
+      }
+      return new StateMain(database, feed, server, List.of(housekeeping, purging, sampling));
     } catch (RuntimeException e) {
       database.close();
       throw e;

@@ -50,8 +50,19 @@ final class Admission {
           var cluster = parts.gatekeeper().admit(exchange);
           exchange.admittedTo(cluster, parts.cell().of(cluster));
           quota.takeRequest(exchange.pass());
-          return inspected();
+          return audited(inspected());
         });
+  }
+
+  /** Has a person's change written to the audit trail; answers the body as far as it is read. */
+  private byte[] audited(byte[] read) {
+    var session = SessionCalls.changingSession(exchange);
+    if (session == null) {
+      return read;
+    }
+    var body = read == null ? body() : read;
+    parts.sessionCalls().note(session, exchange, body);
+    return body;
   }
 
   private void bodyBroke() {

@@ -31,6 +31,7 @@ final class BrokerRoutes implements AsyncRoutes<HttpExchange> {
       CellUse cell,
       LimitCheck quota,
       ManagementBodies management,
+      SessionCalls sessionCalls,
       AsyncClient brokers,
       EdgePolicy policy,
       WaitingRoom room,
@@ -93,6 +94,9 @@ final class BrokerRoutes implements AsyncRoutes<HttpExchange> {
   public boolean serve(HttpExchange http) {
     var path = http.uri().getPath();
     if (path.equals(HEALTH) || FrontDoor.carries(path)) {
+      return false;
+    }
+    if (parts.policy.operatorEnabled() && FrontDoor.isControlPlane(path)) {
       return false;
     }
     var route = RouteClassifier.classify(http.method(), path);

@@ -36,10 +36,24 @@ sealed interface Credential {
     var cookie = Tokens.cookie(headers);
     boolean followedLink = isApi && "navigate".equalsIgnoreCase(headers.get("Sec-Fetch-Mode"));
     boolean reads = method.equals("GET") || method.equals("HEAD");
-    var site = headers.get("Sec-Fetch-Site");
-    boolean fromElsewhere =
-        !reads && ("cross-site".equalsIgnoreCase(site) || "same-site".equalsIgnoreCase(site));
+    boolean fromElsewhere = !reads && isFromElsewhere(headers);
     return cookie == null || followedLink || fromElsewhere ? new None() : new Session(cookie);
+  }
+
+  /**
+   * Whether a page of another origin asked for the request. Browsers send {@code Sec-Fetch-Site}
+   * over TLS and to loopback only; elsewhere {@code Origin} tells.
+   */
+  static boolean isFromElsewhere(HttpFields headers) {
+    var site = headers.get("Sec-Fetch-Site");
+    if (site != null) {
+      return site.equalsIgnoreCase("cross-site") || site.equalsIgnoreCase("same-site");
+    }
+    var origin = headers.get(HttpHeader.ORIGIN);
+    var host = headers.get(HttpHeader.HOST);
+    return origin != null
+        && !origin.equalsIgnoreCase("http://" + host)
+        && !origin.equalsIgnoreCase("https://" + host);
   }
 
   /** Finds tokens in headers. */

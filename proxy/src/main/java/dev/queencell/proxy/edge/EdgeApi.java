@@ -75,6 +75,7 @@ public final class EdgeApi implements AutoCloseable {
             parts.cell(),
             quota,
             new ManagementBodies(quota),
+            new SessionCalls(parts.state()),
             parts.brokers(),
             policy,
             room,

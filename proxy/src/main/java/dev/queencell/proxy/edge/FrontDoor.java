@@ -17,14 +17,15 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 
 /**
- * Carries sign-in and console to the tenant state, which keeps passwords, sessions and roles. Only
- * the headers that it needs go along; what speaks for the proxy itself is put in here and never
- * taken from the client.
+ * Carries sign-in, console and operators' calls of the control plane to the tenant state, which
+ * keeps passwords, sessions and roles. Only the headers that it needs go along; what speaks for the
+ * proxy itself is put in here and never taken from the client.
  *
  * <p>Thread-safe.
  */
 final class FrontDoor {
   private static final String PREFIX = "/api/edge/front";
+  private static final String CONTROL_PLANE = "/api/cp/";
   private static final int BODY_BYTES_MAX = 64 * 1024;
 
   /** A slow hash is meant to be slow. */
@@ -40,7 +41,6 @@ final class FrontDoor {
           "Content-Type",
           "Origin",
           "Sec-Fetch-Mode",
-          "Sec-Fetch-Site",
           "X-Forwarded-Proto",
           Gatekeeper.ACT_CLUSTER);
 
@@ -51,6 +51,7 @@ final class FrontDoor {
           "location",
           "retry-after",
           "cache-control",
+          "content-security-policy",
           "www-authenticate");
 
   private final StateClient state;
@@ -69,18 +70,24 @@ final class FrontDoor {
     return (listed && isPlain(rawPath)) || rawPath.equals("/.well-known/jwks.json");
   }
 
+  /** True for the paths that go this way where operators may sign in. */
+  static boolean isControlPlane(String rawPath) {
+    return rawPath.startsWith(CONTROL_PLANE) && isPlain(rawPath);
+  }
+
   void handle(Context ctx) throws IOException {
     var request = ServletContextRequest.getServletContextRequest(ctx.req());
     if (!METHODS.contains(request.getMethod())) {
       throw Refusals.routeBlocked();
     }
     var body = HttpServer.body(ctx, BODY_BYTES_MAX);
+    var prefix = isControlPlane(request.getHttpURI().getPath()) ? "" : PREFIX;
     StateClient.Answer answer;
     try {
       answer =
           state.carry(
               request.getMethod(),
-              PREFIX + request.getHttpURI().getPathQuery(),
+              prefix + request.getHttpURI().getPathQuery(),
               headers(request),
               body,
               TIMEOUT_MS);
@@ -114,8 +121,11 @@ final class FrontDoor {
         headers.add(new BasicHeader(name, value));
       }
     }
+    if (Credential.isFromElsewhere(client)) {
+      headers.add(new BasicHeader("Sec-Fetch-Site", "cross-site"));
+    }
     var host = HostName.whole(client.get(HttpHeader.HOST));
-    if (gatekeeper.isShared(host)) {
+    if (gatekeeper.isShared(host, client)) {
       headers.add(new BasicHeader("x-queen-edge-shared", "true"));
     } else {
       var cluster = gatekeeper.clusterAt(host);

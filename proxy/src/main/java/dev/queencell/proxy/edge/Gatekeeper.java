@@ -16,6 +16,7 @@ import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClass;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 
 /**
@@ -80,8 +81,17 @@ final class Gatekeeper {
     return cluster;
   }
 
-  boolean isShared(String host) {
-    return policy.sharedHosts().contains(host);
+  /**
+   * Whether the credential names the cluster: on a shared host, and for a session that names a
+   * cluster on a host that names none, such as the bare address of the console.
+   */
+  boolean isShared(String host, HttpFields headers) {
+    return isShared(host, headers, directory);
+  }
+
+  private boolean isShared(String host, HttpFields headers, Names names) {
+    return policy.sharedHosts().contains(host)
+        || (headers.contains(ACT_CLUSTER) && clusterAt(host, names) == null);
   }
 
   /** What stops pushes of a cluster, or null. */
@@ -106,7 +116,7 @@ final class Gatekeeper {
     var host = HostName.whole(exchange.headers().get(HttpHeader.HOST));
     Principal principal = null;
     ClusterView cluster;
-    if (isShared(host)) {
+    if (isShared(host, exchange.headers(), names)) {
       principal = authenticate(exchange, names, null, true);
       cluster = clusterOf(principal, names);
     } else {

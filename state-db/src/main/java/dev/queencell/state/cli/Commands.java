@@ -321,7 +321,10 @@ final class Commands {
   void audit(@Parameters(paramLabel = "SLUG") String slug, @Option(names = "--rows") Long rows) {
     var query = rows == null ? "" : "?rows=" + rows;
     var answer = plane().get("/tenants/" + part(slug) + "/audit" + query);
-    print(answer, Table.of(answer.get("operations"), "at", "actor", "action", "target", "meta"));
+    print(
+        answer,
+        Table.of(
+            answer.get("operations"), "at", "actor", "action", "target", "meta", "actor_email"));
   }
 
   @Command

@@ -69,6 +69,11 @@ public final class Cells {
         });
   }
 
+  /** The cell of a slug or an id. */
+  public Cell find(String reference) {
+    return ledger.read(tx -> resolve(tx, reference));
+  }
+
   public List<Cell> list() {
     return ledger.read(tx -> tx.list("cells/list", Cell.class, LISTED_MAX));
   }

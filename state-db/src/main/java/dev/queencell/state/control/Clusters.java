@@ -45,6 +45,9 @@ public final class Clusters {
 
   public static final int PAGE_ROWS_MAX = 1000;
 
+  /** The broker's namespace for requests that name no tenant. */
+  public static final UUID DEFAULT_NAMESPACE = new UUID(0, 1);
+
   private static final String PLAN_DEFAULT = "free";
 
   private final Ledger ledger;

@@ -2,6 +2,8 @@ package dev.queencell.state.control;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import java.sql.SQLException;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -22,6 +24,8 @@ public final class KeyRotation {
   /** A month: long enough for the slowest change-over, short enough to be one. */
   public static final long OVERLAP_SECONDS_MAX = 31L * 86_400;
 
+  public static final long OVERLAP_SECONDS_DEFAULT = 86_400;
+
   private static final int EXPIRED_ROWS_MAX = 200;
 
   private final Ledger ledger;
@@ -38,36 +42,55 @@ public final class KeyRotation {
    * @throws HttpProblem 404 {@code key_unknown}, 409 for a revoked key
    */
   public Rotated rotate(UUID id, String keyHash, long overlapSeconds) {
+    return ledger.write(mutation -> rotate(mutation, id, keyHash, overlapSeconds, null));
+  }
+
+  /**
+   * Rotates a key of one cluster for a person at the console.
+   *
+   * @return nothing where the cluster has no such key
+   */
+  public Optional<Rotated> rotateOf(UUID clusterId, UUID id, long overlapSeconds, UUID by) {
     return ledger.write(
         mutation -> {
-          var tx = mutation.tx();
-          var old = Keys.lock(tx, id);
-          if (old.replacedBy() != null) {
-            return new Rotated(new Keys.Issued(old.replacedBy(), true, null), old.expiresAt());
-          }
-          if (old.revoked()) {
-            throw Refusal.conflict("key " + id + " is revoked; issue a new one");
-          }
-          var cluster = Clusters.lock(tx, old.clusterId());
-          var wanted = new Keys.Issue(old.name(), keyHash, old.scopes());
-          var issued = Keys.issue(mutation, cluster, wanted);
-          if (issued.id().equals(id)) {
-            throw Refusal.conflict("key_hash: that is the key to be rotated");
-          }
-          var ends =
-              tx.one("keys/replace", String.class, issued.id(), (double) overlapSeconds, id)
-                  .orElseThrow();
-          mutation.audit(
-              cluster.tenantId(),
-              cluster.id(),
-              "api_key_rotated",
-              id.toString(),
-              Json.object().put("new_key", issued.id().toString()).put("old_expires_at", ends));
-          if (overlapSeconds == 0) {
-            Keys.revoke(mutation, id, old, null);
-          }
-          return new Rotated(issued, ends);
+          var key = mutation.tx().one("keys/lock_by_id", Keys.Owned.class, id);
+          return key.isPresent() && key.get().clusterId().equals(clusterId)
+              ? Optional.of(rotate(mutation, id, null, overlapSeconds, by))
+              : Optional.empty();
         });
+  }
+
+  private static Rotated rotate(
+      Mutation mutation, UUID id, String keyHash, long overlapSeconds, UUID by)
+      throws SQLException {
+    var tx = mutation.tx();
+    var old = Keys.lock(tx, id);
+    if (old.replacedBy() != null) {
+      return new Rotated(new Keys.Issued(old.replacedBy(), true, null), old.expiresAt());
+    }
+    if (old.revoked()) {
+      throw Refusal.conflict("key " + id + " is revoked; issue a new one");
+    }
+    var cluster = Clusters.lock(tx, old.clusterId());
+    var wanted = new Keys.Issue(old.name(), keyHash, old.scopes());
+    var issued = Keys.issue(mutation, cluster, wanted);
+    if (issued.id().equals(id)) {
+      throw Refusal.conflict("key_hash: that is the key to be rotated");
+    }
+    var ends =
+        tx.one("keys/replace", String.class, issued.id(), (double) overlapSeconds, id)
+            .orElseThrow();
+    mutation.audit(
+        by,
+        cluster.tenantId(),
+        cluster.id(),
+        "api_key_rotated",
+        id.toString(),
+        Json.object().put("new_key", issued.id().toString()).put("old_expires_at", ends));
+    if (overlapSeconds == 0) {
+      Keys.revoke(mutation, id, old, by);
+    }
+    return new Rotated(issued, ends);
   }
 
   /** Revokes the keys whose overlap has ended. */

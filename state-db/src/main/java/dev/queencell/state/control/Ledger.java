@@ -2,6 +2,7 @@ package dev.queencell.state.control;
 
 import dev.queencell.state.store.Database;
 import java.sql.SQLException;
+import java.util.UUID;
 
 /**
  * The only door through which tenant state changes: one transaction per call, with the audit rows
@@ -24,6 +25,9 @@ public final class Ledger {
 
   private record Outcome<T>(T value, boolean edgeMustKnow) {}
 
+  /** The operator whose session makes the running call; unbound for the admin token. */
+  private static final ScopedValue<UUID> OPERATOR = ScopedValue.newInstance();
+
   private final Database database;
   private final Runnable afterChange;
 
@@ -35,12 +39,18 @@ public final class Ledger {
     this.afterChange = afterChange;
   }
 
+  /** Runs a call whose audit rows name an operator in place of the control plane. */
+  public static <T, X extends Exception> T asOperator(
+      UUID userId, ScopedValue.CallableOp<T, X> call) throws X {
+    return ScopedValue.where(OPERATOR, userId).call(call);
+  }
+
   /** Runs one change, see the class comment. */
   public <T> T write(Work<T> work) {
     var outcome =
         database.transaction(
             tx -> {
-              var mutation = new Mutation(tx);
+              var mutation = new Mutation(tx, OPERATOR.isBound() ? OPERATOR.get() : null);
               var value = work.run(mutation);
               return new Outcome<>(value, mutation.conclude());
             });

@@ -13,9 +13,14 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class Mutation {
   private final Tx tx;
+  private final UUID operator;
   private final List<Object[]> changes = new ArrayList<>();
 
-  Mutation(Tx tx) {
+  /**
+   * @param operator who calls the control plane with a session, or null
+   */
+  Mutation(Tx tx, UUID operator) {
+    this.operator = operator;
     this.tx = tx;
   }
 
@@ -26,7 +31,11 @@ public final class Mutation {
   /** Notes what the control plane did; {@code meta} never holds a secret. */
   public void audit(UUID tenantId, UUID clusterId, String action, String target, ObjectNode meta)
       throws SQLException {
-    note("control_plane", null, tenantId, clusterId, action, target, meta);
+    if (operator == null) {
+      note("control_plane", null, tenantId, clusterId, action, target, meta);
+    } else {
+      auditUser(operator, tenantId, clusterId, action, target, meta);
+    }
   }
 
   /** The same of a cluster. */

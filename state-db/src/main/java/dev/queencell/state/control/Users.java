@@ -109,6 +109,12 @@ public final class Users {
     }
   }
 
+  /** Whether the hash is of this password; as slow as {@link #hash}. */
+  static boolean matches(String password, String hash) {
+    return password.getBytes(StandardCharsets.UTF_8).length <= PASSWORD_BYTES_MAX
+        && BCrypt.verifyer().verify(password.toCharArray(), hash).verified;
+  }
+
   private static boolean await(Semaphore turns) {
     try {
       return turns.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS);

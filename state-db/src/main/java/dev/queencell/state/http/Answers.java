@@ -2,10 +2,14 @@ package dev.queencell.state.http;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.state.broker.BrokerNamespace;
+import dev.queencell.state.control.AuditTrail;
+import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -17,14 +21,41 @@ final class Answers {
     Object answer(Context ctx) throws InterruptedException;
   }
 
+  /** The attribute of a request that holds the id of the operator who makes it. */
+  static final String OPERATOR = "queencell.operator";
+
   private Answers() {}
 
   /** A route that answers 200, or with the status that was set meanwhile. */
   static Handler json(Answering answering) {
     return ctx -> {
-      var answer = answering.answer(ctx);
+      var answer = underCallersName(ctx, () -> answering.answer(ctx));
       HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(answer));
     };
+  }
+
+  /** A route that answers with the broker's status and body. */
+  static Handler relayed(Function<Context, BrokerNamespace.Answer> asking) {
+    return ctx -> {
+      var answer = underCallersName(ctx, () -> asking.apply(ctx));
+      HttpServer.json(ctx, answer.status(), answer.body());
+    };
+  }
+
+  private static <T> T underCallersName(
+      Context ctx, ScopedValue.CallableOp<T, InterruptedException> call)
+      throws InterruptedException {
+    UUID operator = ctx.attribute(OPERATOR);
+    return operator == null ? call.call() : Ledger.asOperator(operator, call);
+  }
+
+  /** The page of the audit trail that {@code rows} and {@code before} ask for. */
+  static AuditTrail.Page auditPage(Context ctx, AuditTrail trail, UUID clusterId) {
+    var before = ctx.queryParam("before");
+    return trail.page(
+        clusterId,
+        before == null ? null : Fields.checkUuid("before", before),
+        number(ctx, "rows", AuditTrail.ROWS_DEFAULT, 1, AuditTrail.ROWS_MAX));
   }
 
   /** An object of one field. */

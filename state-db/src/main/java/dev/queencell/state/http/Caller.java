@@ -24,6 +24,9 @@ record Caller(
     boolean https) {
   static final String COOKIE = "queen_session";
 
+  /** The one path of the API that is a page, which people open by a link. */
+  static final String REPORT_PAGE = "/api/cp/points/report";
+
   private static final String BEARER = "Bearer ";
   private static final String KEY_PREFIX = "qk_";
 
@@ -33,7 +36,8 @@ record Caller(
     boolean navigates = "navigate".equals(request.getHeader("Sec-Fetch-Mode"));
     boolean changes = !request.getMethod().equals("GET") && !request.getMethod().equals("HEAD");
     boolean foreign = changes && isForeign(ctx);
-    boolean isApi = ctx.path().startsWith(FrontRoutes.PREFIX + "/api/");
+    boolean isApi =
+        !ctx.path().startsWith(FrontRoutes.PREFIX + "/auth/") && !ctx.path().equals(REPORT_PAGE);
     return new Caller(
         authorization
             .filter(value -> value.regionMatches(true, 0, BEARER, 0, BEARER.length()))

@@ -22,7 +22,6 @@ import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.UsageReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
@@ -33,7 +32,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 final class ClusterRoutes {
   private static final int KEYS_CHECKED_MAX = 256;
-  private static final long OVERLAP_SECONDS_DEFAULT = 86_400;
   private static final long QUEUE_BYTES_MAX = 1024 * 1024;
   private static final List<String> CELL_CLASSES = List.of("shared", "dedicated");
 
@@ -74,8 +72,8 @@ final class ClusterRoutes {
     routes.put("/api/cp/clusters/{ref}/plan", json(this::setPlan));
     routes.put("/api/cp/clusters/{ref}/overrides", json(this::setOverrides));
     routes.get("/api/cp/clusters/{ref}/usage", json(this::usage));
-    routes.get("/api/cp/clusters/{ref}/queues", ctx -> send(ctx, broker.queues(id(ctx))));
-    routes.post("/api/cp/clusters/{ref}/configure", this::configure);
+    routes.get("/api/cp/clusters/{ref}/queues", Answers.relayed(ctx -> broker.queues(id(ctx))));
+    routes.post("/api/cp/clusters/{ref}/configure", Answers.relayed(this::configure));
     routes.get("/api/cp/clusters/{ref}/members", json(this::listMembers));
     routes.put("/api/cp/clusters/{ref}/members", json(this::grant));
     routes.delete("/api/cp/clusters/{ref}/members", json(this::removeMember));
@@ -173,19 +171,14 @@ final class ClusterRoutes {
     return Answers.of("rows", usage.minutes(id(ctx), hours));
   }
 
-  private void configure(Context ctx) throws IOException {
+  private BrokerNamespace.Answer configure(Context ctx) {
     var body = HttpServer.body(ctx, QUEUE_BYTES_MAX);
-    send(ctx, broker.configure(id(ctx), queue(body), body));
+    return broker.configure(id(ctx), queue(body), body);
   }
 
   private static String queue(byte[] body) {
     var queue = Fields.object(body).path("queue").asString("");
     return Fields.cut(Fields.required(queue.isEmpty() ? null : queue, "queue", "a queue's name"));
-  }
-
-  /** As the broker said it. */
-  private static void send(Context ctx, BrokerNamespace.Answer answer) throws IOException {
-    HttpServer.json(ctx, answer.status(), answer.body());
   }
 
   private Object listMembers(Context ctx) {
@@ -227,7 +220,10 @@ final class ClusterRoutes {
             id,
             fields.keyHashOrNull("key_hash"),
             fields.numberOr(
-                "overlap_seconds", OVERLAP_SECONDS_DEFAULT, 0, KeyRotation.OVERLAP_SECONDS_MAX));
+                "overlap_seconds",
+                KeyRotation.OVERLAP_SECONDS_DEFAULT,
+                0,
+                KeyRotation.OVERLAP_SECONDS_MAX));
     return issued(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 

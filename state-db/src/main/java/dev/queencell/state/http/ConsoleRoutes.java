@@ -5,6 +5,8 @@ import static dev.queencell.state.http.FrontRoutes.worded;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.state.control.AuditTrail;
+import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
@@ -46,6 +48,8 @@ final class ConsoleRoutes {
   private final Sessions sessions;
   private final EdgeViews views;
   private final Keys keys;
+  private final KeyRotation rotation;
+  private final AuditTrail trail;
   private final Members members;
   private final UsageReport usage;
 
@@ -53,6 +57,8 @@ final class ConsoleRoutes {
     this.sessions = sessions;
     this.views = views;
     keys = new Keys(ledger);
+    rotation = new KeyRotation(ledger);
+    trail = new AuditTrail(ledger);
     members = new Members(ledger);
     usage = new UsageReport(ledger);
   }
@@ -63,10 +69,13 @@ final class ConsoleRoutes {
     routes.get(PREFIX + "/keys", worded(json(this::listKeys)));
     routes.post(PREFIX + "/keys", worded(json(this::issueKey)));
     routes.delete(PREFIX + "/keys/{id}", worded(json(this::revokeKey)));
+    routes.post(PREFIX + "/keys/{id}/rotate", worded(json(this::rotateKey)));
+    routes.get(PREFIX + "/audit", worded(json(this::audit)));
     routes.get(PREFIX + "/members", worded(json(this::listMembers)));
     routes.post(PREFIX + "/members", worded(json(this::grant)));
     routes.delete(PREFIX + "/members", worded(json(this::removeMember)));
     routes.post("/api/edge/sessions/verify", json(this::verify));
+    routes.post("/api/edge/sessions/calls", json(this::noteCall));
   }
 
   private Object overview(Context ctx) {
@@ -102,6 +111,17 @@ final class ConsoleRoutes {
 
   private Object usage(Context ctx) {
     var visit = enter(ctx, false);
+    var month = ctx.queryParam("month");
+    if (month != null) {
+      return Answers.tree(usage.month(visit.clusterId(), Fields.checkMonth(month)))
+          .put("month", month)
+          .set(
+              "retained_bytes",
+              usage
+                  .activity(List.of(visit.cluster().get("slug").stringValue()))
+                  .getFirst()
+                  .get("retained_bytes"));
+    }
     int hours = Answers.number(ctx, "hours", HOURS_DEFAULT, 1, UsageReport.HOURS_MAX);
     return Answers.of("rows", usage.minutes(visit.clusterId(), hours));
   }
@@ -130,6 +150,32 @@ final class ConsoleRoutes {
     return Answers.ok();
   }
 
+  private Object rotateKey(Context ctx) {
+    var visit = enter(ctx, true);
+    var id = Fields.checkUuid("key id", ctx.pathParam("id"));
+    long overlapSeconds =
+        Fields.of(ctx)
+            .numberOr(
+                "overlap_seconds",
+                KeyRotation.OVERLAP_SECONDS_DEFAULT,
+                0,
+                KeyRotation.OVERLAP_SECONDS_MAX);
+    var rotated =
+        rotation
+            .rotateOf(visit.clusterId(), id, overlapSeconds, visit.userId())
+            .orElseThrow(() -> new HttpProblem(404, "no such key", "not_found"));
+    var issued = rotated.issued();
+    ctx.status(issued.existed() ? 200 : 201).header("Cache-Control", "no-store");
+    return Json.object()
+        .put("id", issued.id().toString())
+        .put("key", issued.text())
+        .put("old_expires_at", rotated.oldExpiresAt());
+  }
+
+  private Object audit(Context ctx) {
+    return Answers.auditPage(ctx, trail, enter(ctx, true).clusterId());
+  }
+
   private Object listMembers(Context ctx) {
     return Answers.of("members", members.list(enter(ctx, true).clusterId()));
   }
@@ -152,11 +198,7 @@ final class ConsoleRoutes {
   /** {@code /api/edge/sessions/verify}: who a session is on a broker's route. */
   private Object verify(Context ctx) {
     var fields = Fields.of(ctx);
-    var token = fields.secretText("token");
-    var person =
-        Optional.ofNullable(token)
-            .flatMap(sessions::person)
-            .orElseThrow(() -> Sessions.unauthorized("the session is unknown, ended or expired"));
+    var person = person(fields);
     var acting =
         sessions.act(
             person,
@@ -171,6 +213,23 @@ final class ConsoleRoutes {
             .put("operator", person.operator())
             .put("expires_at", person.claims().expiresAt().toString());
     return answer.set("cluster", views.clusterById(acting.clusterId()));
+  }
+
+  /** {@code /api/edge/sessions/calls}: a change that a session is about to ask of a broker. */
+  private Object noteCall(Context ctx) {
+    var fields = Fields.of(ctx);
+    trail.noteBrokerCall(
+        person(fields).claims().userId(),
+        fields.uuidOrNull("cluster"),
+        Fields.required(fields.secretText("call"), "call", "a method and a path"),
+        fields.secretText("body"));
+    return Answers.ok();
+  }
+
+  private Sessions.Person person(Fields fields) {
+    return Optional.ofNullable(fields.secretText("token"))
+        .flatMap(sessions::person)
+        .orElseThrow(() -> Sessions.unauthorized("the session is unknown, ended or expired"));
   }
 
   private Visit enter(Context ctx, boolean adminOnly) {

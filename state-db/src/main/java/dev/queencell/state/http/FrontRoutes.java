@@ -126,6 +126,7 @@ final class FrontRoutes {
             .map(act -> sessions.act(person, Optional.empty(), Optional.of(act), true));
     return answer
         .put("operator", person.operator())
+        .putPOJO("host_cluster", caller.hostCluster().orElse(null))
         .putPOJO("acting_cluster", acting.map(Sessions.Acting::clusterId).orElse(null));
   }
 

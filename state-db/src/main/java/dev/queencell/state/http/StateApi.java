@@ -13,6 +13,8 @@ import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.Metering;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.Storage;
+import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.MeasuredPoints;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.NotFoundResponse;
@@ -37,7 +39,12 @@ public final class StateApi {
   }
 
   /** What the routes share with what runs beside them. */
-  public record Parts(ChangeFeed feed, MonthlyQuotas quotas, Sessions sessions) {}
+  public record Parts(
+      ChangeFeed feed,
+      MonthlyQuotas quotas,
+      Sessions sessions,
+      CellHistory history,
+      MeasuredPoints points) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(StateApi.class);
 
@@ -72,20 +79,24 @@ public final class StateApi {
             views);
     var front = new FrontRoutes(parts.sessions(), access.cookieDomain());
     var console = new ConsoleRoutes(parts.sessions(), views, ledger);
+    var operator = new OperatorRoutes(ledger, parts.history(), parts.points());
+    var adminToken = new TokenGuard("x-queen-cp-token", access.adminToken());
+    var edgeToken = new TokenGuard("x-queen-edge-token", access.edgeToken());
     return HttpServer.start(
         access.host(),
         access.port(),
         STOP_TIMEOUT_MS,
         routes -> {
           api.addTo(routes);
-          routes.before("/api/cp/*", new TokenGuard("x-queen-cp-token", access.adminToken()));
-          routes.before("/api/edge/*", new TokenGuard("x-queen-edge-token", access.edgeToken()));
+          routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
+          routes.before("/api/edge/*", edgeToken);
           tenants.addTo(routes);
           clusters.addTo(routes);
           edge.addTo(routes);
           edgeUsage.addTo(routes);
           front.addTo(routes);
           console.addTo(routes);
+          operator.addTo(routes);
         });
   }
 

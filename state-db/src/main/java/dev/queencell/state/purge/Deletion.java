@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
+import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Tenants.Tenant;
@@ -38,9 +39,6 @@ public final class Deletion {
   }
 
   private record Key(UUID clusterId, String keyHash) {}
-
-  /** What everybody shares where tenancy is off; its data is not one tenant's. */
-  private static final UUID SYSTEM_TENANT = new UUID(0, 1);
 
   private final Ledger ledger;
 
@@ -122,7 +120,8 @@ public final class Deletion {
           "not_deleting");
     }
     var clusters = tx.list("purges/progress_of_tenant", Progress.class, tenant.tenantId());
-    if (clusters.stream().anyMatch(cluster -> cluster.brokerTenantUuid().equals(SYSTEM_TENANT))) {
+    if (clusters.stream()
+        .anyMatch(cluster -> cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE))) {
       throw new HttpProblem(
           409, "the tenant owns the namespace that is shared without tenancy", "system_tenant");
     }

@@ -141,8 +141,17 @@ public final class Sessions {
     ledger.change(mutation -> mutation.tx().change("sessions/sweep"));
   }
 
-  /** The clusters that somebody has a role on, by id, slug and role. */
+  /** The clusters that somebody has a role on, by id, slug and role; all for an operator. */
   public List<ObjectNode> clusters(Person person) {
+    if (person.operator()) {
+      return ledger.read(
+          tx ->
+              tx.list(
+                  "sessions/clusters_of_operator",
+                  ObjectNode.class,
+                  person.tenantId(),
+                  CLUSTERS_MAX));
+    }
     return ledger.read(
         tx ->
             tx.list(

@@ -79,3 +79,10 @@ UPDATE queen_proxy.clusters SET plan_id = ? WHERE id = ?;
 
 -- name: set_overrides
 UPDATE queen_proxy.clusters SET limit_overrides = ?::jsonb WHERE id = ?;
+
+-- name: namespace_is_taken
+-- clusters_broker_tenant_uuid_key
+SELECT EXISTS (SELECT 1 FROM queen_proxy.clusters WHERE broker_tenant_uuid = ?) AS found;
+
+-- name: set_namespace
+UPDATE queen_proxy.clusters SET broker_tenant_uuid = ? WHERE id = ?;

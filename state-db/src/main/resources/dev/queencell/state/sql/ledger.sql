@@ -17,7 +17,9 @@ INSERT INTO queen_proxy.outbox (kind, payload) VALUES (?, ?::jsonb);
 -- name: operations_of_tenant
 -- operations_tenant. The id of a tenant that is gone is found in what was written about it.
 SELECT to_char(at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
-       actor, actor_id, action, target, cluster_id, meta
+       actor, actor_id, action, target, cluster_id, meta,
+       CASE WHEN actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = actor_id::uuid) END
+         AS actor_email
 FROM queen_proxy.operations
 WHERE tenant_id IN (
   SELECT id FROM queen_proxy.tenants WHERE slug = ?
@@ -25,6 +27,28 @@ WHERE tenant_id IN (
   SELECT tenant_id FROM queen_proxy.operations WHERE action = 'tenant_deleted' AND target = ?
 )
 ORDER BY operations.at DESC, id
+LIMIT ?;
+
+-- name: trail
+-- Walks operations_cluster, or operations_at, downwards. A change at the console has two rows; the one
+-- without the person is left out.
+SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
+       o.actor, o.action, o.target, o.meta,
+       CASE WHEN o.actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = o.actor_id::uuid) END
+         AS actor_email,
+       CASE WHEN o.target ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN coalesce(
+         (SELECT email FROM queen_proxy.users WHERE id = o.target::uuid AND tenant_id = o.tenant_id),
+         (SELECT name FROM queen_proxy.api_keys WHERE id = o.target::uuid AND cluster_id = o.cluster_id)
+       ) END AS target_name,
+       (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
+FROM queen_proxy.operations o
+WHERE (?::uuid IS NULL OR o.cluster_id = ?::uuid)
+  AND (?::uuid IS NULL OR (o.at, o.id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?::uuid))
+  AND NOT EXISTS (
+    SELECT 1 FROM queen_proxy.operations twin
+    WHERE twin.cluster_id = o.cluster_id AND twin.at = o.at AND twin.action = 'console_' || o.action
+  )
+ORDER BY o.at DESC, o.id DESC
 LIMIT ?;
 
 -- name: open_messages

@@ -30,6 +30,13 @@ WHERE r.user_id = ?
 ORDER BY c.slug
 LIMIT ?;
 
+-- name: clusters_of_operator
+-- Every cluster, those of the operator's own tenant first.
+SELECT id, slug, 'admin' AS role
+FROM queen_proxy.clusters
+ORDER BY tenant_id <> ?, slug
+LIMIT ?;
+
 -- name: role_by_id
 SELECT c.id AS cluster_id, r.role
 FROM queen_proxy.clusters c

@@ -1,0 +1,61 @@
+package dev.queencell.state.http;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.state.session.Sessions;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+
+/**
+ * Opens {@code /api/cp} to the admin token, and to an operator's session that a proxy carries here.
+ * A session can't make operators or change a cell's address and secret: a stolen session would
+ * outlive its own end with either. Thread-safe.
+ */
+final class ControlGuard implements Handler {
+  private final TokenGuard admin;
+  private final TokenGuard edge;
+  private final Sessions sessions;
+
+  ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) {
+    this.admin = admin;
+    this.edge = edge;
+    this.sessions = sessions;
+  }
+
+  /**
+   * Checks before anything else of the request is read.
+   *
+   * @throws HttpProblem 401 without a token or a live session, 404 {@code route_blocked} for a
+   *     tenant's key or session, 403 for a call that needs the admin token
+   */
+  @Override
+  public void handle(Context ctx) {
+    if (ctx.header("x-queen-edge-client") == null) {
+      admin.handle(ctx);
+      return;
+    }
+    edge.handle(ctx);
+    var caller = Caller.of(ctx);
+    if (caller.key().isPresent()) {
+      throw blocked();
+    }
+    var person =
+        caller
+            .token()
+            .flatMap(sessions::person)
+            .orElseThrow(() -> Sessions.unauthorized("a session is needed here"));
+    if (!person.operator() || person.claims().cluster().isPresent()) {
+      throw blocked();
+    }
+    boolean changesCell =
+        !ctx.req().getMethod().equals("GET") && ctx.path().matches("/api/cp/cells(/[^/]*)?");
+    if (changesCell || ctx.path().startsWith("/api/cp/operators")) {
+      throw new HttpProblem(403, "this call needs the admin token, not a session", "forbidden");
+    }
+    ctx.attribute(Answers.OPERATOR, person.claims().userId());
+    ctx.header("Cache-Control", "no-store");
+  }
+
+  private static HttpProblem blocked() {
+    return new HttpProblem(404, "no such route", "route_blocked");
+  }
+}

@@ -1,0 +1,108 @@
+package dev.queencell.state.http;
+
+import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.Answers.relayed;
+
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.state.broker.BrokerNamespace;
+import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.AuditTrail;
+import dev.queencell.state.control.FirstOperator;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Refusal;
+import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.MeasuredPoints;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.util.stream.Stream;
+
+/**
+ * {@code /api/cp}: the cell as a whole: its broker's switches, its last hour, its measured points,
+ * its first operator.
+ */
+final class OperatorRoutes {
+  private static final String BROKER = "/api/cp/cells/{cell}/broker/";
+  private static final String BROKER_API = "/api/v1/";
+  private static final int SWITCH_BYTES_MAX = 1024;
+  private static final int WRITE_BYTES_MAX = 32 * 1024;
+
+  /** A report is a file with scripts: the sandbox keeps them from the session and the network. */
+  private static final String REPORT_POLICY =
+      "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline';"
+          + " style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
+
+  private final CellBroker broker;
+  private final AuditTrail trail;
+  private final FirstOperator firstOperator;
+  private final CellHistory history;
+  private final MeasuredPoints points;
+
+  OperatorRoutes(Ledger ledger, CellHistory history, MeasuredPoints points) {
+    this.history = history;
+    this.points = points;
+    broker = new CellBroker(ledger);
+    trail = new AuditTrail(ledger);
+    firstOperator = new FirstOperator(ledger);
+  }
+
+  void addTo(RoutesConfig routes) {
+    routes.put("/api/cp/operators/first", json(this::ensureOperator));
+    routes.get("/api/cp/audit", json(ctx -> Answers.auditPage(ctx, trail, null)));
+    routes.get("/api/cp/history", json(this::samples));
+    routes.get("/api/cp/points", json(ctx -> points.list()));
+    routes.get(
+        "/api/cp/points/summaries", json(ctx -> Answers.of("points", points.points(folder(ctx)))));
+    routes.get(Caller.REPORT_PAGE, this::report);
+    Stream.concat(CellBroker.VIEWS.stream(), CellBroker.SWITCHES.stream())
+        .forEach(
+            path ->
+                routes.get(
+                    BROKER + path, relayed(ctx -> broker.get(cell(ctx), BROKER_API + path))));
+    for (var path : CellBroker.SWITCHES) {
+      routes.post(BROKER + path, relayed(ctx -> set(ctx, path)));
+    }
+  }
+
+  private BrokerNamespace.Answer set(Context ctx, String path) {
+    var body = Fields.object(HttpServer.body(ctx, SWITCH_BYTES_MAX));
+    return broker.set(cell(ctx), BROKER_API + path, body);
+  }
+
+  private Object ensureOperator(Context ctx) {
+    var fields = Fields.of(ctx);
+    var made =
+        firstOperator.ensure(
+            fields.requiredEmail("email"),
+            Fields.required(fields.secretText("password"), "password", "8 to 72 bytes"),
+            fields.slugOr("cell", null));
+    return Answers.of("user_id", made.value()).put("created", made.created());
+  }
+
+  private Object samples(Context ctx) {
+    var after = ctx.queryParam("after_ms");
+    if (after != null && !after.matches("[0-9]{1,15}")) {
+      throw Refusal.invalid("after_ms takes the at_ms of a sample");
+    }
+    return history.after(after == null ? 0 : Long.parseLong(after));
+  }
+
+  private void report(Context ctx) throws IOException {
+    var page = points.report(folder(ctx));
+    ctx.res().setContentType("text/html; charset=utf-8");
+    ctx.res().setHeader("Content-Security-Policy", REPORT_POLICY);
+    ctx.res().setContentLength(page.length);
+    // A single write would take the page's whole size of the service's small direct memory.
+    for (int at = 0; at < page.length; at += WRITE_BYTES_MAX) {
+      ctx.res().getOutputStream().write(page, at, Math.min(WRITE_BYTES_MAX, page.length - at));
+    }
+  }
+
+  private static String folder(Context ctx) {
+    return Fields.required(ctx.queryParam("folder"), "folder", "a name from /api/cp/points");
+  }
+
+  private static String cell(Context ctx) {
+    return Fields.checkReference("cell", ctx.pathParam("cell"));
+  }
+}

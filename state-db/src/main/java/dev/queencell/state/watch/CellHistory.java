@@ -1,0 +1,182 @@
+package dev.queencell.state.watch;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.Ledger;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The newest samples of the cell, in memory. A sample reads a few kernel files and the counters of
+ * broker and proxy, so that the cost does not depend on how many people look. A number that can't
+ * be known is null.
+ *
+ * <p>One thread samples; any thread reads.
+ */
+public final class CellHistory {
+  /**
+   * What is sampled.
+   *
+   * @param cell the slug of the cell on this machine; null samples nothing
+   * @param cgroup the cell's control group, or null
+   * @param proxyAdminPort where the proxy has its metrics on loopback, or 0
+   */
+  public record Sources(String cell, String cgroup, int proxyAdminPort, long intervalMs) {}
+
+  /** An hour at the usual interval. */
+  private static final int SAMPLES_MAX = 360;
+
+  /** The backlog is the one number that costs a read of the broker's database. */
+  private static final int SAMPLES_PER_BACKLOG = 6;
+
+  private static final Path CGROUP_MOUNT = Path.of("/sys/fs/cgroup");
+  private static final int PROXY_TIMEOUT_MS = 2_000;
+  private static final int PROXY_BYTES_MAX = 1024 * 1024;
+
+  /** Pushes only: the time of a pop is mostly its wait for a message. */
+  private static final Pattern PUSH_TIME =
+      Pattern.compile(
+          "queencell_proxy_requests_seconds_(count|sum|max)\\{class=\"produce\",status=\"2xx\"} (\\S+)");
+
+  private final Sources sources;
+  private final CellBroker broker;
+  private final Deque<ObjectNode> samples = new ArrayDeque<>();
+  private Reading before = new Reading();
+  private long rounds;
+
+  public CellHistory(Sources sources, Ledger ledger) {
+    this.sources = sources;
+    broker = new CellBroker(ledger);
+  }
+
+  /** The samples that are newer than an instant, oldest first. */
+  public synchronized ObjectNode after(long epochMs) {
+    var answer = Json.object().put("cell", sources.cell()).put("interval_ms", sources.intervalMs());
+    answer
+        .putArray("samples")
+        .addAll(samples.stream().filter(one -> one.get("at_ms").asLong() > epochMs).toList());
+    return answer;
+  }
+
+  /** Takes one sample. */
+  public void sample() {
+    var now = new Reading();
+    var role = readBroker(now);
+    now.put("seconds", System.nanoTime() / 1e9);
+    if (sources.cgroup() != null) {
+      new ControlGroup(CGROUP_MOUNT, sources.cgroup()).readInto(now);
+    }
+    if (sources.proxyAdminPort() > 0) {
+      readProxy(now);
+    }
+    if (role != null) {
+      now.put(
+          "backlog",
+          rounds++ % SAMPLES_PER_BACKLOG == 0
+              ? number(ask("/api/v1/resources/overview"), "/messages/pending")
+              : before.get("backlog"));
+    }
+    keep(between(before, now).put("at_ms", System.currentTimeMillis()).put("broker_role", role));
+    before = now;
+  }
+
+  /** The numbers of the time between two readings. */
+  static ObjectNode between(Reading before, Reading now) {
+    var sample = Json.object();
+    double seconds = now.since(before, "seconds");
+    put(sample, "cpus", now.since(before, "cpuSeconds") / seconds);
+    put(sample, "cap_cpus", now.get("capCpus"));
+    put(
+        sample,
+        "throttled_share",
+        now.since(before, "throttledPeriods") / now.since(before, "periods"));
+    put(sample, "memory_bytes", now.get("memoryBytes"));
+    put(sample, "cap_memory_bytes", now.get("capMemoryBytes"));
+    put(sample, "broker_memory_bytes", now.get("brokerMemoryBytes"));
+    put(sample, "backlog", now.get("backlog"));
+
+    // The counters of a new broker may already have passed those of the old one.
+    var earlier = now.since(before, "brokerUptime") >= 0 ? before : new Reading();
+    double commits = now.since(earlier, "commits");
+    put(sample, "broker_cpus", now.since(earlier, "brokerCpuSeconds") / seconds);
+    put(sample, "pushed_per_sec", now.since(earlier, "pushMessages") / seconds);
+    put(sample, "delivered_per_sec", now.since(earlier, "popMessages") / seconds);
+    put(sample, "commits_per_sec", commits / seconds);
+    put(sample, "requests_per_commit", now.since(earlier, "requests") / commits);
+    put(sample, "commit_ms", now.since(earlier, "commitNanos") / 1e6 / commits);
+
+    double pushes = now.since(before, "push.count");
+    put(sample, "push_mean_ms", now.since(before, "push.sum") * 1e3 / pushes);
+    put(sample, "push_max_ms", pushes > 0 ? now.get("push.max") * 1e3 : Double.NaN);
+    return sample;
+  }
+
+  private static void put(ObjectNode sample, String name, double value) {
+    sample.put(name, Double.isFinite(value) ? Double.valueOf(Math.rint(value * 1e3) / 1e3) : null);
+  }
+
+  private synchronized void keep(ObjectNode sample) {
+    if (samples.size() == SAMPLES_MAX) {
+      samples.removeFirst();
+    }
+    samples.addLast(sample);
+  }
+
+  /** Adds the broker's counters; answers its role, or null when the broker is away. */
+  private String readBroker(Reading now) {
+    var page = ask("/metrics");
+    for (var name : List.of("pushMessages", "popMessages", "commits", "commitNanos")) {
+      now.put(name, number(page, "/engine/" + name));
+    }
+    now.put("requests", number(page, "/requests/total"));
+    now.put("brokerUptime", number(page, "/uptime"));
+    now.put("brokerMemoryBytes", number(page, "/memory/rss"));
+    now.put("brokerCpuSeconds", (number(page, "/cpu/user") + number(page, "/cpu/system")) / 1e6);
+    return page.path("role").asString(null);
+  }
+
+  private ObjectNode ask(String path) {
+    try {
+      return Json.readObjectOrEmpty(broker.get(sources.cell(), path).body());
+    } catch (HttpProblem e) {
+      return Json.object();
+    }
+  }
+
+  private static double number(JsonNode page, String pointer) {
+    var value = page.at(pointer);
+    return value.isNumber() ? value.asDouble() : Double.NaN;
+  }
+
+  private void readProxy(Reading now) {
+    try {
+      var connection =
+          URI.create("http://127.0.0.1:%d/metrics/prometheus".formatted(sources.proxyAdminPort()))
+              .toURL()
+              .openConnection();
+      connection.setConnectTimeout(PROXY_TIMEOUT_MS);
+      connection.setReadTimeout(PROXY_TIMEOUT_MS);
+      try (var in = connection.getInputStream()) {
+        var page = new String(in.readNBytes(PROXY_BYTES_MAX), StandardCharsets.UTF_8);
+        // The series appears with the first push.
+        now.put("push.count", 0);
+        now.put("push.sum", 0);
+        PUSH_TIME
+            .matcher(page)
+            .results()
+            .forEach(line -> now.put("push." + line.group(1), Reading.number(line.group(2))));
+      }
+    } catch (IOException e) {
+      // The latency of a proxy that is away stays unknown.
+    }
+  }
+}
