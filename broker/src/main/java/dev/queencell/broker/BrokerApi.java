@@ -4,6 +4,8 @@ import dev.queencell.broker.browse.BrowseRoutes;
 import dev.queencell.broker.browse.MessageBrowser;
 import dev.queencell.broker.deadletters.DeadLetterRoutes;
 import dev.queencell.broker.deadletters.DeadLetters;
+import dev.queencell.broker.deadletters.ReplayRoutes;
+import dev.queencell.broker.deadletters.ReplayRunner;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.fetch.FetchRoutes;
 import dev.queencell.broker.groups.GroupRoutes;
@@ -53,10 +55,12 @@ import java.util.List;
 public final class BrokerApi implements AutoCloseable {
   private final HttpServer server;
   private final Pops pops;
+  private final ReplayRunner replays;
 
-  private BrokerApi(HttpServer server, Pops pops) {
+  private BrokerApi(HttpServer server, Pops pops, ReplayRunner replays) {
     this.server = server;
     this.pops = pops;
+    this.replays = replays;
   }
 
   /**
@@ -75,6 +79,7 @@ public final class BrokerApi implements AutoCloseable {
     var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax());
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
+    var replays = new ReplayRunner(calls, gates.maintenance());
     var metrics =
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
@@ -102,6 +107,7 @@ public final class BrokerApi implements AutoCloseable {
               new DeadLetterRoutes(
                       new DeadLetters(calls), tenancy, bodies, gates.maintenance(), gates.cipher())
                   .register(routes);
+              new ReplayRoutes(replays, tenancy, bodies).register(routes);
               new BrowseRoutes(new MessageBrowser(calls), tenancy, gates.cipher()).register(routes);
               new TraceRoutes(new Traces(calls), tenancy, bodies).register(routes);
               metrics
@@ -118,7 +124,8 @@ public final class BrokerApi implements AutoCloseable {
               refusals.register(routes);
             },
             new HttpServer.Async(async, async, null));
-    return new BrokerApi(server, pops);
+    replays.start();
+    return new BrokerApi(server, pops, replays);
   }
 
   /** The port that is listened on. */
@@ -140,6 +147,7 @@ public final class BrokerApi implements AutoCloseable {
   public void close() {
     server.close();
     pops.close();
+    replays.close();
   }
 
   /**

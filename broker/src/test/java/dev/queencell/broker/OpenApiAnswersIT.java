@@ -94,10 +94,19 @@ class OpenApiAnswersIT {
       get(path, path);
     }
     refresh();
+    recover();
     delete("/api/v1/dlq", "/api/v1/dlq?queue=n.t.q");
     delete("/api/v1/resources/queues/{queue}", "/api/v1/resources/queues/n.t.q");
     assertEquals("", String.join("\n", problems));
     neighbour.check(api);
+  }
+
+  private void recover() {
+    post("/api/v1/dlq/replay", "{\"queue\":\"n.t.q\"}");
+    get("/api/v1/dlq/replay", "/api/v1/dlq/replay");
+    var job = client.get("/api/v1/dlq/replay").json().at("/jobs/0/job").stringValue();
+    get("/api/v1/dlq/replay/{job}", "/api/v1/dlq/replay/" + job);
+    delete("/api/v1/dlq/replay/{job}", "/api/v1/dlq/replay/" + job);
   }
 
   /** Does a bit of everything; returns a message that became a dead letter. */

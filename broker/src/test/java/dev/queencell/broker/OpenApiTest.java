@@ -48,7 +48,8 @@ class OpenApiTest {
             where);
         var responses = operation.get("responses");
         assertTrue(
-            responses.has("200") || responses.has("201"), where + " has no answer of success");
+            responses.has("200") || responses.has("201") || responses.has("202"),
+            where + " has no answer of success");
         assertTrue(responses.has("500"), where);
         assertTrue(level == AccessLevel.PUBLIC || responses.has("401"), where);
       }

@@ -87,6 +87,10 @@ final class IsolationCases {
       POST   /api/v1/messages/{partitionId}/{transactionId}/retry |  | {}
       POST   /api/v1/dlq/{id}/replay                     |  | {}
       POST   /api/v1/dlq/{id}/replay                     |  | {"queue":"stolen","partition":"p"}
+      POST   /api/v1/dlq/replay                          |  | {"queue":"{queue}","toQueue":"stolen"}
+      GET    /api/v1/dlq/replay                          | ?queue={queue} |
+      GET    /api/v1/dlq/replay/{job}                    |  |
+      DELETE /api/v1/dlq/replay/{job}                    |  |
       DELETE /api/v1/messages/{partitionId}/{transactionId} |  |
       DELETE /api/v1/dlq                                 | ?queue={queue} |
       DELETE /api/v1/consumer-groups/{group}/queues/{queue} | ?deleteMetadata=true |
@@ -108,7 +112,8 @@ final class IsolationCases {
       String transactionId,
       String partitionId,
       String leaseId,
-      String id) {
+      String id,
+      String job) {
     private String fill(String text) {
       return text.replace("{ackOperation}", "{\"type\":\"ack\"," + ACK)
           .replace("{ack}", "{" + ACK)
@@ -121,7 +126,8 @@ final class IsolationCases {
           .replace("{transactionId}", transactionId)
           .replace("{partitionId}", partitionId)
           .replace("{leaseId}", leaseId)
-          .replace("{id}", id);
+          .replace("{id}", id)
+          .replace("{job}", job);
     }
   }
 

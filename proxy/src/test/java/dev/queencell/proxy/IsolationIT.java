@@ -171,6 +171,8 @@ class IsolationIT {
             .formatted(partitionId, text, names));
     var letter = done(who, "GET", "/api/v1/dlq?queue=" + queue, null).at("/messages/0");
     assertEquals("dead", letter.path("transactionId").asString(), letter::toString);
+    var order = Json.object().put("queue", queue).put("signature", "not " + text);
+    var job = done(who, "POST", "/api/v1/dlq/replay", order.toString());
     return new Things(
         queue,
         "p",
@@ -179,7 +181,8 @@ class IsolationIT {
         "held",
         partitionId,
         held.path("leaseId").asString(),
-        letter.path("id").asString());
+        letter.path("id").asString(),
+        job.path("job").asString());
   }
 
   private static Things withTransaction(Things of, String id) {
@@ -191,7 +194,8 @@ class IsolationIT {
         id,
         of.partitionId(),
         of.leaseId(),
-        of.id());
+        of.id(),
+        of.job());
   }
 
   private static Things nobodys() {
@@ -201,6 +205,7 @@ class IsolationIT {
         "g",
         "nobodys-trace",
         "held",
+        UUID.randomUUID().toString(),
         UUID.randomUUID().toString(),
         UUID.randomUUID().toString(),
         UUID.randomUUID().toString());

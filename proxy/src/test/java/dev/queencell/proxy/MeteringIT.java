@@ -94,6 +94,10 @@ class MeteringIT {
     assertEquals(200, send("DELETE", "/api/v1/resources/queues/q", null).status());
     assertMetered("configure", 2, 0);
     assertMetered("push", 2, 4);
+    answer(202, "{\"total\":70,\"moved\":0}");
+    assertEquals(202, send("POST", "/api/v1/dlq/replay", "{}").status());
+    assertMetered("push", 2, 74);
+    answer(200, "{\"total\":70,\"moved\":70}");
     assertEquals(200, send("POST", "/api/v1/ack", "{}").status());
     assertEquals(200, send("GET", "/api/v1/resources/queues", null).status());
     assertEquals(404, send("GET", "/api/v1/nonsense", null).status());

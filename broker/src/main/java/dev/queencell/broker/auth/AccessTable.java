@@ -14,6 +14,7 @@ public final class AccessTable {
   private static final String GROUPS = "/api/v1/consumer-groups/";
   private static final String QUEUES = "/api/v1/resources/queues/";
   private static final String DEAD_LETTERS = "/api/v1/dlq";
+  private static final String REPLAY_JOBS = DEAD_LETTERS + "/replay";
 
   private static final Set<String> PUBLIC =
       Set.of(
@@ -85,6 +86,9 @@ public final class AccessTable {
   }
 
   private static AccessLevel ofPost(String path) {
+    if (isBelow(path, REPLAY_JOBS)) {
+      return AccessLevel.ADMIN;
+    }
     if (WRITE_ONLY_POSTS.contains(path)) {
       return AccessLevel.WRITE_ONLY;
     }
@@ -92,7 +96,11 @@ public final class AccessTable {
   }
 
   private static AccessLevel ofDelete(String path) {
-    boolean admin = path.startsWith(GROUPS) || path.startsWith(QUEUES) || path.equals(DEAD_LETTERS);
+    boolean admin =
+        path.startsWith(GROUPS)
+            || path.startsWith(QUEUES)
+            || path.equals(DEAD_LETTERS)
+            || isBelow(path, REPLAY_JOBS);
     return admin ? AccessLevel.ADMIN : AccessLevel.READ_WRITE;
   }
 

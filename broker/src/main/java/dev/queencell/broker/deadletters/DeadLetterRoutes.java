@@ -78,6 +78,7 @@ public final class DeadLetterRoutes {
             tenant,
             named(query, "queue"),
             named(query, "consumerGroup"),
+            signature(query),
             page.limit(),
             page.offset());
     var out = new JsonOut(4096).raw(JsonOut.ascii("{\"messages\":["));
@@ -103,6 +104,7 @@ public final class DeadLetterRoutes {
     out.raw(JsonOut.ascii(",\"partition\":")).string(letter.partition());
     out.raw(JsonOut.ascii(",\"consumerGroup\":")).string(letter.group());
     out.raw(JsonOut.ascii(",\"errorMessage\":")).string(letter.error());
+    out.raw(JsonOut.ascii(",\"signature\":")).string(letter.signature());
     out.raw(JsonOut.ascii(",\"retryCount\":")).number(letter.retryCount());
     out.raw(JsonOut.ascii(",\"data\":"));
     if (opened == null) {
@@ -123,7 +125,7 @@ public final class DeadLetterRoutes {
     }
     Names.text(queue, "queue");
     var group = named(query, "consumerGroup");
-    long deleted = deadLetters.purge(tenant, queue, group);
+    long deleted = deadLetters.purge(tenant, queue, group, signature(query));
     Answer.send(
         ctx,
         200,
@@ -132,6 +134,11 @@ public final class DeadLetterRoutes {
             .put("deleted", deleted)
             .put("queue", queue)
             .put("consumerGroup", group));
+  }
+
+  /** The cause to filter by; the empty text is the cause of letters with an empty error. */
+  private static String signature(Query query) {
+    return DeadLetters.checkedSignature(query.textOrEmpty("signature"));
   }
 
   /** A name to filter by; null when it is absent or empty. */

@@ -7,12 +7,14 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
+import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.DeadLetterRemoval;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -37,6 +39,7 @@ public final class DeadLetters {
    * A dead letter.
    *
    * @param partition null when the partition is gone
+   * @param signature its cause: the error without ids and numbers
    * @param payload as it is stored: perhaps sealed
    * @param traceId null for none
    * @param producer null for nobody
@@ -49,6 +52,7 @@ public final class DeadLetters {
       String partition,
       String group,
       String error,
+      String signature,
       int retryCount,
       Slice payload,
       long failedAtMicros,
@@ -64,6 +68,7 @@ public final class DeadLetters {
           row.getString("partition_name"),
           row.getString("group_name"),
           row.getString("error"),
+          row.getString("signature"),
           row.getInt("retry_count"),
           Slice.of(row.getBytes("payload")),
           row.getLong("failed_at_micros"),
@@ -101,6 +106,9 @@ public final class DeadLetters {
   /** Payloads of one page; it ends behind the one that passes this. */
   private static final long PAGE_BYTES_MAX = 16L * 1024 * 1024;
 
+  /** As long as the column {@code signature} gets. */
+  private static final int SIGNATURE_CHARS_MAX = 300;
+
   private static final int PURGE_ROWS = 1_000;
   private static final long TURN_MS_MAX = 15_000;
 
@@ -117,8 +125,10 @@ public final class DeadLetters {
    *
    * @param queue null for all
    * @param group null for all
+   * @param signature null for all
    */
-  public List<DeadLetter> list(UUID tenant, String queue, String group, int limit, int offset) {
+  public List<DeadLetter> list(
+      UUID tenant, String queue, String group, String signature, int limit, int offset) {
     return calls.read(
         SQL,
         tx ->
@@ -130,6 +140,8 @@ public final class DeadLetters {
                 queue,
                 group,
                 group,
+                signature,
+                signature,
                 limit,
                 offset,
                 PAGE_BYTES_MAX));
@@ -200,7 +212,7 @@ public final class DeadLetters {
     if (partition == null) {
       throw new NotMovedException("its partition is gone; name a destination");
     }
-    var transactionId = "dlq:" + row.id();
+    var transactionId = replayedId(row.id());
     var payload = term.writer.commit.sealing.opened(row.payload());
     var item = new PushItem(queue, partition, Slice.utf8(transactionId), row.producer(), payload);
     var request = new Request(tenant, List.of(new Push(item, row.traceId())), List.of());
@@ -235,15 +247,26 @@ public final class DeadLetters {
    * Deletes what a queue has when this is called; returns how many.
    *
    * @param group null for all
+   * @param signature null for all
    */
-  public long purge(UUID tenant, String queueName, String group) {
+  public long purge(UUID tenant, String queueName, String group, String signature) {
     var term = calls.term();
     var until =
         calls
             .read(SQL, tx -> tx.one("now", row -> row.getObject(1, OffsetDateTime.class)))
             .orElseThrow();
     Supplier<List<DeadLetterRemoval>> oldest =
-        () -> rows("dead_letters_to_purge", tenant, queueName, group, group, until, PURGE_ROWS);
+        () ->
+            rows(
+                "dead_letters_to_purge",
+                tenant,
+                queueName,
+                group,
+                group,
+                signature,
+                signature,
+                until,
+                PURGE_ROWS);
     long removed = 0;
     while (true) {
       long more = inTurn(term, tenant, () -> remove(term, tenant, oldest.get()));
@@ -269,7 +292,30 @@ public final class DeadLetters {
     return rows.size();
   }
 
-  private static <T> T inTurn(Term term, UUID tenant, Supplier<T> turn) {
+  /** The transaction id of the message that a dead letter becomes. */
+  static String replayedId(UUID letter) {
+    return "dlq:" + letter;
+  }
+
+  /**
+   * Returns a client's filter by cause; null stays null.
+   *
+   * @throws HttpProblem 400 when no letter can have this cause
+   */
+  static String checkedSignature(String text) {
+    if (text != null
+        && (text.codePointCount(0, text.length()) > SIGNATURE_CHARS_MAX
+            || text.indexOf('\0') >= 0
+            || Utf8.encodedLength(text) < 0)) {
+      throw HttpProblem.badRequest(
+          "signature must be a text of dlq-signatures: at most %d characters, without U+0000"
+              .formatted(SIGNATURE_CHARS_MAX));
+    }
+    return text;
+  }
+
+  /** Runs something while nobody else removes dead letters. */
+  static <T> T inTurn(Term term, UUID tenant, Supplier<T> turn) {
     var turns = term.deadLetterTurns();
     try {
       if (!turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS)) {

@@ -1,6 +1,6 @@
 package dev.queencell.broker.history;
 
-import dev.queencell.broker.history.HistoryReader.DeadLetters;
+import dev.queencell.broker.history.HistoryReader.DeadLetterCount;
 import dev.queencell.broker.history.HistoryReader.GroupBy;
 import dev.queencell.broker.history.HistoryReader.Interval;
 import dev.queencell.broker.history.HistoryReader.ProcessInterval;
@@ -147,13 +147,17 @@ public final class Analytics {
   }
 
   /** The dead letters of a queue; empty when there is no such queue. */
-  Optional<DeadLetters> deadLetters(UUID tenant, String queue, int sampleMax) {
+  Optional<List<DeadLetterCount>> deadLetters(
+      UUID tenant, String queue, String group, int valuesMax) {
     return calls
         .onWriter(
             tenant,
             writer ->
                 Optional.ofNullable(writer.directory.find(tenant, queue)).map(found -> found.id))
-        .map(id -> calls.read(session -> new HistoryReader(session).deadLetters(id, sampleMax)));
+        .map(
+            id ->
+                calls.read(
+                    session -> new HistoryReader(session).deadLetters(id, group, valuesMax)));
   }
 
   /** How alive partitions are, per queue of a scope. */

@@ -6,6 +6,7 @@ import dev.queencell.broker.history.HistoryReader.GroupBy;
 import dev.queencell.broker.history.HistoryReader.Interval;
 import dev.queencell.broker.history.HistoryReader.Scope;
 import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Times;
@@ -202,11 +203,16 @@ public final class AnalyticsRoutes {
       throw HttpProblem.badRequest("queue required");
     }
     int limit = Math.clamp(query.integer("limit", SIGNATURES_DEFAULT), 1, SIGNATURES_MAX);
+    var group = query.text("consumerGroup");
     var letters =
         analytics
-            .deadLetters(tenant, queue, limit)
+            .deadLetters(
+                tenant,
+                queue,
+                group == null ? null : Names.text(group, "consumerGroup"),
+                SIGNATURES_MAX)
             .orElseThrow(() -> new HttpProblem(404, "Queue not found", null));
-    Answer.send(ctx, 200, DeadLetterSignatures.document(queue, letters));
+    Answer.send(ctx, 200, DeadLetterSignatures.document(queue, letters, limit));
   }
 
   private void liveness(Context ctx) throws IOException {

@@ -64,16 +64,21 @@ public final class HistoryReader {
       Spread sessions,
       Spread uptime) {}
 
-  /** A dead letter without its message. */
-  public record DeadLetter(
-      String group, String error, int retryCount, Instant failedAt, long payloadBytes) {}
-
   /**
-   * The dead letters of a queue.
+   * The dead letters of a queue that have a value in common.
    *
+   * @param kind {@code signature}, {@code group}, {@code retryCount}, {@code day}, or {@code all}
    * @param oldest null when there are none; so is newest
+   * @param kindValues how many different values of this kind there are
    */
-  public record DeadLetters(long count, Instant oldest, Instant newest, List<DeadLetter> sample) {}
+  public record DeadLetterCount(
+      String kind,
+      String value,
+      long n,
+      Instant oldest,
+      Instant newest,
+      long bytes,
+      long kindValues) {}
 
   /** What an interval's key is made of. */
   public enum GroupBy {
@@ -131,16 +136,24 @@ public final class HistoryReader {
         row.getDouble(at), row.getDouble(at + 1), row.getDouble(at + 2), row.getDouble(at + 3));
   }
 
-  /** The dead letters of a queue, the newest of them in a sample. */
-  public DeadLetters deadLetters(long queueId, int sampleMax) throws SQLException {
-    Tx.Row<DeadLetter> letter =
+  /**
+   * Counts all dead letters of a queue; of each kind the most frequent values come first.
+   *
+   * @param group null for all
+   */
+  public List<DeadLetterCount> deadLetters(long queueId, String group, int valuesMax)
+      throws SQLException {
+    Tx.Row<DeadLetterCount> count =
         row ->
-            new DeadLetter(
-                row.getString(1), row.getString(2), row.getInt(3), instant(row, 4), row.getLong(5));
-    var sample = tx.list("sample_dead_letters", letter, queueId, sampleMax);
-    Tx.Row<DeadLetters> all =
-        row -> new DeadLetters(row.getLong(1), instant(row, 2), instant(row, 3), sample);
-    return tx.one("count_dead_letters_of", all, queueId).orElseThrow();
+            new DeadLetterCount(
+                row.getString(1),
+                row.getString(2),
+                row.getLong(3),
+                instant(row, 4),
+                instant(row, 5),
+                row.getLong(6),
+                row.getLong(7));
+    return tx.list("count_dead_letters_of", count, queueId, group, group, valuesMax);
   }
 
   private static Instant instant(ResultSet row, int column) throws SQLException {

@@ -51,6 +51,11 @@ public final class Query {
     return value == null || value.isEmpty() ? null : value;
   }
 
+  /** A text that may be empty; null when it is absent. */
+  public String textOrEmpty(String name) {
+    return values.get(name);
+  }
+
   /** A whole number, clamped into an int. */
   public int integer(String name, int fallback) {
     var value = text(name);

@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Rows.CellMinuteRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
@@ -32,6 +33,7 @@ public final class Commit {
   final List<CursorRow> changedCursors = new ArrayList<>();
   final List<DeadLetterRow> deadLetters = new ArrayList<>();
   final List<UUID> deadLettersGone = new ArrayList<>();
+  final List<ReplayJob> replayJobs = new ArrayList<>();
   final List<TraceRow> traces = new ArrayList<>();
   final List<MinuteRow> minutes = new ArrayList<>();
   final List<PartitionContents> contents = new ArrayList<>();
@@ -91,6 +93,11 @@ public final class Commit {
     deadLettersGone.add(id);
   }
 
+  /** A new replay job, or its progress. */
+  public void replayJob(ReplayJob job) {
+    replayJobs.add(job);
+  }
+
   public void trace(TraceRow row) {
     traces.add(row);
   }
@@ -141,6 +148,7 @@ public final class Commit {
         && groups.isEmpty()
         && deadLetters.isEmpty()
         && deadLettersGone.isEmpty()
+        && replayJobs.isEmpty()
         && traces.isEmpty()
         && minutes.isEmpty()
         && contents.isEmpty()

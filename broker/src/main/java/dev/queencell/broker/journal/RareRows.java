@@ -1,6 +1,7 @@
 package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Rows.CellMinuteRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
@@ -25,6 +26,9 @@ final class RareRows {
     }
     for (var row : commit.deadLetters) {
       write(tx, row);
+    }
+    for (var job : commit.replayJobs) {
+      write(tx, job);
     }
     for (var row : commit.traces) {
       write(tx, row);
@@ -88,6 +92,34 @@ final class RareRows {
         row.createdAtMicros(),
         row.traceId(),
         row.producer());
+  }
+
+  private static void write(Tx tx, ReplayJob job) throws SQLException {
+    var order = job.order();
+    var progress = job.progress();
+    tx.change(
+        "write_replay_job",
+        job.id(),
+        job.queueId(),
+        order.group(),
+        order.signature(),
+        order.before(),
+        order.toQueue(),
+        order.perSecond(),
+        job.extent().total(),
+        job.extent().last().failedAt(),
+        job.extent().last().id(),
+        job.createdAt(),
+        progress.state().word(),
+        progress.moved(),
+        progress.skipped(),
+        progress.passed().failedAt(),
+        progress.passed().id(),
+        progress.error(),
+        progress.endedAt());
+    if (!job.isRunning()) {
+      tx.change("prune_replay_jobs", job.tenant(), ReplayJob.ENDED_KEPT);
+    }
   }
 
   private static void write(Tx tx, TraceRow row) throws SQLException {

@@ -16,7 +16,7 @@ public final class ReclaimStore {
 
   /** Tables of which rows go with their queue, each with an index by queue. */
   private static final List<String> UNDER_QUEUE =
-      List.of("groups", "dead_letters", "queue_minutes", "trace_names");
+      List.of("groups", "dead_letters", "replay_jobs", "queue_minutes", "trace_names");
 
   private final Tx tx;
 

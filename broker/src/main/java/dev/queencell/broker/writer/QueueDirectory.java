@@ -72,7 +72,7 @@ public final class QueueDirectory {
   }
 
   /** A queue; one that a push names comes into being with the implicit lease time. */
-  private Queue queue(UUID tenant, String name) {
+  Queue queue(UUID tenant, String name) {
     var queue = find(tenant, name);
     return queue != null
         ? queue

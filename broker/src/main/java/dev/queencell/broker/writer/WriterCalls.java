@@ -72,6 +72,11 @@ public final class WriterCalls {
     return cameNanos + ANSWER_NANOS_MAX;
   }
 
+  /** The term that serves now; null between terms and on a standby. Does not wait. */
+  public Term termNow() {
+    return terms.now();
+  }
+
   /** The term that serves now, or the next one. */
   public Term term() {
     var now = terms.now();
@@ -117,7 +122,7 @@ public final class WriterCalls {
    * Does something of several steps in the term that serves now, or in the next one; and once more
    * whenever a term ends before anything of it was done.
    */
-  <T> T inOneTerm(Function<Term, T> steps) {
+  public <T> T inOneTerm(Function<Term, T> steps) {
     long deadlineNanos = deadlineNanos();
     while (true) {
       try {

@@ -128,7 +128,7 @@ class EngineRestartIT {
     cell.restart();
     assertEquals(List.of("deadly"), texts(popWhenItComes("killer", 1)));
     assertEquals(List.of("next"), texts(popWhenItComes("killer", 3)));
-    var letter = cell.deadLetters().list(TENANT, "killer", null, 9, 0).getFirst();
+    var letter = cell.deadLetters().list(TENANT, "killer", null, null, 9, 0).getFirst();
     assertEquals("\"deadly\"", letter.payload().text());
     assertEquals(3, letter.retryCount());
     assertTrue(letter.error().contains("lease of the last delivery expired"), letter.error());
@@ -159,7 +159,7 @@ class EngineRestartIT {
     assertEquals(2, deadLetters("counted"));
     cell.ack(cell.pop("counted", 1).getFirst(), AckStatus.DLQ);
     assertEquals(3, deadLetters("counted"));
-    assertEquals(3, cell.deadLetters().purge(TENANT, "counted", null));
+    assertEquals(3, cell.deadLetters().purge(TENANT, "counted", null, null));
     assertEquals(0, deadLetters("counted"));
   }
 

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static dev.queencell.broker.engine.EngineFixture.request;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
@@ -113,6 +114,17 @@ class MigrationsIT {
       now.neighbour = cell.neighbour.at(() -> now.engine);
       assertSame(now);
       assertLeasesAndCursors(now);
+      assertEquals(
+          1,
+          now.deadLetters()
+              .list(
+                  TENANT,
+                  "dead",
+                  null,
+                  cell.deadLetters().list(TENANT, "dead", null, null, 1, 0).getFirst().signature(),
+                  9,
+                  0)
+              .size());
       assertEquals(List.of("6", "7"), texts(now.pop(AGED, 10)));
       now.restart();
       assertEquals(List.of("9"), texts(now.pop("dead", 10)));
@@ -171,12 +183,26 @@ class MigrationsIT {
         var rows = read.executeQuery("SELECT to_jsonb(t)::text FROM queen.%s t".formatted(table));
         var write =
             to.prepareStatement(
-                "INSERT INTO queen.%1$s SELECT * FROM jsonb_populate_record(NULL::queen.%1$s, ?::jsonb)"
-                    .formatted(table))) {
+                "INSERT INTO queen.%1$s (%2$s) SELECT %2$s FROM jsonb_populate_record(NULL::queen.%1$s, ?::jsonb)"
+                    .formatted(table, writableColumns(to, table)))) {
       clear.execute("TRUNCATE queen." + table);
       while (rows.next()) {
         write.setString(1, rows.getString(1));
         write.executeUpdate();
+      }
+    }
+  }
+
+  private static String writableColumns(Connection session, String table) throws SQLException {
+    try (var query =
+        session.prepareStatement(
+            "SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute"
+                + " WHERE attrelid = ?::regclass AND attnum > 0 AND NOT attisdropped"
+                + " AND attgenerated = ''")) {
+      query.setString(1, "queen." + table);
+      try (var row = query.executeQuery()) {
+        row.next();
+        return row.getString(1);
       }
     }
   }

@@ -293,7 +293,7 @@ class RetentionIT {
     }
     assertTrue(cell.engine.deleteQueue(TENANT, "left-queue"));
     assertEquals(1, cell.groups().delete(TENANT, "g", "left-group", true));
-    assertEquals(List.of(), cell.deadLetters().list(TENANT, "left-queue", null, 9, 0));
+    assertEquals(List.of(), cell.deadLetters().list(TENANT, "left-queue", null, null, 9, 0));
     cell.restart();
     assertTrue(cell.engine.queue(TENANT, "left-queue", null).isEmpty());
     assertEquals(1, cell.pop(auto("left-group", "q", "g", 9)).size());

@@ -251,7 +251,7 @@ class AnalyticsIT {
     assertTrue(document.get("avgBytes").doubleValue() > 0);
     assertEquals(
         1,
-        client.get(ANALYTICS + "dlq-signatures?queue=q&limit=1").json().get("sample").intValue());
+        client.get(ANALYTICS + "dlq-signatures?queue=q&limit=1").json().get("signatures").size());
     assertEquals("{\"error\":\"queue required\"}", client.get(ANALYTICS + "dlq-signatures").body());
     assertEquals(404, client.get(ANALYTICS + "dlq-signatures?queue=none").status());
   }

@@ -10,6 +10,8 @@ public final class MemberCount extends ScalarScan {
     TRANSACTION,
     /** {@code {"result":"moved"}}. */
     REPLAY,
+    /** {@code {"total": n}}: the letters that a job is started for. */
+    REPLAY_JOB,
     /** {@code "status"} of each result, {@code scheduled} or {@code rescheduled}. */
     TIMERS,
     /** {@code {"pushed": n}}. */
@@ -20,6 +22,7 @@ public final class MemberCount extends ScalarScan {
 
   private static final byte[] RESULT = ascii("result");
   private static final byte[] MOVED = ascii("moved");
+  private static final byte[] TOTAL = ascii("total");
   private static final byte[] STATUS = ascii("status");
   private static final byte[] SCHEDULED = ascii("scheduled");
   private static final byte[] RESCHEDULED = ascii("rescheduled");
@@ -69,6 +72,7 @@ public final class MemberCount extends ScalarScan {
         }
       }
       case REPLAY -> count += depth == 1 && keyIs(RESULT) && valueIs(MOVED) ? 1 : 0;
+      case REPLAY_JOB -> count += depth == 1 && keyIs(TOTAL) ? valueNumber() : 0;
       case EPHEMERAL_PUSH -> count += depth == 1 && keyIs(PUSHED) ? valueNumber() : 0;
       case TIMERS -> {
         boolean result = depth == LIST_DEPTH || depth == RESULT_DEPTH;

@@ -160,6 +160,11 @@ final class Admission {
         parts.management().replay(exchange.pass(), body);
         yield body;
       }
+      case DLQ_REPLAY_JOB -> {
+        var body = body();
+        parts.management().replayJob(exchange.pass(), body);
+        yield body;
+      }
       // Its connection is watched while it waits, so that its body must be out of the way.
       case EPHEMERAL_POP, POP -> exchange.bodyLength() == 0 ? null : body();
       default -> null;

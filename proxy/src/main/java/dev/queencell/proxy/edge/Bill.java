@@ -121,6 +121,7 @@ final class Bill {
       case POP, EPHEMERAL_POP -> new DeliveryCount();
       case STREAMS_CYCLE -> new MemberCount(MemberCount.Of.CYCLE);
       case DLQ_REPLAY, DLQ_RETRY -> new MemberCount(MemberCount.Of.REPLAY);
+      case DLQ_REPLAY_JOB -> new MemberCount(MemberCount.Of.REPLAY_JOB);
       case TIMERS_BATCH -> new MemberCount(MemberCount.Of.TIMERS);
       case EPHEMERAL_PUSH -> new MemberCount(MemberCount.Of.EPHEMERAL_PUSH);
       default -> null;
@@ -140,7 +141,7 @@ final class Bill {
   /** What a cycle, a replay or a timer stores counts as pushed, whatever its request counts as. */
   private static UsageClass messageClass(Route route) {
     return switch (route) {
-      case STREAMS_CYCLE, DLQ_REPLAY, DLQ_RETRY, TIMERS_BATCH -> UsageClass.PUSH;
+      case STREAMS_CYCLE, DLQ_REPLAY, DLQ_REPLAY_JOB, DLQ_RETRY, TIMERS_BATCH -> UsageClass.PUSH;
       default -> usageClass(route);
     };
   }

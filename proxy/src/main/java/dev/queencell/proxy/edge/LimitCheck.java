@@ -8,6 +8,8 @@ import dev.queencell.proxy.limit.ClusterUse;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.QueueRegistry;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * How much a cluster may do: steps 7 to 11 of the contract. Sizes are always enforced; rates,
@@ -104,6 +106,15 @@ final class LimitCheck {
     }
     refuseOversize(pass.cluster().limits(), found, PushScan.Shape.PUSH);
     takeMessages(pass, found.items());
+  }
+
+  /**
+   * The partitions of a queue; empty when the plan does not cap them, or the broker does not say.
+   */
+  Optional<Set<String>> partitionsOf(Pass pass, String queue) {
+    return pass.cluster().limits().partitionsPerQueue() == ClusterLimits.UNLIMITED
+        ? Optional.empty()
+        : inventory.partitions(pass.cluster(), queue);
   }
 
   /** Lanes that a request is about to create. */

@@ -5,12 +5,13 @@ import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterLimits;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The two management bodies with limits on what they say: {@code /configure} may not keep messages
- * beyond the plan's ceiling, and it and a dead-letter replay may create a queue. Both are rare and
+ * The management bodies with limits on what they say: {@code /configure} may not keep messages
+ * beyond the plan's ceiling, and it and a dead-letter replay may create a queue. They are rare and
  * small, so that a tree is fine. What is no JSON object passes: the broker says its own 400.
  */
 final class ManagementBodies {
@@ -56,6 +57,19 @@ final class ManagementBodies {
       return;
     }
     quota.admit(pass, List.of(new PushScan.Pair(queue, partition)));
+  }
+
+  /** A job that replays into another queue keeps the names of the partitions. */
+  void replayJob(Pass pass, byte[] bytes) {
+    var body = Json.readObjectOrEmpty(bytes);
+    var toQueue = half(body.path("toQueue"));
+    if (toQueue != null && body.path("queue").isString()) {
+      var partitions =
+          quota
+              .partitionsOf(pass, body.path("queue").stringValue())
+              .orElse(Set.of(PARTITION_DEFAULT));
+      quota.admit(pass, partitions.stream().map(name -> new PushScan.Pair(toQueue, name)).toList());
+    }
   }
 
   private void checkRetention(Pass pass, ObjectNode options, String prefix, long ceiling) {

@@ -86,6 +86,10 @@ public final class RouteClassifier {
       GET,HEAD /api/v1/dlq                                              READ
       DELETE   /api/v1/dlq                                              QUEUE_ADMIN_OTHER
       POST     /api/v1/dlq/*/replay                                     DLQ_REPLAY
+      POST     /api/v1/dlq/replay                                       DLQ_REPLAY_JOB
+      GET,HEAD /api/v1/dlq/replay                                       READ
+      GET,HEAD /api/v1/dlq/replay/*                                     READ
+      DELETE   /api/v1/dlq/replay/*                                     QUEUE_ADMIN_OTHER
       POST     /api/v1/traces                                           TRACES_WRITE
       GET,HEAD /api/v1/traces/names                                     READ
       GET,HEAD /api/v1/traces/*/*                                       READ

@@ -54,6 +54,10 @@ class RouteWalkTest {
       QUEUE_ADMIN POST   /api/v1/messages/{partitionId}/{transactionId}/retry
       QUEUE_ADMIN DELETE /api/v1/dlq
       QUEUE_ADMIN POST   /api/v1/dlq/{id}/replay
+      QUEUE_ADMIN POST   /api/v1/dlq/replay
+      QUEUE_ADMIN DELETE /api/v1/dlq/replay/{job}
+      READ        GET    /api/v1/dlq/replay
+      READ        GET    /api/v1/dlq/replay/{job}
       READ        GET    /api/v1/resources/queues
       READ        GET    /api/v1/resources/queues/{queue}
       READ        GET    /api/v1/resources/queues/{queue}/depth

@@ -1,0 +1,185 @@
+package dev.queencell.broker.deadletters;
+
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.http.Names;
+import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.store.ReplayJob.Extent;
+import dev.queencell.broker.store.ReplayJob.Order;
+import dev.queencell.broker.store.ReplayJob.State;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.ReplayWork;
+import dev.queencell.broker.writer.ReplayWork.Letter;
+import dev.queencell.broker.writer.ReplayWork.Step;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * Starts, advances and ends replay jobs. A job lives in its row alone. Every change reads the row
+ * and writes it within one turn of {@link DeadLetters}, so nothing moves after a stop was answered,
+ * and no other replay takes the same letter. Thread-safe.
+ */
+final class ReplayJobs {
+  /** Jobs that one tenant may run at a time. */
+  static final int RUNNING_MAX = 4;
+
+  /** A step ends behind the payload that passes this. */
+  private static final long STEP_BYTES_MAX = 2L * 1024 * 1024;
+
+  private static final Statements SQL = Statements.beside(ReplayJobs.class);
+
+  private final WriterCalls calls;
+
+  ReplayJobs(WriterCalls calls) {
+    this.calls = calls;
+  }
+
+  /**
+   * Starts a job over the oldest letters that fit the order now.
+   *
+   * @throws HttpProblem 404 without the queue, 409 when running jobs are in the way
+   */
+  ReplayJob start(UUID tenant, Order order, int limit) {
+    var queue = calls.onWriter(tenant, writer -> writer.directory.find(tenant, order.queue()));
+    if (queue == null) {
+      throw new HttpProblem(404, "Queue not found", null);
+    }
+    var extent =
+        calls.read(
+            SQL,
+            tx ->
+                tx.one(
+                    "replay_extent",
+                    Extent::of,
+                    queue.id,
+                    order.group(),
+                    order.group(),
+                    order.signature(),
+                    order.signature(),
+                    order.before(),
+                    limit));
+    var job = ReplayJob.begin(tenant, queue.id, order, extent.orElse(Extent.NONE));
+    // A term that ended without an answer may have written the job.
+    return inTurn(tenant, term -> find(tenant, job.id()).orElseGet(() -> admit(term, job)));
+  }
+
+  private ReplayJob admit(Term term, ReplayJob job) {
+    var running = list(job.tenant(), null).stream().filter(ReplayJob::isRunning).toList();
+    for (var other : running) {
+      if (other.order().overlaps(job.order())) {
+        throw new HttpProblem(
+            409,
+            "job %s replays these dead letters already; wait for it or stop it"
+                .formatted(other.id()),
+            "replay_running");
+      }
+    }
+    if (running.size() >= RUNNING_MAX) {
+      throw new HttpProblem(
+          409,
+          "%d replay jobs are running, which is the most; wait for one or stop it"
+              .formatted(RUNNING_MAX),
+          "too_many_replays");
+    }
+    return ReplayWork.write(term, job);
+  }
+
+  Optional<ReplayJob> find(UUID tenant, UUID id) {
+    return calls.read(SQL, tx -> tx.one("replay_job", ReplayJob::of, id, tenant));
+  }
+
+  /**
+   * The jobs of a tenant, newest first.
+   *
+   * @param queue null for all
+   */
+  List<ReplayJob> list(UUID tenant, String queue) {
+    return calls.read(
+        SQL, tx -> tx.list("replay_jobs_of_tenant", ReplayJob::of, tenant, queue, queue));
+  }
+
+  /** The running jobs of all tenants, behind every start that is under way. */
+  List<ReplayJob> running(Term term) {
+    var jobs =
+        DeadLetters.inTurn(
+            term, null, () -> calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of)));
+    // A single replay that the term before has handed over holds no turn: the jobs come behind it.
+    for (var job : jobs) {
+      WriterCalls.joined(term.ask(job.tenant(), writer -> true));
+    }
+    return jobs;
+  }
+
+  /** Ends a job unless it has ended; empty when there is no such job. */
+  Optional<ReplayJob> end(UUID tenant, UUID id, State state, String error) {
+    return inTurn(
+        tenant,
+        term ->
+            find(tenant, id)
+                .map(
+                    job ->
+                        job.isRunning() ? ReplayWork.write(term, job.ended(state, error)) : job));
+  }
+
+  /** Moves the next letters of a job; empty when the job has ended or is gone with its queue. */
+  Optional<Step> step(Term term, UUID tenant, UUID id, int lettersMax) {
+    return DeadLetters.inTurn(
+        term,
+        tenant,
+        () ->
+            find(tenant, id).filter(ReplayJob::isRunning).map(job -> step(term, job, lettersMax)));
+  }
+
+  private Step step(Term term, ReplayJob job, int lettersMax) {
+    var order = job.order();
+    var passed = job.progress().passed();
+    var last = job.extent().last();
+    Tx.Row<Letter> letter = row -> letter(term, order.destination(), row);
+    var letters =
+        calls.read(
+            SQL,
+            tx ->
+                tx.list(
+                    "replay_letters",
+                    letter,
+                    job.queueId(),
+                    order.group(),
+                    order.group(),
+                    order.signature(),
+                    order.signature(),
+                    passed.failedAt(),
+                    passed.id(),
+                    last.failedAt(),
+                    last.id(),
+                    Math.min(lettersMax, job.remaining()),
+                    STEP_BYTES_MAX));
+    return ReplayWork.move(term, letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
+  }
+
+  private static Letter letter(Term term, String queue, ResultSet row) throws SQLException {
+    var mark = ReplayJob.Mark.of(row, "");
+    var producer = row.getBytes("producer");
+    var item =
+        new PushItem(
+            queue,
+            Objects.requireNonNullElse(row.getString("partition_name"), Names.DEFAULT_PARTITION),
+            Slice.utf8(DeadLetters.replayedId(mark.id())),
+            producer == null ? null : Slice.of(producer),
+            term.writer.commit.sealing.opened(Slice.of(row.getBytes("payload"))));
+    return new Letter(
+        mark, row.getLong("partition_id"), item, row.getObject("trace_id", UUID.class));
+  }
+
+  private <T> T inTurn(UUID tenant, Function<Term, T> change) {
+    return calls.inOneTerm(term -> DeadLetters.inTurn(term, tenant, () -> change.apply(term)));
+  }
+}

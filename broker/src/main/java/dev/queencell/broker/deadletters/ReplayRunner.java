@@ -1,0 +1,141 @@
+package dev.queencell.broker.deadletters;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.writer.ReplayWork;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that gives each running replay job a step in turn, while this broker owns the
+ * database. It reads the running jobs at the start of every term, so a job goes on after a crash or
+ * a take-over. Without a job it asks the database nothing. Thread-safe.
+ */
+public final class ReplayRunner implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplayRunner.class);
+  private static final long ROUND_NANOS = 100_000_000L;
+  private static final long IDLE_NANOS = 1_000_000_000L;
+
+  /** A job fails with so many faults in a row. A database that is away is no fault. */
+  private static final int FAULTS_MAX = 3;
+
+  final ReplayJobs jobs;
+
+  private final WriterCalls calls;
+  private final Maintenance maintenance;
+  private final Map<UUID, Run> runs = new ConcurrentHashMap<>();
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final Thread thread = Thread.ofVirtual().name("dead-letter-replay").unstarted(this::work);
+  private volatile boolean closed;
+
+  /** The epoch of the term whose jobs have been read; -1 for none. */
+  private long knownEpoch = -1;
+
+  /** The memory of a running job. */
+  private static final class Run {
+    final UUID tenant;
+    final ReplayPace pace;
+    volatile String waitsFor;
+    int faults;
+
+    Run(ReplayJob job) {
+      tenant = job.tenant();
+      pace = new ReplayPace(job.order().perSecond(), System.nanoTime());
+    }
+  }
+
+  public ReplayRunner(WriterCalls calls, Maintenance maintenance) {
+    this.calls = calls;
+    this.maintenance = maintenance;
+    this.jobs = new ReplayJobs(calls);
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  /** A job may have been started. */
+  void wake() {
+    started.set(true);
+    LockSupport.unpark(thread);
+  }
+
+  /** Why a running job stands still; null when nothing is in its way. */
+  String waitsFor(UUID id) {
+    if (maintenance.pushPaused()) {
+      return "pushes are paused for the whole cell";
+    }
+    var run = runs.get(id);
+    return run == null ? null : run.waitsFor;
+  }
+
+  private void work() {
+    while (!closed) {
+      long begin = System.nanoTime();
+      boolean busy = false;
+      try {
+        busy = round();
+      } catch (EngineUnavailableException e) {
+        LOG.debug("replay jobs wait: {}", e.getMessage());
+      } catch (RuntimeException e) {
+        LOG.warn("replay jobs are held up", e);
+      }
+      LockSupport.parkNanos(busy ? begin + ROUND_NANOS - System.nanoTime() : IDLE_NANOS);
+    }
+  }
+
+  /** Gives every job a step; false when there is nothing to do. */
+  private boolean round() {
+    var term = calls.termNow();
+    if (term == null || maintenance.pushPaused()) {
+      return false;
+    }
+    if (started.getAndSet(false) || term.epoch != knownEpoch) {
+      // A read that fails is repeated by the next round.
+      knownEpoch = -1;
+      jobs.running(term).forEach(job -> runs.putIfAbsent(job.id(), new Run(job)));
+      knownEpoch = term.epoch;
+    }
+    runs.forEach((id, run) -> step(term, id, run));
+    return !runs.isEmpty();
+  }
+
+  private void step(Term term, UUID id, Run run) {
+    int letters = run.pace.take(System.nanoTime());
+    if (letters == 0) {
+      return;
+    }
+    try {
+      var step = jobs.step(term, run.tenant, id, letters).filter(done -> done.job().isRunning());
+      run.faults = 0;
+      run.waitsFor = step.map(ReplayWork.Step::waitsFor).orElse(null);
+      if (step.isEmpty()) {
+        runs.remove(id);
+      }
+    } catch (IllegalStateException e) {
+      LOG.warn("a step of replay job {} failed", id, e);
+      run.waitsFor = e.getMessage();
+      if (++run.faults >= FAULTS_MAX) {
+        jobs.end(run.tenant, id, ReplayJob.State.FAILED, e.getMessage());
+      }
+    }
+    if (run.waitsFor != null) {
+      run.pace.rest(System.nanoTime());
+    }
+  }
+
+  /** Ends the thread after its round; the jobs stay for the next owner. */
+  @Override
+  public void close() {
+    closed = true;
+    LockSupport.unpark(thread);
+  }
+}

@@ -1,0 +1,169 @@
+package dev.queencell.broker.store;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.UUID;
+
+/**
+ * A row of {@code replay_jobs}: a replay of many dead letters. The letters of a job are fixed at
+ * its start, so a message that dies again meanwhile is not among them.
+ */
+public record ReplayJob(
+    UUID id,
+    UUID tenant,
+    long queueId,
+    Order order,
+    Extent extent,
+    OffsetDateTime createdAt,
+    Progress progress) {
+  /** Ended jobs that are kept for each tenant. */
+  public static final int ENDED_KEPT = 50;
+
+  /**
+   * The client's order.
+   *
+   * @param group null for all; so are signature and before
+   * @param toQueue null: the letters go back to their queue
+   */
+  public record Order(
+      String queue,
+      String group,
+      String signature,
+      OffsetDateTime before,
+      String toQueue,
+      int perSecond) {
+    public String destination() {
+      return toQueue == null ? queue : toQueue;
+    }
+
+    /** Whether queue, group and cause of both orders can fit the same letter. */
+    public boolean overlaps(Order other) {
+      return queue.equals(other.queue)
+          && overlap(group, other.group)
+          && overlap(signature, other.signature);
+    }
+
+    private static boolean overlap(String one, String other) {
+      return one == null || other == null || one.equals(other);
+    }
+  }
+
+  /** The place of a dead letter in the order of filing. */
+  public record Mark(OffsetDateTime failedAt, UUID id) {
+    /** Before every letter. */
+    public static final Mark START =
+        new Mark(Instant.EPOCH.atOffset(ZoneOffset.UTC), new UUID(0, 0));
+
+    /** Reads the two columns whose names begin with a prefix. */
+    public static Mark of(ResultSet row, String prefix) throws SQLException {
+      return new Mark(time(row, prefix + "failed_at"), row.getObject(prefix + "id", UUID.class));
+    }
+  }
+
+  /** The number of letters that fitted the order at the start, and the last of them. */
+  public record Extent(long total, Mark last) {
+    public static final Extent NONE = new Extent(0, Mark.START);
+
+    public static Extent of(ResultSet row) throws SQLException {
+      return new Extent(row.getLong("total"), Mark.of(row, "last_"));
+    }
+  }
+
+  /** Every state but the first is final. */
+  public enum State {
+    RUNNING,
+    DONE,
+    STOPPED,
+    FAILED;
+
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * How far a job has come.
+   *
+   * @param skipped letters that somebody else removed, or whose id the destination has already
+   * @param error null unless the job has failed
+   * @param endedAt null while the job runs
+   */
+  public record Progress(
+      State state, long moved, long skipped, Mark passed, String error, OffsetDateTime endedAt) {}
+
+  /** A job that starts now; without letters it is done at once. */
+  public static ReplayJob begin(UUID tenant, long queueId, Order order, Extent extent) {
+    var progress = new Progress(State.RUNNING, 0, 0, Mark.START, null, null);
+    var job = new ReplayJob(UUID.randomUUID(), tenant, queueId, order, extent, now(), progress);
+    return extent.total() == 0 ? job.ended(State.DONE, null) : job;
+  }
+
+  /** Reads a row that is joined with its queue. */
+  public static ReplayJob of(ResultSet row) throws SQLException {
+    return new ReplayJob(
+        row.getObject("id", UUID.class),
+        row.getObject("tenant", UUID.class),
+        row.getLong("queue_id"),
+        new Order(
+            row.getString("queue_name"),
+            row.getString("group_name"),
+            row.getString("signature"),
+            time(row, "failed_before"),
+            row.getString("to_queue"),
+            row.getInt("per_second")),
+        Extent.of(row),
+        time(row, "created_at"),
+        new Progress(
+            State.valueOf(row.getString("state").toUpperCase(Locale.ROOT)),
+            row.getLong("moved"),
+            row.getLong("skipped"),
+            Mark.of(row, "passed_"),
+            row.getString("error"),
+            time(row, "ended_at")));
+  }
+
+  public boolean isRunning() {
+    return progress.state() == State.RUNNING;
+  }
+
+  public long remaining() {
+    return extent.total() - progress.moved() - progress.skipped();
+  }
+
+  /** The job after one more letter, which was moved or skipped. */
+  public ReplayJob past(Mark letter, boolean moved) {
+    var next =
+        with(
+            new Progress(
+                State.RUNNING,
+                progress.moved() + (moved ? 1 : 0),
+                progress.skipped() + (moved ? 0 : 1),
+                letter,
+                null,
+                null));
+    return next.remaining() == 0 ? next.ended(State.DONE, null) : next;
+  }
+
+  /** The job in a final state. A job that is done has skipped the letters that it did not find. */
+  public ReplayJob ended(State state, String error) {
+    long skipped = progress.skipped() + (state == State.DONE ? remaining() : 0);
+    return with(new Progress(state, progress.moved(), skipped, progress.passed(), error, now()));
+  }
+
+  private ReplayJob with(Progress next) {
+    return new ReplayJob(id, tenant, queueId, order, extent, createdAt, next);
+  }
+
+  private static OffsetDateTime now() {
+    return OffsetDateTime.now(ZoneOffset.UTC).truncatedTo(ChronoUnit.MICROS);
+  }
+
+  private static OffsetDateTime time(ResultSet row, String column) throws SQLException {
+    return row.getObject(column, OffsetDateTime.class);
+  }
+}

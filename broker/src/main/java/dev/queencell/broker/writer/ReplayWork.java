@@ -1,0 +1,164 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.ReplayJob;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * One step of a replay job. One commit appends the messages of some dead letters, removes the
+ * letters and writes the job's row, so a crash loses and doubles nothing. The caller holds the
+ * term's turn for dead letters, and so the work is never repeated in another term.
+ */
+public final class ReplayWork extends WriterWork {
+  /**
+   * A dead letter on its way back.
+   *
+   * @param partitionId of the partition that the letter came from
+   * @param traceId null for none
+   */
+  public record Letter(ReplayJob.Mark mark, long partitionId, PushItem item, UUID traceId) {}
+
+  /**
+   * The outcome of a step.
+   *
+   * @param waitsFor why the destination took no more letters; null when it took all
+   */
+  public record Step(ReplayJob job, String waitsFor) {}
+
+  private final CompletableFuture<Step> future = new CompletableFuture<>();
+  private final List<Letter> letters;
+  private final List<TransactionKey> keys;
+  private ReplayJob job;
+  private String waitsFor;
+
+  private ReplayWork(ReplayJob job, List<Letter> letters) {
+    super(job.tenant());
+    this.job = job;
+    this.letters = letters;
+    this.keys =
+        letters.stream().map(letter -> TransactionKey.of(letter.item().transactionId())).toList();
+  }
+
+  /**
+   * Moves letters in their order, as far as the destination takes them; returns after the commit.
+   */
+  public static Step move(Term term, ReplayJob job, List<Letter> letters) {
+    var work = new ReplayWork(job, letters);
+    term.post(work);
+    return WriterCalls.joined(work.future);
+  }
+
+  /** Writes a job that begins or ends. A job that begins creates its destination. */
+  public static ReplayJob write(Term term, ReplayJob job) {
+    return move(term, job, List.of()).job();
+  }
+
+  @Override
+  long bytes() {
+    return letters.stream().mapToLong(letter -> letter.item().payload().length()).sum();
+  }
+
+  @Override
+  void process(Writer writer) {
+    var destination = writer.directory.find(tenant, job.order().destination());
+    var source = writer.queues.find(job.queueId());
+    if (source == null || !source.key.tenant().equals(tenant)) {
+      job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
+    } else if (letters.isEmpty()) {
+      if (job.isRunning()) {
+        writer.directory.queue(tenant, job.order().destination());
+      }
+      writer.commit.rows().replayJob(job);
+    } else if (destination == null) {
+      job = job.ended(ReplayJob.State.FAILED, "the destination queue was deleted");
+      writer.commit.rows().replayJob(job);
+    } else {
+      var duplicates = duplicates(writer, destination);
+      if (duplicates == null) {
+        return;
+      }
+      append(writer, destination, duplicates);
+    }
+    writer.dedup.release(this);
+    writer.commit.answer(this);
+  }
+
+  /** The letters whose id the destination has already; null while a window is being read. */
+  private BitSet duplicates(Writer writer, Queue destination) {
+    var duplicates = new BitSet();
+    for (int i = 0; i < letters.size() && destination.options.dedupWindowSeconds() > 0; i++) {
+      var partition = destination.partitions.get(letters.get(i).item().partition());
+      if (partition != null) {
+        writer.dedup.pin(partition, this);
+        long seen = writer.dedup.find(partition, keys.get(i));
+        if (seen == DedupWindow.UNREAD) {
+          writer.readKeys(partition, keysFor(partition), this);
+          return null;
+        }
+        duplicates.set(i, seen >= 0);
+      }
+    }
+    return duplicates;
+  }
+
+  private List<TransactionKey> keysFor(Partition partition) {
+    return IntStream.range(0, keys.size())
+        .filter(i -> letters.get(i).item().partition().equals(partition.name))
+        .mapToObj(keys::get)
+        .toList();
+  }
+
+  private void append(Writer writer, Queue destination, BitSet duplicates) {
+    int passed = 0;
+    int moved = 0;
+    for (; passed < letters.size(); passed++) {
+      waitsFor = obstacle(writer, destination);
+      if (waitsFor != null) {
+        break;
+      }
+      var letter = letters.get(passed);
+      if (!duplicates.get(passed)) {
+        var item = letter.item();
+        var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
+        writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys.get(passed));
+        new DeadLetterRemoval(job.queueId(), letter.partitionId(), letter.mark().id())
+            .apply(writer);
+        moved++;
+      }
+      job = job.past(letter.mark(), !duplicates.get(passed));
+    }
+    if (passed > 0) {
+      writer.history.pushed(destination, moved);
+      writer.commit.messagesAppended += moved;
+      writer.commit.rows().replayJob(job);
+    }
+  }
+
+  private static String obstacle(Writer writer, Queue destination) {
+    return destination.size.hasRoom()
+        ? writer.commit.sealing.refusal(destination.options)
+        : "the destination queue is full (maxSize)";
+  }
+
+  @Override
+  public void answer() {
+    future.complete(new Step(job, waitsFor));
+  }
+
+  @Override
+  public void fail() {
+    future.completeExceptionally(new IllegalStateException("the database has refused the commit"));
+  }
+
+  @Override
+  public void refuse(EngineUnavailableException why) {
+    future.completeExceptionally(why);
+  }
+}

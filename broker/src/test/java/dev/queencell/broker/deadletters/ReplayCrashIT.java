@@ -1,0 +1,180 @@
+package dev.queencell.broker.deadletters;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Ten thousand dead letters are replayed while consumers work, and the owner is killed in the
+ * middle. The queue has no deduplication window, which would hide a letter that is moved twice.
+ */
+@Timeout(600)
+class ReplayCrashIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final int LETTERS = 10_000;
+  private static final int PARTITIONS = 200;
+  private static final Duration DEADLINE = Duration.ofMinutes(3);
+  private static final UUID TENANT = UUID.randomUUID();
+  private static final UUID NEIGHBOUR = UUID.randomUUID();
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  /** The payload of each delivered message by its id; a delivery after a lost lease counts once. */
+  private final Map<String, Integer> delivered = new ConcurrentHashMap<>();
+
+  private volatile URI broker;
+
+  @TempDir Path spools;
+
+  @Test
+  void theStandbyFinishesTheJobAndEveryLetterIsDeliveredOnceMore() throws IOException {
+    try (var owner = startBroker()) {
+      broker = owner.awaitReady();
+      try (var standby = startBroker()) {
+        bury(NEIGHBOUR, PARTITIONS);
+        bury(TENANT, LETTERS);
+        assertEquals(LETTERS, causes(TENANT).at("/signatures/0/n").intValue());
+        var successor = standby.awaitReady();
+        // The job can't run far ahead of the consumers, however slow they are.
+        call(TENANT, "configure", queue().put("maxSize", LETTERS / 2).put("leaseTime", 5));
+        var order = queue().put("signature", "order <n> failed").put("perSecond", 2_000);
+        var job = "dlq/replay/" + call(TENANT, "dlq/replay", order).get("job").stringValue();
+        consume(LETTERS / 4);
+        assertEquals("running", call(TENANT, job, null).get("state").stringValue());
+        owner.kill9();
+        broker = successor;
+        consume(LETTERS);
+
+        var ended = call(TENANT, job, null);
+        assertEquals("done", ended.get("state").stringValue());
+        assertEquals(LETTERS, ended.get("moved").intValue());
+        assertEquals(
+            IntStream.range(0, LETTERS).boxed().toList(),
+            delivered.values().stream().sorted().toList());
+        assertEquals(
+            2 * LETTERS, call(TENANT, "resources/queues/q", null).at("/totals/total").intValue());
+        assertEquals(0, causes(TENANT).get("rowsNow").intValue());
+        assertEquals(PARTITIONS, causes(NEIGHBOUR).get("rowsNow").intValue());
+      }
+    }
+  }
+
+  private void bury(UUID tenant, int letters) {
+    call(tenant, "configure", queue().put("dedupWindowSeconds", 0));
+    for (int from = 0; from < letters; from += PARTITIONS) {
+      var push = Json.object();
+      var items = push.putArray("items");
+      for (int i = 0; i < PARTITIONS; i++) {
+        items.add(queue().put("partition", "p" + i).put("payload", from + i));
+      }
+      call(tenant, "push", push);
+      acknowledge(tenant, pop(tenant), "dlq");
+    }
+  }
+
+  /** Has two consumers work until so many messages were delivered. */
+  private void consume(int messages) {
+    Runnable consumer =
+        () ->
+            Await.until(
+                messages + " messages are delivered",
+                DEADLINE,
+                () -> {
+                  var got = pop(TENANT);
+                  got.forEach(
+                      message ->
+                          delivered.put(
+                              message.get("id").stringValue(), message.get("data").intValue()));
+                  acknowledge(TENANT, got, "completed");
+                  return delivered.size() >= messages;
+                });
+    var second = CompletableFuture.runAsync(consumer, Thread::startVirtualThread);
+    consumer.run();
+    second.join();
+  }
+
+  private JsonNode pop(UUID tenant) {
+    return call(tenant, "pop/queue/q?batch=500&partitions=0", null).path("messages");
+  }
+
+  private void acknowledge(UUID tenant, JsonNode messages, String status) {
+    var batch = Json.object();
+    var items = batch.putArray("acknowledgments");
+    for (var message : messages) {
+      var item =
+          items
+              .addObject()
+              .put("status", status)
+              .put("error", "order " + message.get("data") + " failed");
+      List.of("transactionId", "partitionId", "leaseId")
+          .forEach(field -> item.set(field, message.get(field)));
+    }
+    if (!items.isEmpty()) {
+      call(tenant, "ack/batch", batch);
+    }
+  }
+
+  private JsonNode causes(UUID tenant) {
+    return call(tenant, "analytics/dlq-signatures?queue=q", null);
+  }
+
+  private static ObjectNode queue() {
+    return Json.object().put("queue", "q");
+  }
+
+  /** Posts a body, or gets without one. */
+  private JsonNode call(UUID tenant, String path, ObjectNode body) {
+    var request =
+        HttpRequest.newBuilder(broker.resolve("/api/v1/" + path))
+            .header("x-queen-tenant", tenant.toString());
+    if (body != null) {
+      request.POST(HttpRequest.BodyPublishers.ofString(body.toString()));
+    }
+    return Json.mapper()
+        .readTree(
+            http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join().body());
+  }
+
+  private JavaProcess startBroker() throws IOException {
+    String port;
+    try (var socket = new ServerSocket(0)) {
+      port = Integer.toString(socket.getLocalPort());
+    }
+    return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
+        .env("PORT", port)
+        .env("FILE_BUFFER_DIR", spools.resolve(port).toString())
+        .env("PG_HOST", DATABASE.host())
+        .env("PG_PORT", Integer.toString(DATABASE.port()))
+        .env("PG_USER", DATABASE.user())
+        .env("PG_PASSWORD", DATABASE.password())
+        .env("PG_DB", DATABASE.database())
+        .env("QUEEN_TENANCY_HEADER", "true")
+        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .start();
+  }
+}

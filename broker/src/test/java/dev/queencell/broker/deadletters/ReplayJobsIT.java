@@ -1,0 +1,282 @@
+package dev.queencell.broker.deadletters;
+
+import static dev.queencell.broker.WireClient.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.WireClient;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Replay jobs and causes over HTTP. A neighbour keeps a dead letter of the same queue and cause.
+ */
+@Timeout(120)
+class ReplayJobsIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String JOBS = "/api/v1/dlq/replay";
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+
+  private final WireClient client = new WireClient(api, UUID.randomUUID());
+  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    api.close();
+  }
+
+  @BeforeEach
+  void giveTheNeighbourALetter() {
+    bury(neighbour, "timeout 1", "theirs");
+  }
+
+  @AfterEach
+  void theNeighbourHasItsLetterAndNoJob() {
+    assertEquals(1, neighbour.get("/api/v1/dlq").json().get("total").intValue());
+    assertEquals(0, neighbour.get(JOBS).json().get("jobs").size());
+  }
+
+  @Test
+  void aJobReplaysOneCauseInTheOrderOfFiling() {
+    bury(client, "timeout 30", "a", "b");
+    bury(client, "no customer", "other");
+    bury(client, "timeout 4711", "c");
+    var job = start(order().put("signature", "timeout <n>"));
+    assertEquals("done 3 0 0", progress(ended(job)));
+    assertEquals(List.of("a", "b", "c"), texts(client.pop("q", "batch=9")));
+    assertEquals(List.of("other"), letters(""));
+    assertEquals(client.get(job).json(), client.get(JOBS + "?queue=q").json().at("/jobs/0"));
+    assertEquals(404, neighbour.get(job).status());
+    assertEquals(404, neighbour.delete(job).status());
+  }
+
+  @Test
+  void lettersAreCountedListedAndDeletedByCause() {
+    bury(client, "timeout 30", "a", "b");
+    bury(client, "", "silent");
+    bury(client, "é😀".repeat(400), "long");
+    var causes = client.get("/api/v1/analytics/dlq-signatures?queue=q&limit=1").json();
+    assertEquals(3, causes.get("signatureCount").intValue());
+    assertEquals(0.5, causes.at("/signatures/0/share").doubleValue());
+    var none = client.get("/api/v1/analytics/dlq-signatures?queue=q&consumerGroup=g").json();
+    assertEquals(0, none.get("rowsNow").intValue());
+    assertEquals(List.of("silent"), letters("&signature="));
+    var cut = client.get("/api/v1/dlq").json().at("/messages/0/signature").stringValue();
+    assertEquals(
+        List.of("long"), letters("&signature=" + URLEncoder.encode(cut, StandardCharsets.UTF_8)));
+    client.delete("/api/v1/dlq?queue=q&signature=timeout+%3Cn%3E");
+    assertEquals(List.of("long", "silent"), letters(""));
+  }
+
+  @Test
+  void groupLimitAndTimeNarrowAJobThatMayGoElsewhere() {
+    bury(client, "e", "a", "b", "c");
+    assertEquals("done 0 0 0", progress(ended(start(order().put("consumerGroup", "g")))));
+    assertEquals(
+        "done 1 0 0", progress(ended(start(order().put("limit", 1).put("toQueue", "to")))));
+    var newest = client.get("/api/v1/dlq").json().at("/messages/0/failedAt").stringValue();
+    ended(start(order().put("before", newest).put("toQueue", "to")));
+    assertEquals(List.of("a", "b"), texts(client.pop("to/partition/p", "batch=9")));
+    assertEquals(List.of("c"), letters(""));
+  }
+
+  @Test
+  void aLetterThatDiesAgainStaysAndOneThatWasDeletedIsSkipped() {
+    bury(client, "e", "a", "b");
+    bury(client, "x", "deleted");
+    var job = startUntilFull("q");
+    client.delete("/api/v1/dlq?queue=q&signature=x");
+    giveUp(client, "e");
+    giveUp(client, "e");
+    assertEquals("done 2 1 0", progress(ended(job)));
+    assertEquals(List.of("b", "a"), letters(""));
+  }
+
+  @Test
+  void aStoppedJobLeavesTheRestToTheNext() {
+    bury(client, "e", "a", "b", "c");
+    var job = startUntilFull("q");
+    assertEquals("replay_running", client.post(JOBS, order()).json().get("code").stringValue());
+    var stopped = client.delete(job).json();
+    assertEquals("stopped 1 0 2", progress(stopped));
+    client.configure("q", "{\"maxSize\":0}");
+    assertEquals("done 2 0 0", progress(ended(start(order().put("perSecond", 1)))));
+    assertEquals(stopped, client.delete(job).json());
+    assertEquals(List.of("a", "b", "c"), texts(client.pop("q", "batch=9")));
+  }
+
+  @Test
+  void aLetterWhoseIdTheDestinationHasIsKept() {
+    bury(client, "e", "a", "b");
+    client.push(
+        "q", "p", "dlq:" + client.get("/api/v1/dlq").json().at("/messages/1/id").stringValue());
+    assertEquals("done 1 1 0", progress(ended(start(order()))));
+    assertEquals(List.of("a"), letters(""));
+  }
+
+  @Test
+  void aJobFailsWithoutItsDestinationAndGoesWithItsQueue() {
+    bury(client, "e", "a", "b");
+    var job = startUntilFull("to");
+    client.delete("/api/v1/resources/queues/to");
+    assertEquals("failed 1 0 1", progress(ended(job)));
+    client.delete("/api/v1/resources/queues/q");
+    assertEquals(404, client.get(job).status());
+    Await.until(
+        "the job's row is gone",
+        () ->
+            !sql(
+                "SELECT FROM queen.replay_jobs WHERE queue_id NOT IN (SELECT id FROM queen.queues)"));
+  }
+
+  @Test
+  void aJobWhoseCommitsAreRefusedFailsAndKeepsItsLetters() {
+    bury(client, "refused", "a");
+    sql("ALTER TABLE queen.replay_jobs ADD CHECK (signature <> 'refused' OR moved = 0)");
+    assertEquals("failed 0 0 1", progress(ended(start(order().put("signature", "refused")))));
+    assertEquals(List.of("a"), letters(""));
+    assertEquals(List.of(), client.pop("q", "batch=9"));
+  }
+
+  @Test
+  void runningAndEndedJobsAreBounded() {
+    client.configure("full", "{\"maxSize\":1}");
+    client.push("full", "p", "fills it");
+    var running = new ArrayList<String>();
+    for (var cause : List.of("a", "b", "c", "d")) {
+      bury(client, cause, cause);
+      running.add(start(order().put("signature", cause).put("toQueue", "full")));
+    }
+    var fifth = order().put("signature", "e");
+    assertEquals("too_many_replays", client.post(JOBS, fifth).json().get("code").stringValue());
+    client.delete(running.getFirst());
+    for (int i = 0; i < ReplayJob.ENDED_KEPT; i++) {
+      start(fifth);
+    }
+    assertEquals(404, client.get(running.getFirst()).status());
+    assertEquals(ReplayJob.ENDED_KEPT + 3, client.get(JOBS).json().get("jobs").size());
+  }
+
+  @Test
+  void aBadOrderIsRefusedByItsField() {
+    Map.of(
+            "queue",
+            Json.object(),
+            "cause",
+            order().put("cause", "e"),
+            "perSecond",
+            order().put("perSecond", 10_001),
+            "limit",
+            order().put("limit", 0),
+            "before",
+            order().put("before", "+300000-01-01T00:00:00Z"),
+            "toQueue",
+            order().put("toQueue", " "),
+            "signature",
+            order().put("signature", "\0"),
+            "consumerGroup",
+            order().put("consumerGroup", 1))
+        .forEach(
+            (field, order) -> {
+              var answer = client.post(JOBS, order);
+              assertEquals(400, answer.status(), field);
+              assertTrue(answer.body().contains(field), answer.body());
+            });
+    assertEquals(404, client.post(JOBS, order()).status());
+    assertEquals(404, client.get(JOBS + "/none").status());
+  }
+
+  private static void bury(WireClient who, String error, String... texts) {
+    for (var text : texts) {
+      who.push("q", "p", text);
+      giveUp(who, error);
+    }
+  }
+
+  private static void giveUp(WireClient who, String error) {
+    var got = who.pop("q", "batch=1&wait=true").getFirst();
+    who.post(
+        "/api/v1/ack",
+        Json.object()
+            .put("transactionId", got.transactionId())
+            .put("partitionId", got.partitionId())
+            .put("status", "dlq")
+            .put("error", error));
+  }
+
+  private static ObjectNode order() {
+    return Json.object().put("queue", "q");
+  }
+
+  /** Starts a job and returns its path. */
+  private String start(ObjectNode order) {
+    var answer = client.post(JOBS, order);
+    assertEquals(202, answer.status(), answer.body());
+    return JOBS + "/" + answer.json().get("job").stringValue();
+  }
+
+  /** Starts a job that stands still after one letter. */
+  private String startUntilFull(String toQueue) {
+    client.configure(toQueue, "{\"maxSize\":1}");
+    var job = start(order().put("toQueue", toQueue));
+    Await.until("the job waits for room", () -> client.get(job).body().contains("is full"));
+    return job;
+  }
+
+  private JsonNode ended(String job) {
+    return Await.value(
+        "the job ends", () -> client.get(job).json(), now -> now.hasNonNull("endedAt"));
+  }
+
+  private static String progress(JsonNode job) {
+    return Stream.of("state", "moved", "skipped", "remaining")
+        .map(field -> job.get(field).asString())
+        .collect(Collectors.joining(" "));
+  }
+
+  private List<String> letters(String filter) {
+    return client.get("/api/v1/dlq?queue=q" + filter).json().findValuesAsString("data");
+  }
+
+  /** Runs a statement; true when it gives a row. */
+  private static boolean sql(String text) {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      return statement.execute(text) && statement.getResultSet().next();
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
+  }
+}
