@@ -7,6 +7,7 @@ import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.deadletters.ReplayRoutes;
 import dev.queencell.broker.deadletters.ReplayRunner;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.ephemeral.EphemeralRoutes;
 import dev.queencell.broker.fetch.FetchRoutes;
 import dev.queencell.broker.groups.GroupRoutes;
 import dev.queencell.broker.groups.Groups;
@@ -22,6 +23,7 @@ import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.message.AsyncMessages;
 import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
@@ -37,6 +39,7 @@ import dev.queencell.broker.system.SystemRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.config.RoutesConfig;
@@ -55,11 +58,13 @@ import java.util.List;
 public final class BrokerApi implements AutoCloseable {
   private final HttpServer server;
   private final Pops pops;
+  private final EphemeralRoutes ephemeral;
   private final ReplayRunner replays;
 
-  private BrokerApi(HttpServer server, Pops pops, ReplayRunner replays) {
+  private BrokerApi(HttpServer server, Pops pops, EphemeralRoutes ephemeral, ReplayRunner replays) {
     this.server = server;
     this.pops = pops;
+    this.ephemeral = ephemeral;
     this.replays = replays;
   }
 
@@ -86,6 +91,8 @@ public final class BrokerApi implements AutoCloseable {
     var refusals = new Refusals(engine, forward, counters);
     var messages = new Messages(engine, gates.pushes());
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
+    var ephemeral = new EphemeralRoutes(calls, config, tenancy, bodies, gates.maintenance());
+    var system = new SystemRoutes(engine, tenancy, bodies, gates.pushes(), gates.maintenance());
     // Checking a token may mean asking another server, and the routes add the headers for browsers.
     boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
     var async =
@@ -102,6 +109,7 @@ public final class BrokerApi implements AutoCloseable {
               new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
               new PopRoutes(engine, pops, tenancy).register(routes);
               new TransactionRoutes(engine, tenancy, bodies).register(routes);
+              metrics.measured(ephemeral).register(routes);
               new ConfigureRoute(engine, tenancy, bodies).register(routes);
               new QueueRoutes(engine, tenancy).register(routes);
               new DeadLetterRoutes(
@@ -111,21 +119,23 @@ public final class BrokerApi implements AutoCloseable {
               new BrowseRoutes(new MessageBrowser(calls), tenancy, gates.cipher()).register(routes);
               new TraceRoutes(new Traces(calls), tenancy, bodies).register(routes);
               metrics
-                  .measured(new FetchRoutes(calls, tenancy, bodies, gates.cipher()))
+                  .measured(
+                      new FetchRoutes(calls, tenancy, bodies, gates.maintenance(), gates.cipher()))
                   .register(routes);
               new GroupRoutes(engine, new Groups(calls), tenancy, bodies).register(routes);
               new OverviewRoutes(engine, analytics, tenancy).register(routes);
               new AnalyticsRoutes(analytics, tenancy).register(routes);
               new CellRoutes(analytics, tenancy).register(routes);
               new StatusRoutes(engine, config, build, metrics).register(routes);
-              new SystemRoutes(engine, tenancy, bodies, gates.pushes(), gates.maintenance())
-                  .register(routes);
+              system.register(routes);
+              system.registerSwitch(routes, Switches.Kind.FETCH, Json::object);
+              system.registerSwitch(routes, Switches.Kind.EPHEMERAL, ephemeral::status);
               new ApiDocument().register(routes);
               refusals.register(routes);
             },
             new HttpServer.Async(async, async, null));
     replays.start();
-    return new BrokerApi(server, pops, replays);
+    return new BrokerApi(server, pops, ephemeral, replays);
   }
 
   /** The port that is listened on. */
@@ -147,6 +157,7 @@ public final class BrokerApi implements AutoCloseable {
   public void close() {
     server.close();
     pops.close();
+    ephemeral.close();
     replays.close();
   }
 

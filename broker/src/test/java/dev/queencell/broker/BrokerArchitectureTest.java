@@ -55,6 +55,9 @@ class BrokerArchitectureTest {
               Map.entry(
                   "fetch",
                   List.of("http", "json", "writer", "maintenance", "journal", "crypto", "store")),
+              Map.entry(
+                  "ephemeral",
+                  List.of("http", "json", "writer", "maintenance", "journal", "engine", "store")),
               Map.entry("history", List.of("http", "json", "writer", "engine", "store")),
               Map.entry(
                   "system", List.of("http", "json", "spool", "maintenance", "engine", "store")),

@@ -175,6 +175,18 @@ class FetchIT {
   }
 
   @Test
+  void anOperatorPausesBothRoutes() {
+    assertFalse(client.post("system/fetch", "{'enabled':false}").get("fetchEnabled").asBoolean());
+    try {
+      assertEquals("503 fetch_disabled", client.refusal("fetch", "{'entries':[]}"));
+      assertEquals("503 fetch_disabled", client.refusal("partitions/changed", "{'entries':[]}"));
+    } finally {
+      client.post("system/fetch", "{'enabled':true}");
+    }
+    assertTrue(client.get("system/fetch").get("fetchEnabled").asBoolean());
+  }
+
+  @Test
   void badBodiesAreRefused() {
     var entry = "{'queue':'q','offset':0}";
     for (var entries :

@@ -67,6 +67,20 @@ final class IsolationCases {
       GET    /api/v1/messages/{partitionId}/{transactionId} |  |
       GET    /api/v1/dlq                                 | ?queue={queue}&consumerGroup={group} |
       GET    /api/v1/traces/names                        |  |
+      POST   /api/v1/fetch                               |  | {"entries":[{"queue":"{queue}","partition":"{partition}","offset":0}]}
+      POST   /api/v1/partitions/changed                  |  | {"entries":[{"queue":"{queue}"}]}
+      GET    /api/v1/system/fetch                        |  |
+      POST   /api/v1/system/fetch                        |  | {"enabled":false}
+      GET    /api/v1/system/ephemeral                    |  |
+      POST   /api/v1/system/ephemeral                    |  | {"enabled":false}
+      GET    /api/v1/ephemeral/queues                    |  |
+      GET    /api/v1/ephemeral/queues/{queue}/depth      |  |
+      GET    /api/v1/ephemeral/pop                       | ?queue={queue}&batch=100 |
+      POST   /api/v1/ephemeral/ack                       |  | {"queue":"{queue}","acks":[{"id":"{id}"}]}
+      POST   /api/v1/ephemeral/push                      |  | {"queue":"{queue}","messages":[{"payload":"own"}]}
+      POST   /api/v1/ephemeral/configure                 |  | {"queue":"{queue}","options":{"ttlSeconds":1}}
+      POST   /api/v1/ephemeral/reset                     |  | {"queue":"{queue}"}
+      DELETE /api/v1/ephemeral/queue/{queue}             |  |
       GET    /api/v1/traces/by-name/{traceName}          |  |
       GET    /api/v1/traces/{partitionId}/{transactionId} |  |
       GET    /api/v1/pop                                 | ?namespace={namespace}&task={task} |

@@ -169,6 +169,11 @@ class IsolationIT {
         """
         {"transactionId":"held","partitionId":"%s","data":"%s","traceNames":"%s-trace"}"""
             .formatted(partitionId, text, names));
+    done(
+        who,
+        "POST",
+        "/api/v1/ephemeral/push",
+        "{\"queue\":\"%s\",\"messages\":[{\"payload\":\"%s\"}]}".formatted(queue, text));
     var letter = done(who, "GET", "/api/v1/dlq?queue=" + queue, null).at("/messages/0");
     assertEquals("dead", letter.path("transactionId").asString(), letter::toString);
     var order = Json.object().put("queue", queue).put("signature", "not " + text);
@@ -330,6 +335,9 @@ class IsolationIT {
     assertTrue(acked.text().contains("\"success\":true"), acked::text);
     var pop = "/api/v1/pop/queue/" + things.queue() + "?consumerGroup=g&batch=10";
     assertEquals(1, done(victim, "GET", pop, null).path("messages").size(), "one waits");
+    var inMemory =
+        done(victim, "GET", "/api/v1/ephemeral/pop?batch=9&queue=" + things.queue(), null);
+    assertEquals(List.of(SECRET), inMemory.findValuesAsString("payload"));
     var traces = "/api/v1/traces/by-name/" + things.traceName();
     assertTrue(send(victim, "GET", traces, null).text().contains(SECRET));
   }

@@ -5,7 +5,10 @@ import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.TenantShares;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.selector.ClientWatch;
 import io.javalin.config.RoutesConfig;
@@ -43,6 +46,7 @@ public final class FetchRoutes implements MeterBinder {
   private final WriterCalls calls;
   private final Tenancy tenancy;
   private final BodyBudget bodies;
+  private final Maintenance maintenance;
   private final PayloadCipher cipher;
   private final ChangedPartitions changed;
   private final TenantShares answers =
@@ -52,10 +56,16 @@ public final class FetchRoutes implements MeterBinder {
   private final LongAdder records = new LongAdder();
   private final LongAdder waiting = new LongAdder();
 
-  public FetchRoutes(WriterCalls calls, Tenancy tenancy, BodyBudget bodies, PayloadCipher cipher) {
+  public FetchRoutes(
+      WriterCalls calls,
+      Tenancy tenancy,
+      BodyBudget bodies,
+      Maintenance maintenance,
+      PayloadCipher cipher) {
     this.calls = calls;
     this.tenancy = tenancy;
     this.bodies = bodies;
+    this.maintenance = maintenance;
     this.cipher = cipher;
     this.changed = new ChangedPartitions(calls);
   }
@@ -104,6 +114,7 @@ public final class FetchRoutes implements MeterBinder {
   private List<LogView> awaitViews(Context ctx, UUID tenant, FetchRequest request, long waitBytes) {
     long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.waitMs());
     while (true) {
+      refuseWhilePaused();
       boolean mayWait = deadlineNanos - System.nanoTime() > 0;
       var woken = new CompletableFuture<Void>();
       try {
@@ -137,7 +148,14 @@ public final class FetchRoutes implements MeterBinder {
     }
   }
 
+  private void refuseWhilePaused() {
+    if (maintenance.paused(Switches.Kind.FETCH)) {
+      throw new HttpProblem(503, "an operator has paused reading by offset", "fetch_disabled", 1);
+    }
+  }
+
   private void changed(Context ctx) throws IOException {
+    refuseWhilePaused();
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx, BODY_BYTES_MAX);
         var share = answers.take(tenant, ANSWER_BYTES_MIN, LIST_BYTES_MAX)) {

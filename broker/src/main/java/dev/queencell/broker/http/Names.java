@@ -46,6 +46,11 @@ public final class Names {
 
   /** What is wrong with a name; null when nothing is. */
   public static String problemOf(String name) {
+    return problemOf(name, Limits.NAME_BYTES_MAX);
+  }
+
+  /** The same for a name with a length of its own. */
+  public static String problemOf(String name, int bytesMax) {
     if (name.isEmpty()) {
       return "is empty";
     }
@@ -65,7 +70,7 @@ public final class Names {
     }
     return isDots(name, part, name.length())
         ? dots(name, part, name.length())
-        : textProblemOf(name);
+        : textProblemOf(name, bytesMax);
   }
 
   /** What is wrong with the id of a message, in UTF-8; null when nothing is. */
@@ -86,12 +91,16 @@ public final class Names {
 
   /** What is wrong with a text that stands in no path; null when nothing is. */
   public static String textProblemOf(String text) {
+    return textProblemOf(text, Limits.NAME_BYTES_MAX);
+  }
+
+  private static String textProblemOf(String text, int bytesMax) {
     int bytes = Utf8.encodedLength(text);
     if (bytes < 0) {
       return "holds a lone surrogate, which no UTF-8 text can hold";
     }
-    if (bytes > Limits.NAME_BYTES_MAX) {
-      return "is %d UTF-8 bytes long; at most %d".formatted(bytes, Limits.NAME_BYTES_MAX);
+    if (bytes > bytesMax) {
+      return "is %d UTF-8 bytes long; at most %d".formatted(bytes, bytesMax);
     }
     return text.indexOf('\0') >= 0 ? "holds the character U+0000" : null;
   }

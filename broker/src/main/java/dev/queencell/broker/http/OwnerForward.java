@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
+import dev.queencell.http.Json;
 import dev.queencell.http.selector.ClientWatch;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -65,11 +66,12 @@ public final class OwnerForward {
   /** Asked twice, they do what they do once; as does every request that is no POST. */
   private static final Pattern HARMLESS =
       Pattern.compile(
-          "/api/v1/(ack|ack/batch|configure|fetch|partitions/changed|lease/[^/]+/extend)");
+          "/api/v1/(ack|ack/batch|configure|ephemeral/configure|fetch|partitions/changed|lease/[^/]+/extend)");
 
   /** A fetch names its wait in its body: the owner may take the longest one. */
   private static final long FETCH_WAIT_MS_MAX = 30_000;
 
+  private static final String EPHEMERAL_POP = "/api/v1/ephemeral/pop";
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
 
   private final Engine engine;
@@ -162,7 +164,7 @@ public final class OwnerForward {
       this.query = ctx.req().getQueryString();
       var parsed = Query.of(ctx);
       boolean pops = ctx.path().startsWith("/api/v1/pop");
-      this.waits = pops && parsed.flag("wait");
+      this.waits = (pops || ctx.path().equals(EPHEMERAL_POP)) && parsed.flag("wait");
       var named = ctx.req().getHeader(LEASE_HEADER);
       this.leaseId = pops && named == null ? UUID.randomUUID().toString() : named;
       this.waitMsMax = waits ? parsed.integer("timeout", (int) WAIT_MS_MAX) : WAIT_MS_MAX;
@@ -178,11 +180,17 @@ public final class OwnerForward {
     }
 
     /** Whoever waits for messages is told that there are none. */
-    void giveUp() {
+    void giveUp() throws IOException {
       if (!waits) {
         throw HttpProblem.unavailable("no broker owns the database", "standby", Done.NO);
       }
-      Answer.nothing(ctx);
+      if (ctx.path().equals(EPHEMERAL_POP)) {
+        var empty = Json.object().put("queue", Query.of(ctx).text("queue"));
+        empty.putArray("messages");
+        Answer.send(ctx, 200, empty);
+      } else {
+        Answer.nothing(ctx);
+      }
     }
 
     /** The answer; null when there is none yet, and it may be asked for again. */

@@ -11,9 +11,11 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import io.javalin.http.Handler;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -61,6 +63,25 @@ public final class SystemRoutes {
     routes.post("/internal/api/notify", this::notifyPops);
     routes.get("/internal/api/shared-state/stats", SystemRoutes::noPeers);
     routes.get("/internal/api/inter-instance/stats", SystemRoutes::noPeers);
+  }
+
+  /**
+   * Registers the switch of a family at {@code /api/v1/system/<family>}.
+   *
+   * @param status gives the other fields of the answer
+   */
+  public void registerSwitch(RoutesConfig routes, Switches.Kind kind, Supplier<ObjectNode> status) {
+    var family = kind.name().toLowerCase(Locale.ROOT);
+    Handler show =
+        ctx ->
+            Answer.send(ctx, 200, status.get().put(family + "Enabled", !maintenance.paused(kind)));
+    routes.get("/api/v1/system/" + family, show);
+    routes.post(
+        "/api/v1/system/" + family,
+        ctx -> {
+          set(kind, !enabled(ctx));
+          show.handle(ctx);
+        });
   }
 
   private void pushState(Context ctx) throws IOException {

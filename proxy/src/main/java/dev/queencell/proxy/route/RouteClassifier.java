@@ -101,12 +101,11 @@ public final class RouteClassifier {
       DELETE   /api/v1/timers/*/*/**                                    TIMERS_CANCEL
       GET,HEAD /api/v1/timers/*/**                                      TIMERS_READ
       POST     /api/v1/ephemeral/push                                   EPHEMERAL_PUSH
-      GET,POST /api/v1/ephemeral/pop                                    EPHEMERAL_POP
+      GET      /api/v1/ephemeral/pop                                    EPHEMERAL_POP
       POST     /api/v1/ephemeral/ack                                    EPHEMERAL_WRITE
       POST     /api/v1/ephemeral/configure                              EPHEMERAL_WRITE
       POST     /api/v1/ephemeral/reset                                  EPHEMERAL_WRITE
       DELETE   /api/v1/ephemeral/queue/*                                EPHEMERAL_WRITE
-      GET,HEAD /api/v1/ephemeral/queue/*                                EPHEMERAL_READ
       GET,HEAD /api/v1/ephemeral/queues                                 EPHEMERAL_READ
       GET,HEAD /api/v1/ephemeral/queues/*/depth                         EPHEMERAL_READ
       POST     /streams/v1/queries                                      STREAMS_OTHER

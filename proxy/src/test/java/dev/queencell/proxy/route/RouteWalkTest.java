@@ -42,6 +42,16 @@ class RouteWalkTest {
       CONSUME     GET    /api/v1/pop/queue/{queue}/partition/{partition}
       CONSUME     POST   /api/v1/ack
       CONSUME     POST   /api/v1/ack/batch
+      CONSUME     POST   /api/v1/fetch
+      CONSUME     POST   /api/v1/partitions/changed
+      GATED_WRITE POST   /api/v1/ephemeral/push
+      GATED_WRITE GET    /api/v1/ephemeral/pop
+      GATED_WRITE POST   /api/v1/ephemeral/ack
+      GATED_WRITE POST   /api/v1/ephemeral/configure
+      GATED_WRITE POST   /api/v1/ephemeral/reset
+      GATED_WRITE DELETE /api/v1/ephemeral/queue/{queue}
+      GATED_READ  GET    /api/v1/ephemeral/queues
+      GATED_READ  GET    /api/v1/ephemeral/queues/{queue}/depth
       CONSUME     POST   /api/v1/lease/{leaseId}/extend
       QUEUE_ADMIN POST   /api/v1/configure
       QUEUE_ADMIN DELETE /api/v1/resources/queues/{queue}
@@ -100,6 +110,10 @@ class RouteWalkTest {
       BLOCKED     GET    /api/v1/pop
       BLOCKED     DELETE /api/v1/resources/queues/
       BLOCKED     POST   /api/v1/stats/refresh
+      BLOCKED     GET    /api/v1/system/ephemeral
+      BLOCKED     POST   /api/v1/system/ephemeral
+      BLOCKED     GET    /api/v1/system/fetch
+      BLOCKED     POST   /api/v1/system/fetch
       BLOCKED     GET    /api/v1/system/shared-state
       BLOCKED     POST   /internal/api/notify
       BLOCKED     GET    /internal/api/shared-state/stats
@@ -112,15 +126,11 @@ class RouteWalkTest {
   /** Of the edge's contract alone: families that the broker does not have. */
   private static final String NOT_SERVED =
       """
-      CONSUME     POST   /api/v1/fetch
-      CONSUME     POST   /api/v1/partitions/changed
       GATED_WRITE POST   /api/v1/kv
       GATED_WRITE POST   /api/v1/timers
       GATED_WRITE POST   /streams/v1/queries
       GATED_WRITE POST   /streams/v1/state/get
       GATED_WRITE POST   /streams/v1/cycle
-      GATED_WRITE POST   /api/v1/ephemeral/push
-      GATED_READ  GET    /api/v1/ephemeral/queues
       """;
 
   /** A path with its classes by method. */
@@ -144,7 +154,7 @@ class RouteWalkTest {
   void aRouteHasItsClassInOneSpellingAndUnderItsMethodsAlone(Walk walk) {
     var path = walk.sample();
     var classes = walk.classes();
-    boolean pops = path.contains("/pop/");
+    boolean pops = path.contains("/pop/") || path.endsWith("/ephemeral/pop");
     for (var method : METHODS) {
       var known = method.equals("HEAD") && !pops ? classes.get("GET") : classes.get(method);
       var found = RouteClassifier.classify(method, path).routeClass();

@@ -1,0 +1,127 @@
+package dev.queencell.broker.ephemeral;
+
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Json;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Ties the queues in memory to the ownership of the database, and stores their declarations with
+ * the shared commit. Messages outlive a term only when no other broker can have served since.
+ * Thread-safe.
+ */
+final class Declarations {
+  private static final Statements SQL = Statements.beside(Declarations.class);
+
+  private final WriterCalls calls;
+  private final EphemeralQueues queues;
+
+  /** Keeps the changes of rows and of memory in the same order. */
+  private final ReentrantLock changing = new ReentrantLock(true);
+
+  /** The term whose declarations are in memory; null once it has ended. */
+  private final AtomicReference<Term> loaded = new AtomicReference<>();
+
+  private long loadedEpoch;
+
+  private record Declaration(UUID tenant, String name, JsonNode options) {}
+
+  record Deleted(boolean deleted, boolean declared) {}
+
+  Declarations(WriterCalls calls, EphemeralQueues queues) {
+    this.calls = calls;
+    this.queues = queues;
+  }
+
+  /**
+   * Waits until this broker owns the database and knows the declarations.
+   *
+   * @throws EngineUnavailableException at a standby, which then has the owner answer
+   */
+  Term serving() {
+    var term = calls.term();
+    return term == loaded.get() ? term : alone(() -> load(term));
+  }
+
+  private Term load(Term term) {
+    if (term != loaded.get() && term.epoch >= loadedEpoch) {
+      var rows =
+          calls.read(session -> new Tx(session, SQL).list("load_declarations", Declaration.class));
+      if (term.epoch > loadedEpoch + 1) {
+        queues.clear();
+      }
+      queues.forEach(queue -> queue.declared = false);
+      rows.forEach(row -> queues.declare(row.tenant(), row.name(), Options.read(row.options())));
+      loadedEpoch = term.epoch;
+      loaded.set(term);
+      Thread.ofVirtual().name("ephemeral-term").start(() -> endWaitsWith(term));
+    }
+    return term;
+  }
+
+  private void endWaitsWith(Term term) {
+    try {
+      term.awaitEnd();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    loaded.compareAndSet(term, null);
+    queues.forEach(queue -> queue.groups.values().forEach(Subscription::wakeAll));
+  }
+
+  void declare(UUID tenant, String name, Options options) {
+    alone(
+        () -> {
+          // Making the queue first refuses a tenant that has no room for it.
+          boolean same =
+              queues.use(
+                  tenant,
+                  name,
+                  (queue, now, room) -> queue.declared && queue.options.equals(options));
+          if (!same) {
+            store(tenant, "declare", tenant, name, Json.mapper().writeValueAsString(options));
+            queues.declare(tenant, name, options);
+          }
+          return null;
+        });
+  }
+
+  Deleted delete(UUID tenant, String name) {
+    return alone(
+        () -> {
+          boolean declared =
+              queues.find(tenant, name, (queue, now, room) -> queue.declared).orElse(false);
+          if (declared) {
+            store(tenant, "undeclare", tenant, name);
+          }
+          return new Deleted(queues.delete(tenant, name), declared);
+        });
+  }
+
+  private void store(UUID tenant, String statement, Object... parameters) {
+    calls.onWriter(
+        tenant,
+        writer -> {
+          writer
+              .commit
+              .rows()
+              .change(session -> new Tx(session, SQL).change(statement, parameters));
+          return null;
+        });
+  }
+
+  private <T> T alone(Supplier<T> change) {
+    changing.lock();
+    try {
+      return change.get();
+    } finally {
+      changing.unlock();
+    }
+  }
+}

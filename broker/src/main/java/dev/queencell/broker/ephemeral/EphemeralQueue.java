@@ -1,0 +1,302 @@
+package dev.queencell.broker.ephemeral;
+
+import dev.queencell.broker.ephemeral.Subscription.Delivery;
+import dev.queencell.http.HttpProblem;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * The messages of one ephemeral queue, oldest first, and its groups. A message stays until every
+ * group has completed it, or until it is dropped; a queue without groups keeps everything for the
+ * first one. Times are nanoseconds from 0 that the caller brings. Guarded by the lock of {@link
+ * EphemeralQueues}.
+ */
+final class EphemeralQueue {
+  /** An unused group is forgotten after this time, as is an empty queue that nobody declared. */
+  static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(300);
+
+  /** Heap of the objects around the payloads, rounded up. */
+  private static final int QUEUE_BYTES = 2_048;
+
+  private static final int GROUP_BYTES = 2_048;
+  private static final int MESSAGE_BYTES = 192;
+  private static final int DELIVERY_BYTES = 192;
+
+  private static final int GROUPS_MAX = 1_024;
+
+  /** A pop ends behind the payload that reaches this size. */
+  private static final int POP_BYTES_MAX = 4 * 1024 * 1024;
+
+  /** A message that is kept. */
+  static final class Message {
+    final long number;
+    final String partition;
+    final byte[] payload;
+    private final long pushedNanos;
+    private int groupsLeft;
+
+    private Message(long number, String partition, byte[] payload, long pushedNanos) {
+      this.number = number;
+      this.partition = partition;
+      this.payload = payload;
+      this.pushedNanos = pushedNanos;
+    }
+  }
+
+  record Popped(Message message, int attempts) {}
+
+  /** Why a message is dropped. */
+  enum Drop {
+    BOUNDS,
+    TTL,
+    RETRY;
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  final SequencedMap<Long, Message> messages = new LinkedHashMap<>();
+  final Map<String, Subscription> groups = new TreeMap<>();
+  final Map<Drop, Long> drops = new EnumMap<>(Drop.class);
+  Options options = Options.DEFAULTS;
+  boolean declared;
+  long payloadBytes;
+
+  private final Consumer<Drop> dropped;
+  private long nextNumber;
+  private long nameBytes;
+  private long deliveries;
+  private long usedNanos;
+
+  EphemeralQueue(long now, Consumer<Drop> dropped) {
+    this.dropped = dropped;
+    this.usedNanos = now;
+    // Above all numbers of a deleted queue of the same name: a push takes more than a nanosecond.
+    this.nextNumber = now;
+  }
+
+  long heapBytes() {
+    return heapBytes(groups.size(), messages.size(), payloadBytes + nameBytes, deliveries);
+  }
+
+  /** The first group is paid in advance, so that a tenant without room can drain its queues. */
+  private static long heapBytes(long groups, long messages, long bytes, long deliveries) {
+    return QUEUE_BYTES
+        + Math.max(1, groups) * GROUP_BYTES
+        + bytes
+        + messages * MESSAGE_BYTES
+        + Math.max(messages, deliveries) * DELIVERY_BYTES;
+  }
+
+  /**
+   * Appends all payloads or none.
+   *
+   * @param room throws when the queue may not grow by so many bytes of heap
+   */
+  void push(String partition, List<byte[]> payloads, long now, LongConsumer room) {
+    var sizes = payloads.stream().mapToLong(payload -> payload.length).summaryStatistics();
+    long length = messages.size() + sizes.getCount();
+    long bytes = payloadBytes + sizes.getSum();
+    if (sizes.getCount() > 0
+        && (options.dropsOldest() ? isOver(1, sizes.getMax()) : isOver(length, bytes))) {
+      throw new HttpProblem(
+          429,
+          "the queue takes at most %d messages and %d bytes"
+              .formatted(options.maxLength(), options.maxBytes()),
+          "queue_full",
+          1);
+    }
+    long kept = Math.min(length, options.maxLength());
+    long keptBytes =
+        Math.min(bytes, options.maxBytes()) + nameBytes + sizes.getCount() * nameBytes(partition);
+    long owed = Math.min(deliveries + sizes.getCount() * groups.size(), kept * groups.size());
+    room.accept(heapBytes(groups.size(), kept, keptBytes, owed) - heapBytes());
+    usedNanos = now;
+    for (var payload : payloads) {
+      var message = new Message(nextNumber++, partition, payload, now);
+      messages.put(message.number, message);
+      payloadBytes += payload.length;
+      nameBytes += nameBytes(partition);
+      groups.values().forEach(group -> offer(group, message));
+      while (isOver(messages.size(), payloadBytes)) {
+        dropOldest();
+        count(Drop.BOUNDS);
+      }
+    }
+  }
+
+  private static long nameBytes(String partition) {
+    return 2L * partition.length();
+  }
+
+  private boolean isOver(long length, long bytes) {
+    return length > options.maxLength() || bytes > options.maxBytes();
+  }
+
+  private void offer(Subscription group, Message message) {
+    message.groupsLeft++;
+    deliveries++;
+    group.offer(new Delivery(message.number, message.partition));
+  }
+
+  /** A group; a new one starts at the oldest message that is kept. */
+  Subscription subscribe(String name, long now, LongConsumer room) {
+    var group = groups.get(name);
+    if (group == null) {
+      if (groups.size() == GROUPS_MAX) {
+        throw new HttpProblem(
+            403, "a queue has at most " + GROUPS_MAX + " groups", "ephemeral_quota_exceeded");
+      }
+      room.accept(groups.isEmpty() ? 0 : GROUP_BYTES + (long) messages.size() * DELIVERY_BYTES);
+      group = new Subscription();
+      groups.put(name, group);
+      for (var message : messages.values()) {
+        offer(group, message);
+      }
+    }
+    use(group, now);
+    return group;
+  }
+
+  private void use(Subscription group, long now) {
+    usedNanos = now;
+    group.usedNanos = now;
+    endLeases(group, now);
+  }
+
+  List<Popped> take(Subscription group, List<Delivery> due, boolean autoAck, long now) {
+    var taken = new ArrayList<Popped>();
+    long bytes = 0;
+    for (var delivery : due) {
+      var message = messages.get(delivery.number);
+      group.lease(delivery, now + TimeUnit.SECONDS.toNanos(options.leaseSeconds()));
+      taken.add(new Popped(message, delivery.attempts));
+      if (autoAck) {
+        complete(group, delivery.number);
+      }
+      bytes += message.payload.length;
+      if (bytes >= POP_BYTES_MAX) {
+        break;
+      }
+    }
+    return taken;
+  }
+
+  /** Ends a lease; false when the group has none on that message. */
+  boolean acknowledge(String name, long number, boolean completed, long now) {
+    var group = groups.get(name);
+    if (group == null) {
+      return false;
+    }
+    use(group, now);
+    var delivery = group.leased(number);
+    if (delivery == null) {
+      return false;
+    }
+    if (completed) {
+      complete(group, number);
+    } else {
+      fail(group, delivery);
+    }
+    return true;
+  }
+
+  private void complete(Subscription group, long number) {
+    group.remove(number);
+    deliveries--;
+    var message = messages.get(number);
+    if (--message.groupsLeft == 0) {
+      remove(message);
+    }
+  }
+
+  private void fail(Subscription group, Delivery delivery) {
+    if (delivery.attempts > options.retryLimit()) {
+      complete(group, delivery.number);
+      group.skipped++;
+      count(Drop.RETRY);
+    } else {
+      group.offer(delivery);
+    }
+  }
+
+  private void endLeases(Subscription group, long now) {
+    while (group.nextLeaseEndNanos() <= now) {
+      fail(group, group.nextToEnd());
+    }
+  }
+
+  /** Drops the messages that are older than {@code ttlSeconds}. */
+  void expire(long now) {
+    long ttlNanos = TimeUnit.SECONDS.toNanos(options.ttlSeconds());
+    while (ttlNanos > 0 && !messages.isEmpty() && now - oldest().pushedNanos >= ttlNanos) {
+      dropOldest();
+      count(Drop.TTL);
+    }
+  }
+
+  /** Does everything that time alone does; true when the queue itself may go. */
+  boolean sweep(long now) {
+    expire(now);
+    for (var each = groups.values().iterator(); each.hasNext(); ) {
+      var group = each.next();
+      endLeases(group, now);
+      if (!group.isBusy() && now - group.usedNanos >= IDLE_NANOS) {
+        each.remove();
+        forget(group);
+      }
+    }
+    return !declared && messages.isEmpty() && groups.isEmpty() && now - usedNanos >= IDLE_NANOS;
+  }
+
+  /** The messages of the last group stay for the next one. */
+  private void forget(Subscription group) {
+    if (groups.isEmpty()) {
+      deliveries = 0;
+      messages.values().forEach(message -> message.groupsLeft = 0);
+    } else {
+      List.copyOf(group.pending()).forEach(number -> complete(group, number));
+    }
+  }
+
+  /** Drops all messages, and says how many. */
+  int reset() {
+    int count = messages.size();
+    while (!messages.isEmpty()) {
+      dropOldest();
+    }
+    return count;
+  }
+
+  private Message oldest() {
+    return messages.firstEntry().getValue();
+  }
+
+  private void dropOldest() {
+    var message = oldest();
+    groups.values().forEach(group -> group.skipped += group.remove(message.number) ? 1 : 0);
+    deliveries -= message.groupsLeft;
+    remove(message);
+  }
+
+  private void remove(Message message) {
+    messages.remove(message.number);
+    payloadBytes -= message.payload.length;
+    nameBytes -= nameBytes(message.partition);
+  }
+
+  private void count(Drop why) {
+    drops.merge(why, 1L, Long::sum);
+    dropped.accept(why);
+  }
+}

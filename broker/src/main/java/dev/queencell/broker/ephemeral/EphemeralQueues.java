@@ -1,0 +1,192 @@
+package dev.queencell.broker.ephemeral;
+
+import dev.queencell.broker.ephemeral.EphemeralQueue.Drop;
+import dev.queencell.http.HttpProblem;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The ephemeral queues of all tenants, and the heap that they take. One lock guards all of them;
+ * nobody waits, reads or writes a socket while holding it. Thread-safe.
+ */
+final class EphemeralQueues {
+  final long cellBytesMax;
+
+  private final long tenantBytesMax;
+  private final LongSupplier clock;
+  private final Map<UUID, Tenant> tenants = new HashMap<>();
+  private final Map<Drop, Long> drops = new EnumMap<>(Drop.class);
+  private long cellBytes;
+  private volatile String epoch = newEpoch();
+
+  private static final class Tenant {
+    final Map<String, EphemeralQueue> queues = new TreeMap<>();
+    long bytes;
+  }
+
+  /** Work on one queue, under the lock. */
+  interface Use<T> {
+    /**
+     * Does the work.
+     *
+     * @param room throws when the queue may not grow by so many bytes of heap
+     */
+    T on(EphemeralQueue queue, long now, LongConsumer room);
+  }
+
+  /**
+   * @param clock monotonic nanoseconds from 0
+   */
+  EphemeralQueues(long cellBytesMax, long tenantBytesMax, LongSupplier clock) {
+    this.cellBytesMax = cellBytesMax;
+    this.tenantBytesMax = tenantBytesMax;
+    this.clock = clock;
+  }
+
+  private static String newEpoch() {
+    return Long.toHexString(ThreadLocalRandom.current().nextLong());
+  }
+
+  /** Names the present contents in the ids of their messages. */
+  String epoch() {
+    return epoch;
+  }
+
+  long now() {
+    return clock.getAsLong();
+  }
+
+  /** Works on a queue, which is made when it is new. */
+  synchronized <T> T use(UUID id, String name, Use<T> use) {
+    return use(id, make(id, name, bytes -> requireRoom(id, bytes)), use);
+  }
+
+  private <T> T use(UUID id, EphemeralQueue queue, Use<T> use) {
+    long now = now();
+    long before = queue.heapBytes();
+    try {
+      queue.expire(now);
+      return use.on(queue, now, bytes -> requireRoom(id, queue.heapBytes() - before + bytes));
+    } finally {
+      charge(id, queue.heapBytes() - before);
+    }
+  }
+
+  /** Works on a queue if there is one. */
+  synchronized <T> Optional<T> find(UUID id, String name, Use<T> use) {
+    return Optional.ofNullable(queuesOf(id).get(name)).map(queue -> use(id, queue, use));
+  }
+
+  synchronized List<String> names(UUID id) {
+    return List.copyOf(queuesOf(id).keySet());
+  }
+
+  private Map<String, EphemeralQueue> queuesOf(UUID id) {
+    var tenant = tenants.get(id);
+    return tenant == null ? Map.of() : tenant.queues;
+  }
+
+  private EphemeralQueue make(UUID id, String name, LongConsumer room) {
+    var queue = queuesOf(id).get(name);
+    if (queue == null) {
+      queue = new EphemeralQueue(now(), why -> drops.merge(why, 1L, Long::sum));
+      room.accept(queue.heapBytes());
+      tenants.computeIfAbsent(id, key -> new Tenant()).queues.put(name, queue);
+      charge(id, queue.heapBytes());
+    }
+    return queue;
+  }
+
+  private void requireRoom(UUID id, long bytes) {
+    if (bytes > 0 && bytesOf(id) + bytes > tenantBytesMax) {
+      throw new HttpProblem(
+          403,
+          "the ephemeral queues of a tenant take at most %d bytes of memory"
+              .formatted(tenantBytesMax),
+          "ephemeral_quota_exceeded");
+    }
+    if (bytes > 0 && cellBytes + bytes > cellBytesMax) {
+      throw new HttpProblem(
+          503, "the cell's memory for ephemeral queues is full", "ephemeral_unavailable", 1);
+    }
+  }
+
+  private void charge(UUID id, long bytes) {
+    tenants.get(id).bytes += bytes;
+    cellBytes += bytes;
+  }
+
+  /** Applies a declaration that is stored, whether there is room or not. */
+  synchronized void declare(UUID id, String name, Options options) {
+    var queue = make(id, name, bytes -> {});
+    queue.options = options;
+    queue.declared = true;
+  }
+
+  /** False when there was no such queue. */
+  synchronized boolean delete(UUID id, String name) {
+    var queue = queuesOf(id).get(name);
+    if (queue == null) {
+      return false;
+    }
+    queue.groups.values().forEach(Subscription::wakeAll);
+    charge(id, -queue.heapBytes());
+    queuesOf(id).remove(name);
+    if (queuesOf(id).isEmpty()) {
+      tenants.remove(id);
+    }
+    return true;
+  }
+
+  synchronized void leave(Subscription group, String partition, Semaphore pop) {
+    group.leave(partition, pop);
+  }
+
+  synchronized void forEach(Consumer<EphemeralQueue> action) {
+    tenants.values().forEach(tenant -> tenant.queues.values().forEach(action));
+  }
+
+  /** Ends leases, drops old messages, and forgets idle groups and queues. */
+  synchronized void sweep() {
+    for (var id : List.copyOf(tenants.keySet())) {
+      for (var name : names(id)) {
+        if (use(id, name, (queue, now, room) -> queue.sweep(now))) {
+          delete(id, name);
+        }
+      }
+    }
+  }
+
+  /** Forgets everything; the ids that were given out become stale. */
+  synchronized void clear() {
+    tenants.clear();
+    cellBytes = 0;
+    epoch = newEpoch();
+  }
+
+  synchronized long cellBytes() {
+    return cellBytes;
+  }
+
+  synchronized long bytesOf(UUID id) {
+    return tenants.containsKey(id) ? tenants.get(id).bytes : 0;
+  }
+
+  synchronized int count() {
+    return tenants.values().stream().mapToInt(tenant -> tenant.queues.size()).sum();
+  }
+
+  synchronized long dropped(Drop why) {
+    return drops.getOrDefault(why, 0L);
+  }
+}
