@@ -11,7 +11,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
-class QuotaProperties {
+class QuotaPropertiesTest {
   private static final long MAX = Long.MAX_VALUE;
 
   @Property

@@ -15,7 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.LongRange;
 
-class EffectiveLimitsProperties {
+class EffectiveLimitsPropertiesTest {
   @Property
   void withoutOverridesThePlanStands(@ForAll("plans") Map<Limit, Long> plan) {
     assertEquals(withBursts(plan), EffectiveLimits.of(plan, null));
