@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.cell.process.Ports;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
@@ -39,9 +40,9 @@ class BrokerProcessIT {
 
   @Test
   void aStandbySendsClientsToTheOwnerAndTakesOverWhenItStops() throws Exception {
-    try (var owner = start(freePort())) {
+    try (var owner = start(Ports.free())) {
       var ownerUrl = owner.awaitReady();
-      try (var standby = start(freePort())) {
+      try (var standby = start(Ports.free())) {
         var standbyUrl = standby.awaitReady();
         assertTrue(get(standbyUrl, "/health").body().contains("\"role\":\"standby\""));
         assertEquals(201, post(standbyUrl, "/api/v1/push", PUSH).statusCode());
@@ -66,7 +67,7 @@ class BrokerProcessIT {
 
   @Test
   void theSuccessorOfAKilledBrokerOwnsAtOnceAndNeverBesideALivingOne() throws Exception {
-    int port = freePort();
+    int port = Ports.free();
     try (var killed = start(port)) {
       var url = killed.awaitReady();
       assertEquals(201, post(url, "/api/v1/push", PUSH).statusCode());
@@ -101,7 +102,7 @@ class BrokerProcessIT {
 
   @Test
   void aParkedPopDoesNotHoldUpTheStop() throws Exception {
-    try (var broker = start(freePort())) {
+    try (var broker = start(Ports.free())) {
       var url = broker.awaitReady();
       CompletableFuture<HttpResponse<String>> parked =
           client.sendAsync(
@@ -136,7 +137,7 @@ class BrokerProcessIT {
 
   /** A broker with tenants, on a free port. */
   static JavaProcess startOn(TestDatabase database) throws IOException {
-    return start(database, freePort());
+    return start(database, Ports.free());
   }
 
   private static JavaProcess start(int port) {
@@ -155,12 +156,6 @@ class BrokerProcessIT {
         .env("QUEEN_TENANCY_HEADER", "true")
         .env("QUEEN_KV_TRUSTED_PROXY", "true")
         .start();
-  }
-
-  private static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
   }
 
   private HttpResponse<String> get(URI base, String path) {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy;
 
+import dev.queencell.cell.process.Ports;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
@@ -11,7 +12,7 @@ abstract class ForwardingFixture extends EdgeFixture {
 
   @BeforeEach
   void startBrokerAndProxy() {
-    broker = new RecordingBroker(0);
+    broker = new RecordingBroker(Ports.free());
     state.useBroker(broker.port());
     tenant = state.tenant("bench");
     start(Map.of("QUEEN_PROXY_ENFORCE", "true"));

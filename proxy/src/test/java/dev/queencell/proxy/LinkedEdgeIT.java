@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.cell.process.Ports;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
@@ -35,7 +36,7 @@ class LinkedEdgeIT extends EdgeFixture {
 
   @BeforeEach
   void start() {
-    broker = new LinkedBroker(0);
+    broker = new LinkedBroker(Ports.free());
     state.useBroker(broker.port());
     tenant = state.tenant("bench");
     start(Map.of("QUEEN_PROXY_METER_FLUSH_MS", "100"));

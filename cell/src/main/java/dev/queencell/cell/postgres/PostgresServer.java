@@ -3,13 +3,12 @@ package dev.queencell.cell.postgres;
 import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.OrphanGuard;
+import dev.queencell.cell.process.Ports;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Signal;
 import dev.queencell.cell.process.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -43,9 +42,6 @@ public final class PostgresServer implements AutoCloseable {
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(20);
   private static final long POLL_INTERVAL_MS = 10;
   private static final int PASSWORD_BYTES = 16;
-
-  /** Others on this machine take ports too, between our looking and our binding. */
-  private static final int PORT_TRIES = 5;
 
   private static final Map<String, String> BASE_SETTINGS =
       Map.of(
@@ -239,21 +235,10 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   private void startOnFreePort() throws IOException {
-    for (int tries = 1; ; tries++) {
-      try (var probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        port = probe.getLocalPort();
-      }
-      settings.put("port", Integer.toString(port));
-      cluster.configure(settings);
-      try {
-        launch();
-        return;
-      } catch (IllegalStateException e) {
-        if (tries == PORT_TRIES || !logTail().contains("could not bind")) {
-          throw e;
-        }
-      }
-    }
+    port = Ports.free();
+    settings.put("port", Integer.toString(port));
+    cluster.configure(settings);
+    launch();
   }
 
   private void launch() {

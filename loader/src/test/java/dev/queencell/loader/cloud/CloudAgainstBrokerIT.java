@@ -3,6 +3,7 @@ package dev.queencell.loader.cloud;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.cell.process.Ports;
 import dev.queencell.http.Json;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
@@ -39,7 +40,7 @@ class CloudAgainstBrokerIT {
 
   @BeforeEach
   void start() throws IOException {
-    broker = startBroker(0);
+    broker = startBroker(Ports.free());
     url = broker.awaitReady();
     TenantsFile.write(
         directory.resolve("tenants.json"),

@@ -1,6 +1,7 @@
 package dev.queencell.endtoend;
 
 import dev.queencell.cell.postgres.PostgresServer;
+import dev.queencell.cell.process.Ports;
 import dev.queencell.client.Caller;
 import dev.queencell.client.PopRequest;
 import dev.queencell.client.PushBatch;
@@ -8,10 +9,6 @@ import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.testsupport.JavaProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -30,7 +27,7 @@ final class BrokerProcess implements AutoCloseable {
   private final QueenClient anonymous;
 
   BrokerProcess(PostgresServer postgres) {
-    int port = freePort();
+    int port = Ports.free();
     process =
         JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
             .jvmFlag("-Xmx256m")
@@ -46,14 +43,6 @@ final class BrokerProcess implements AutoCloseable {
     process.awaitReady();
     transport = new QueenTransport(URI.create("http://127.0.0.1:" + port));
     anonymous = transport.client(Caller.ANONYMOUS);
-  }
-
-  static int freePort() {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Whether the health page names this role. */

@@ -1,6 +1,7 @@
 package dev.queencell.endtoend;
 
 import dev.queencell.cell.postgres.PostgresServer;
+import dev.queencell.cell.process.Ports;
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
@@ -37,10 +38,10 @@ final class CellProcesses implements AutoCloseable {
 
   final PostgresServer messages = PostgresServer.durable();
   private final PostgresServer tenants = PostgresServer.disposable();
-  private final int statePort = BrokerProcess.freePort();
-  private final int brokerPort = BrokerProcess.freePort();
-  private final int proxyPort = BrokerProcess.freePort();
-  private final int proxyAdminPort = BrokerProcess.freePort();
+  private final int statePort = Ports.free();
+  private final int brokerPort = Ports.free();
+  private final int proxyPort = Ports.free();
+  private final int proxyAdminPort = Ports.free();
   private final List<JavaProcess> processes = new ArrayList<>();
   private final Path spool;
   private final Map<String, String> proxySettings;
