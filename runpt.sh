@@ -30,6 +30,8 @@ here) and records once a second what the cell uses. Leaves in OUTDIR:
   RUN-ID.metrics.csv    the broker's and the proxy's own metrics
   RUN-ID.statements.csv what each statement cost (a cell brought up with PGSS=1)
 
+The console shows the points of an OUTDIR in the home's points/, such as .cell/points/first.
+
 It looks for two seconds first whether others use the machine, and refuses when they use more than a
 tenth of its CPUs, or while another point runs on it, also of another cell. --force (or
 QUEENCELL_FORCE_POINT=1) measures all the same, and the record says so.
@@ -182,6 +184,8 @@ summarise() {
     return 0
   fi
   measure_jar summary --out "$OUT" --run-id "$RUN_ID" || note "no summary; the files of the run are in $OUT"
+  # A series writes one report, at its end.
+  if [[ ! -e $OUT/ladder.json && ! -e $OUT/compare.json && ! -e $OUT/bench.json ]]; then report_for_console; fi
 }
 
 clean_up() {

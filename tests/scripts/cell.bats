@@ -111,6 +111,19 @@ teardown() {
   done
 }
 
+@test "the operator signs in as up says, and finds a queue that was pushed to the broker" {
+  proxy=$(setting QUEENCELL_PROXY_URL) cookies=$BATS_TEST_TMPDIR/cookies
+  run cat "$BATS_FILE_TMPDIR/up.out"
+  has "console  $proxy/console"
+  has "sign in as operator@localhost; the password: cat '$CELL_HOME/secrets/operator-password'"
+  curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/push" -d '{"items":[{"queue":"first-steps","payload":1}]}'
+  curl -fsS -c "$cookies" "$proxy/auth/login" -d email=operator@localhost --data-urlencode "password@$CELL_HOME/secrets/operator-password"
+  run curl -fsS -b "$cookies" -H 'x-queen-act-cluster: broker-default' "$proxy/api/v1/resources/queues"
+  has '"first-steps"'
+  run curl -fsS -b "$cookies" "$proxy/api/cp/history"
+  has '"cell":"bench"'
+}
+
 @test "up on a cell that is up changes nothing and says so" {
   broker=$(pid_of broker)
   run kit up

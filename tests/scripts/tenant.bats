@@ -62,7 +62,7 @@ answers() { [[ $(push "$1" | head -n 1) == *" $2 "* ]]; }
   run push "$key"
   has ' 201 '
   run tenant list
-  has 'acme  active  acme'
+  grep -qE '^acme +active +acme' <<<"$output"
   run tenant show acme --json
   has '"plan_code" : "dev"'
 }

@@ -100,6 +100,7 @@ finish_series() {
   say ''
   measure_jar "$SERIES_KIND" show --out "$OUT" || shown=$?
   say "points, $SERIES_KIND.json and $SERIES_KIND.csv: $OUT"
+  report_for_console
   if ((status == 0)); then status=$shown; fi
   end_points "$status"
 }

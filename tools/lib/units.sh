@@ -100,7 +100,9 @@ build_java_unit() {
         "PXDB_HOST=127.0.0.1" "PXDB_PORT=$QUEENCELL_PORT_STATEPG" "PXDB_USER=$PG_ROLE" "PXDB_DB=$STATEPG_DATABASE"
         "PXDB_PASSWORD_FILE=$(secret_file statepg-password)"
         "QUEENCELL_ADMIN_TOKEN_FILE=$(secret_file admin-token)" "QUEENCELL_EDGE_TOKEN_FILE=$(secret_file edge-token)"
-        "QUEEN_PROXY_JWT_SECRET_FILE=$(secret_file session-secret)"
+        "QUEEN_PROXY_JWT_SECRET_FILE=$(secret_file session-secret)" "QUEEN_PROXY_OPERATOR_ENABLED=true"
+        "QUEENCELL_STATE_CELL=${QUEENCELL_CELL_SLUG:-}" "QUEENCELL_STATE_CGROUP=${QUEENCELL_CGROUP:-}"
+        "QUEENCELL_PROXY_ADMIN_PORT=$QUEENCELL_PORT_PROXY_ADMIN" "QUEENCELL_STATE_POINTS_DIR=$QUEENCELL_HOME/points"
       )
       ;;
     broker)
@@ -116,7 +118,7 @@ build_java_unit() {
         "QUEEN_PROXY_PORT=$QUEENCELL_PORT_PROXY" "QUEEN_PROXY_BIND_ADDR=127.0.0.1"
         "QUEENCELL_PROXY_ADMIN_PORT=$QUEENCELL_PORT_PROXY_ADMIN"
         "QUEENCELL_STATE_URL=$QUEENCELL_STATE_URL" "QUEENCELL_EDGE_TOKEN_FILE=$(secret_file edge-token)"
-        "QUEEN_PROXY_SPOOL_DIR=$QUEENCELL_HOME/spool/proxy"
+        "QUEEN_PROXY_SPOOL_DIR=$QUEENCELL_HOME/spool/proxy" "QUEEN_PROXY_OPERATOR_ENABLED=true"
         "QUEEN_PROXY_ENFORCE=$([[ $QUEENCELL_ENFORCE == 1 ]] && echo true || echo false)"
       )
       ;;

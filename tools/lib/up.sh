@@ -3,6 +3,7 @@
 # Sourced by vm-cell.sh after everything else; reads its OPT_… variables (empty: not given).
 
 CELL_SLUG=bench
+OPERATOR_EMAIL=operator@localhost
 DISK_FREE_MIN_MB=512
 
 # What cell.env holds, in this order. No secrets: their files are named instead.
@@ -13,6 +14,7 @@ CELL_ENV_KEYS=(
   PG_MODE PG_BIN PG_HOST PG_DB PG_JDBC_URL PG_USER PG_PASSWORD_FILE
   STATEPG_JDBC_URL STATEPG_USER STATEPG_PASSWORD_FILE
   SLICE CGROUP CGROUP_PG CGROUP_STATEPG CGROUP_STATE CGROUP_BROKER CGROUP_PROXY
+  OPERATOR OPERATOR_PASSWORD_FILE
   JDK SERVICE_USER PLANNED_CPUS PLANNED_MEM
 )
 
@@ -140,6 +142,7 @@ bring_up() {
   if aot_wanted; then step 'train the JVMs for fast starts, once per build' train_aot; fi
   step 'start queencell-state and queencell-broker' start_all state broker
   step 'register the cell' register_cell
+  step 'make the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
 }
 
@@ -226,6 +229,23 @@ register_cell() {
     die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(logs_command state)"
   fi
   STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL"
+}
+
+# make_operator: the account gets the password that its file holds now. Queues work without the account, so
+# a refusal does not end `up`.
+make_operator() {
+  local file password
+  file=$(secret_file operator-password)
+  password=$(secret_text "$file" | sed 's/["\\]/\\&/g')
+  http PUT "$QUEENCELL_PORT_STATE" /api/cp/operators/first "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" \
+    "{\"email\":\"$OPERATOR_EMAIL\",\"password\":\"$password\",\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
+  if [[ $HTTP_STATUS == 200 ]]; then
+    QUEENCELL_OPERATOR=$OPERATOR_EMAIL QUEENCELL_OPERATOR_PASSWORD_FILE=$file STEP_NOTE=$OPERATOR_EMAIL
+  else
+    QUEENCELL_OPERATOR='' QUEENCELL_OPERATOR_PASSWORD_FILE='' STEP_NOTE=refused
+    note "$OPERATOR_EMAIL did not get the password in $file: state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}"
+  fi
+  write_cell_env
 }
 
 some_unit_running() {

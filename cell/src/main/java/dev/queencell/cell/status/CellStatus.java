@@ -16,6 +16,7 @@ import java.util.Map;
  * @param pgMode embedded, system or external
  * @param statePg the server of the tenant state
  * @param disk bytes that the home and its databases take, and that are left
+ * @param console where people sign in
  */
 record CellStatus(
     String home,
@@ -27,7 +28,15 @@ record CellStatus(
     PostgresView pg,
     String pgMode,
     PostgresView statePg,
-    Disk disk) {
+    Disk disk,
+    Console console) {
+
+  /**
+   * The web console.
+   *
+   * @param email of the operator's account; empty, like the file, when {@code up} made none
+   */
+  record Console(String url, String email, String passwordFile) {}
 
   /** Exit codes of {@code status}, for scripts. */
   static final int EXIT_HEALTHY = 0;

@@ -22,6 +22,11 @@ final class StatusJson {
     var processes = json.putArray("processes");
     status.processes().forEach(one -> processes.add(process(one)));
     json.putObject("proxy").put("mode", status.isEnforcing() ? "enforce" : "shadow");
+    var console = status.console();
+    json.putObject("console")
+        .put("url", console.url())
+        .put("email", console.email().isEmpty() ? null : console.email())
+        .put("passwordFile", console.email().isEmpty() ? null : console.passwordFile());
     var postgres = json.putObject("postgres");
     postgres.set("pg", postgres(status.pg()).put("mode", status.pgMode()));
     postgres.set("statepg", postgres(status.statePg()));

@@ -75,7 +75,11 @@ record StatusReader(
           answer(pg),
           home.get("PG_MODE"),
           answer(statePg),
-          answer(disk));
+          answer(disk),
+          new CellStatus.Console(
+              home.get("PROXY_URL") + "/console",
+              home.get("OPERATOR"),
+              home.get("OPERATOR_PASSWORD_FILE")));
     }
   }
 

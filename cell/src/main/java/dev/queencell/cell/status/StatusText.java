@@ -23,6 +23,13 @@ final class StatusText {
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(postgres("pg", status.pgMode(), status.pg()));
     text.append(postgres("statepg", "", status.statePg()));
+    var console = status.console();
+    text.append("%nconsole  %s%n".formatted(console.url()));
+    if (!console.email().isEmpty()) {
+      text.append(
+          "  sign in as %s; the password: cat '%s'%n"
+              .formatted(console.email(), console.passwordFile()));
+    }
     return text.toString();
   }
 

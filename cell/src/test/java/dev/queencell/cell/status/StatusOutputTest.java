@@ -60,8 +60,8 @@ class StatusOutputTest {
         "embedded",
         pg,
         new Disk(
-            Map.of("all", 3L << 20, "pg", 2L << 20, "statepg", 1L << 20, "log", 1L << 10),
-            7 * GIB));
+            Map.of("all", 3L << 20, "pg", 2L << 20, "statepg", 1L << 20, "log", 1L << 10), 7 * GIB),
+        new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 
   private static Caps caps(GroupUse group) {
