@@ -29,6 +29,9 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   usage SLUG [--month 2026-11]      the numbers of an invoice
   audit SLUG [--rows N]             what was done, newest first
   enforce on | off | default        limits for all proxies; default: each one's own setting
+  cells                             all cells, with their brokers and their number of clusters
+  cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
+                                    register a cell, or replace its brokers
   purge SLUG --yes                  shut out, and remove all messages at the broker
   delete SLUG --yes [--force]       purge, then forget; --force forgets without a purge
 
@@ -53,7 +56,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

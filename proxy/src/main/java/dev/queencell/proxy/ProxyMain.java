@@ -25,6 +25,7 @@ import dev.queencell.proxy.meter.StateUsageSink;
 import dev.queencell.proxy.metrics.AdminApi;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.HttpCalls;
+import dev.queencell.proxy.upstream.Owners;
 import io.github.bucket4j.TimeMeter;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -118,7 +119,8 @@ public final class ProxyMain implements AutoCloseable {
     var follower = opened(follow(state, directory, changes, snapshot, config));
     var usedKeys = opened(new UsedKeys(state));
     var brokers = new AsyncClient(config.links());
-    var inventory = new BrokerInventory(calls, config.policy().tenantHeader());
+    var owners = opened(new Owners(calls, gone -> brokers.breakOff(gone.host(), gone.port())));
+    var inventory = new BrokerInventory(calls, owners, config.policy().tenantHeader());
     var meter =
         opened(
             Meter.start(
@@ -146,7 +148,8 @@ public final class ProxyMain implements AutoCloseable {
                     usedKeys,
                     cell,
                     brokers,
-                    calls,
+                    owners,
+                    () -> follower.wasConnectedWithin(config.known().graceMs()),
                     inventory,
                     meter,
                     client,

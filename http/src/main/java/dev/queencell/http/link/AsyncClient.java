@@ -49,6 +49,8 @@ public final class AsyncClient {
   final SpareBuffer buffers = new SpareBuffer();
   final Queue<Call> fresh = new ConcurrentLinkedQueue<>();
 
+  private final Queue<Address> brokenOff = new ConcurrentLinkedQueue<>();
+
   /** Seen by the looking thread alone. */
   private final List<Call> waiting = new ArrayList<>();
 
@@ -82,6 +84,11 @@ public final class AsyncClient {
       long timeoutMs,
       AnswerReceiver receiver) {
     return new Call(this, new Address(host, port), request, repeatable, timeoutMs, receiver);
+  }
+
+  /** Ends the calls to a server that is known to be gone, as if their connections had broken. */
+  public void breakOff(String host, int port) {
+    brokenOff.add(new Address(host, port));
   }
 
   /** Connections that carry a call, or will. */
@@ -201,6 +208,13 @@ public final class AsyncClient {
       long now = System.nanoTime();
       waiting.removeIf(call -> call.look(now));
       idle.closeRested(now);
+      for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
+        for (var call : waiting) {
+          if (call.address().equals(gone)) {
+            later(() -> call.fail(AnswerReceiver.Failure.BROKEN));
+          }
+        }
+      }
     } finally {
       server.getScheduler().schedule(this::look, LOOK_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }

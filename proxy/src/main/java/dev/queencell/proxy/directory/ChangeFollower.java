@@ -36,6 +36,7 @@ public final class ChangeFollower implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread;
   private volatile boolean connected;
+  private volatile long lostAtNanos = System.nanoTime();
   private String epoch;
   private long next;
 
@@ -70,6 +71,11 @@ public final class ChangeFollower implements AutoCloseable {
   /** True while the feed answers. */
   public boolean isConnected() {
     return connected;
+  }
+
+  /** True while the feed answers, and for so long afterwards. */
+  public boolean wasConnectedWithin(long ms) {
+    return connected || TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lostAtNanos) < ms;
   }
 
   /** Stops following; the interrupt cuts the connection of a running poll. */
@@ -123,6 +129,7 @@ public final class ChangeFollower implements AutoCloseable {
 
   private void noteAway(StateAwayException e) {
     if (connected && closing.getCount() > 0) {
+      lostAtNanos = System.nanoTime();
       connected = false;
       LOG.warn("{}; working from memory", e.getMessage());
     }

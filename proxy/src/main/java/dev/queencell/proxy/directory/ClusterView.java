@@ -2,7 +2,7 @@ package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Json;
 import dev.queencell.proxy.route.Feature;
-import java.net.URI;
+import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * @param brokerTenantUuid what the broker knows the tenant by
  * @param blocks the quotas that are used up
- * @param brokerHost where its cell's broker listens, with {@code brokerPort}
+ * @param brokers of its cell
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
  */
 public record ClusterView(
@@ -25,8 +25,7 @@ public record ClusterView(
     Set<Feature> features,
     Blocks blocks,
     String cellSlug,
-    String brokerHost,
-    int brokerPort,
+    CellBrokers brokers,
     String cellAuthorization) {
 
   private static final String SCHEME = "Bearer ";
@@ -40,7 +39,7 @@ public record ClusterView(
   public record Blocks(boolean storage, boolean monthly) {}
 
   static ClusterView of(JsonNode view) {
-    var broker = URI.create(view.at("/cell/base_url").stringValue());
+
     var secret = view.at("/cell/secret");
     return new ClusterView(
         view.get("id").stringValue(),
@@ -53,8 +52,7 @@ public record ClusterView(
             view.at("/blocks/storage").asBoolean(false),
             view.at("/blocks/monthly").asBoolean(false)),
         view.at("/cell/slug").stringValue(),
-        broker.getHost(),
-        broker.getPort(),
+        CellBrokers.read(view.path("cell")),
         secret.isString() ? SCHEME + secret.stringValue() : null);
   }
 
@@ -70,9 +68,9 @@ public record ClusterView(
     var flags = view.putObject("features");
     features.forEach(feature -> flags.put(feature.wireName(), true));
     view.putObject("blocks").put("storage", blocks.storage()).put("monthly", blocks.monthly());
-    view.putObject("cell")
+    brokers
+        .writeTo(view.putObject("cell"))
         .put("slug", cellSlug)
-        .put("base_url", "http://%s:%d".formatted(brokerHost, brokerPort))
         .put(
             "secret",
             cellAuthorization == null ? null : cellAuthorization.substring(SCHEME.length()));

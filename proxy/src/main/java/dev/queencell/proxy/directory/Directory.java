@@ -103,6 +103,22 @@ public final class Directory implements Names {
     return sessions.get(question, Instant.now());
   }
 
+  /**
+   * The newest view of a cluster that can be had without waiting. Where the tenant state must be
+   * asked, that happens in the background and the caller keeps its view for now.
+   */
+  public ClusterView newest(ClusterView known) {
+    try {
+      return bySlug
+          .remembered(known.slug())
+          .filter(view -> view.id().equals(known.id()))
+          .orElse(known);
+    } catch (NotRememberedException e) {
+      Thread.ofVirtual().name("ask-again").start(() -> askAgain(known.slug()));
+      return known;
+    }
+  }
+
   /** How many clusters are remembered. */
   public long clusters() {
     return bySlug.size() + byId.size();

@@ -1,10 +1,13 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.upstream.BrokerAddress;
+import dev.queencell.proxy.upstream.CellBrokers;
 import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /**
  * How often and how long one request is sent to its broker: until it is answered, as long as its
@@ -28,10 +31,14 @@ final class Attempts {
   private final Exchange exchange;
   private final PopQuery query;
   private final String leaseId;
+  private final UnaryOperator<ClusterView> newest;
+  private ClusterView cluster;
   private boolean again;
   private boolean inDoubt;
 
-  Attempts(EdgePolicy policy, Exchange exchange) {
+  Attempts(EdgePolicy policy, Exchange exchange, UnaryOperator<ClusterView> newest) {
+    this.newest = newest;
+    this.cluster = exchange.cluster();
     this.policy = policy;
     this.exchange = exchange;
     this.query = exchange.route().mayWait() ? PopQuery.of(exchange.rawQuery()) : PopQuery.AT_ONCE;
@@ -51,8 +58,13 @@ final class Attempts {
     return !Harmless.isAcknowledgement(exchange);
   }
 
-  BrokerAddress broker() {
-    return new BrokerAddress(exchange.cluster().brokerHost(), exchange.cluster().brokerPort());
+  CellBrokers cell() {
+    return cluster.brokers();
+  }
+
+  /** Sends the next try to the cluster's present cell: the cluster may have moved during a wait. */
+  void followCluster() {
+    cluster = newest.apply(cluster);
   }
 
   /**
@@ -71,8 +83,7 @@ final class Attempts {
   /** The head of the next try, with room for a body behind it. */
   RequestBytes head(BrokerAddress to, byte[] body) {
     var head = new RequestBytes(exchange.method(), pathAndQuery(), to.host(), to.port(), body);
-    ForwardedHeaders.toBroker(
-        exchange.headers(), exchange.cluster(), policy.tenantHeader(), head::header);
+    ForwardedHeaders.toBroker(exchange.headers(), cluster, policy.tenantHeader(), head::header);
     if (leaseId != null) {
       head.header(ForwardedHeaders.LEASE, leaseId);
     }
@@ -123,7 +134,7 @@ final class Attempts {
     boolean needsOwner = exchange.route() != Route.PUSH || trouble != Trouble.UNREACHABLE;
     long waitMs = waits() ? popMs() : policy.brokerWaitMs();
     return new WaitingRoom.Guest(
-        broker(),
+        cell(),
         exchange.cluster().id(),
         !waits(),
         bytes,

@@ -45,6 +45,8 @@ final class BrokerRoutes implements AsyncRoutes<HttpExchange> {
 
   private static final String PREFIX = "/api/v1/";
   static final String HEALTH = "/healthz";
+  static final String LIVE = "/live";
+  static final String READY = "/ready";
 
   private final Parts parts;
   private final LongAdder asyncRequests = new LongAdder();
@@ -93,7 +95,7 @@ final class BrokerRoutes implements AsyncRoutes<HttpExchange> {
   @Override
   public boolean serve(HttpExchange http) {
     var path = http.uri().getPath();
-    if (path.equals(HEALTH) || FrontDoor.carries(path)) {
+    if (path.equals(HEALTH) || path.equals(LIVE) || path.equals(READY) || FrontDoor.carries(path)) {
       return false;
     }
     if (parts.policy.operatorEnabled() && FrontDoor.isControlPlane(path)) {

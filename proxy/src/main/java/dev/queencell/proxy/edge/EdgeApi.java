@@ -12,10 +12,11 @@ import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
-import dev.queencell.proxy.upstream.HttpCalls;
+import dev.queencell.proxy.upstream.Owners;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 
 /**
  * The tenants' listener: {@code /healthz}, sign-in and console, and everything else for the
@@ -28,7 +29,8 @@ public final class EdgeApi implements AutoCloseable {
       UsedKeys usedKeys,
       CellUse cell,
       AsyncClient brokers,
-      HttpCalls calls,
+      Owners owners,
+      BooleanSupplier knowsTenants,
       Inventory inventory,
       Meter meter,
       StateClient state,
@@ -51,11 +53,13 @@ public final class EdgeApi implements AutoCloseable {
   private final Enforcement enforcement;
   private final FrontDoor frontDoor;
   private final Waiting waiting;
+  private final BooleanSupplier knowsTenants;
   private final WaitingRoom room;
   private final HttpServer server;
 
   private EdgeApi(String host, int port, EdgePolicy policy, Parts parts) {
     this.policy = policy;
+    this.knowsTenants = parts.knowsTenants();
     this.enforcement = parts.enforcement();
     var metrics = parts.metrics();
     var notes = new LimitNotes(metrics);
@@ -65,7 +69,7 @@ public final class EdgeApi implements AutoCloseable {
     metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
     var gatekeeper = new Gatekeeper(parts.directory(), parts.usedKeys(), parts.cell(), policy);
     this.waiting = new Waiting(gatekeeper);
-    this.room = new WaitingRoom(parts.calls(), Runtime.getRuntime().maxMemory() / ROOM_SHARE);
+    this.room = new WaitingRoom(parts.owners(), Runtime.getRuntime().maxMemory() / ROOM_SHARE);
     var memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
     var late = new LateAcknowledgements(parts.brokers(), room, policy);
     show(metrics, room, memory, late);
@@ -148,6 +152,10 @@ public final class EdgeApi implements AutoCloseable {
     ctx.skipRemainingHandlers();
     if (ctx.req().getRequestURI().equals(BrokerRoutes.HEALTH)) {
       health(ctx);
+    } else if (ctx.req().getRequestURI().equals(BrokerRoutes.LIVE)) {
+      probed(ctx, 200, "live");
+    } else if (ctx.req().getRequestURI().equals(BrokerRoutes.READY)) {
+      ready(ctx);
     } else {
       frontDoor.handle(ctx);
     }
@@ -163,5 +171,21 @@ public final class EdgeApi implements AutoCloseable {
                 .put("shared_hosts", policy.sharedHosts().size())
                 .put("status", "ok")
                 .put("tenant_header", policy.tenantHeader())));
+  }
+
+  /**
+   * A broker that is away leaves the proxy ready: the proxy holds its requests and serves other
+   * cells.
+   */
+  private void ready(Context ctx) throws IOException {
+    if (knowsTenants.getAsBoolean()) {
+      probed(ctx, 200, "ready");
+    } else {
+      probed(ctx, 503, "tenant_state_away");
+    }
+  }
+
+  private static void probed(Context ctx, int status, String word) throws IOException {
+    HttpServer.json(ctx, status, Json.bytes(Json.object().put("status", word)));
   }
 }

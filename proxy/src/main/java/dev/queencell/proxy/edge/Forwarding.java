@@ -83,7 +83,7 @@ final class Forwarding implements AnswerReceiver {
 
   private void begin() {
     exchange.showLimits();
-    attempts = new Attempts(parts.policy(), exchange);
+    attempts = new Attempts(parts.policy(), exchange, parts.gatekeeper()::newest);
     if (attempts.waits()) {
       parkedOwn = parts.quota().park(exchange.pass());
       parked = true;
@@ -94,6 +94,9 @@ final class Forwarding implements AnswerReceiver {
 
   /** Sends it, as soon as its broker is there and has a permit for it. */
   private void attempt() {
+    if (ticket != null) {
+      attempts.followCluster();
+    }
     ticket = null;
     if (!parked) {
       // From here on it may be carried out, whoever waits for it.
@@ -101,7 +104,7 @@ final class Forwarding implements AnswerReceiver {
     }
     if (cut) {
       cancelled();
-    } else if (parts.room().isGone(attempts.broker())) {
+    } else if (parts.room().isGone(attempts.cell())) {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
     } else if (parked || upload != null) {
       // Whoever waits for messages, or is paced by its client, would keep others from a permit.
@@ -127,7 +130,7 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void send() {
-    owner = parts.room().ownerAt(attempts.broker());
+    owner = parts.room().ownerAt(attempts.cell());
     boolean repeatable = exchange.reads() && upload == null;
     call =
         parts

@@ -67,6 +67,11 @@ final class Gatekeeper {
     return check(exchange, directory.memory());
   }
 
+  /** See {@link Directory#newest}. */
+  ClusterView newest(ClusterView known) {
+    return directory.newest(known);
+  }
+
   /** The cluster that a host names, or null. */
   ClusterView clusterAt(String host) {
     return clusterAt(host, directory);

@@ -2,7 +2,6 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +20,9 @@ final class LateAcknowledgements {
 
   /** In the room all of them are as one tenant: they must not fill it for those who still wait. */
   private static final String TENANT = "late";
+
+  /** An estimate of the memory that a request holds beside its body. */
+  private static final long REQUEST_BYTES = 2_048;
 
   private final AsyncClient brokers;
   private final WaitingRoom room;
@@ -44,8 +46,7 @@ final class LateAcknowledgements {
         || !attempts.mayRepeat(trouble, body)) {
       return;
     }
-    var broker = attempts.broker();
-    new Errand(broker, attempts.head(broker, body).end(body, true)).await();
+    new Errand(attempts, body).await();
   }
 
   /** Acknowledgements that a broker answered after their clients had been. */
@@ -55,14 +56,14 @@ final class LateAcknowledgements {
 
   /** One of them on its way. */
   private final class Errand implements AnswerReceiver {
-    private final BrokerAddress broker;
-    private final ByteBuffer request;
+    private final Attempts attempts;
+    private final byte[] body;
     private final long deadlineNanos = System.nanoTime() + WAIT_NANOS_MAX;
     private int status;
 
-    Errand(BrokerAddress broker, ByteBuffer request) {
-      this.broker = broker;
-      this.request = request;
+    Errand(Attempts attempts, byte[] body) {
+      this.attempts = attempts;
+      this.body = body;
     }
 
     /** Without room for it, or at its end, the lease's end does what is left to do. */
@@ -70,10 +71,10 @@ final class LateAcknowledgements {
       if (System.nanoTime() - deadlineNanos < 0) {
         room.enter(
             new WaitingRoom.Guest(
-                broker,
+                attempts.cell(),
                 TENANT,
                 true,
-                request.remaining(),
+                REQUEST_BYTES + body.length,
                 true,
                 deadlineNanos,
                 this::send,
@@ -82,7 +83,9 @@ final class LateAcknowledgements {
     }
 
     private void send() {
-      var owner = room.ownerAt(broker);
+      attempts.followCluster();
+      var owner = room.ownerAt(attempts.cell());
+      var request = attempts.head(owner, body).end(body, true);
       brokers
           .call(owner.host(), owner.port(), request, false, policy.brokerTimeoutMs(), this)
           .send();

@@ -4,8 +4,8 @@ import dev.queencell.http.Json;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;
-import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.HttpCalls;
+import dev.queencell.proxy.upstream.Owners;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -33,13 +33,15 @@ public final class BrokerInventory implements Inventory {
   private static final int NOT_FOUND = 404;
 
   private final HttpCalls calls;
+  private final Owners owners;
   private final boolean tenantHeader;
 
   /**
    * @param tenantHeader whether brokers are told the tenant
    */
-  public BrokerInventory(HttpCalls calls, boolean tenantHeader) {
+  public BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHeader) {
     this.calls = calls;
+    this.owners = owners;
     this.tenantHeader = tenantHeader;
   }
 
@@ -86,7 +88,7 @@ public final class BrokerInventory implements Inventory {
 
   /** The document; a missing node where there is none. */
   private Optional<JsonNode> get(ClusterView cluster, String pathAndQuery) {
-    var broker = new BrokerAddress(cluster.brokerHost(), cluster.brokerPort());
+    var broker = owners.of(cluster.brokers());
     var request = new HttpGet(broker.url(pathAndQuery));
     if (tenantHeader) {
       request.addHeader("x-queen-tenant", cluster.brokerTenantUuid());

@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Where requests wait whose broker is away: it restarts, loads, was killed, or another one takes
- * over. One thread for each such broker looks whether it is back, and where: a standby is asked for
- * the owner. Then the crowd goes, some at a time: tenants in turn, each one's oldest first. Who
- * fails again comes back, and the looks become rarer, so that a broker that says it is well and
- * refuses all the same is not flooded.
+ * over. One thread for each such broker looks whether it is back, and where: see {@link Owners}.
+ * Then the crowd goes, some at a time: tenants in turn, each one's oldest first. Who fails again
+ * comes back, and the looks become rarer, so that a broker that says it is well and refuses all the
+ * same is not flooded.
  *
  * <p>Thread-safe. Bounded by a number of requests and of bytes, see {@link RoomUse}; waiting pops
  * have slots of their own elsewhere and don't count.
@@ -29,7 +29,7 @@ public final class WaitingRoom implements AutoCloseable {
   /**
    * A request that waits.
    *
-   * @param broker as the tenant state names it
+   * @param cell as the tenant state names it
    * @param counts whether it takes of the room
    * @param bytes of memory that it holds
    * @param needsOwner false for what a broker takes as soon as it answers at all
@@ -37,7 +37,7 @@ public final class WaitingRoom implements AutoCloseable {
    * @param late is called instead when its time is over before
    */
   public record Guest(
-      BrokerAddress broker,
+      CellBrokers cell,
       String tenant,
       boolean counts,
       long bytes,
@@ -61,21 +61,21 @@ public final class WaitingRoom implements AutoCloseable {
 
   private static final long STEP_MS = 5;
 
-  private final BrokerHealth health;
+  private final Owners owners;
   private final RoomUse use;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition somebodyCame = lock.newCondition();
 
   /** Guarded by {@link #lock}. */
-  private final Map<BrokerAddress, Crowd> crowds = new HashMap<>();
+  private final Map<CellBrokers, Crowd> crowds = new HashMap<>();
 
   private final List<Thread> threads = new ArrayList<>();
   private boolean endsLate;
   private boolean closed;
 
-  private final Set<BrokerAddress> gone = ConcurrentHashMap.newKeySet();
-  private final Map<BrokerAddress, BrokerAddress> owners = new ConcurrentHashMap<>();
+  private final Set<CellBrokers> gone = ConcurrentHashMap.newKeySet();
+
   private final AtomicInteger waiting = new AtomicInteger();
   private final AtomicLong wentOn = new AtomicLong();
   private final AtomicLong gaveUp = new AtomicLong();
@@ -84,8 +84,8 @@ public final class WaitingRoom implements AutoCloseable {
   /**
    * @param bytesMax that waiting requests may hold together
    */
-  public WaitingRoom(HttpCalls calls, long bytesMax) {
-    this.health = new BrokerHealth(calls);
+  public WaitingRoom(Owners owners, long bytesMax) {
+    this.owners = owners;
     this.use = new RoomUse(REQUESTS_MAX, bytesMax);
   }
 
@@ -142,7 +142,7 @@ public final class WaitingRoom implements AutoCloseable {
       }
       var ticket = new Ticket(guest);
       waiting.incrementAndGet();
-      crowdOf(guest.broker).add(ticket);
+      crowdOf(guest.cell).add(ticket);
       somebodyCame.signalAll();
       return ticket;
     } finally {
@@ -151,13 +151,13 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** True while nothing answers where the broker should be, so that there is no use in trying. */
-  public boolean isGone(BrokerAddress broker) {
-    return !gone.isEmpty() && gone.contains(broker);
+  public boolean isGone(CellBrokers cell) {
+    return !gone.isEmpty() && gone.contains(cell);
   }
 
-  /** Where the owner is of what a broker has: mostly that broker itself. */
-  public BrokerAddress ownerAt(BrokerAddress broker) {
-    return owners.isEmpty() ? broker : owners.getOrDefault(broker, broker);
+  /** The broker that gets a cell's requests now. */
+  public BrokerAddress ownerAt(CellBrokers cell) {
+    return owners.of(cell);
   }
 
   /** Requests that wait now. */
@@ -201,16 +201,16 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** With the lock. */
-  private Crowd crowdOf(BrokerAddress broker) {
+  private Crowd crowdOf(CellBrokers cell) {
     if (!endsLate) {
       endsLate = true;
       start("late-requests", this::endLate);
     }
     return crowds.computeIfAbsent(
-        broker,
+        cell,
         any -> {
           var crowd = new Crowd();
-          start("broker-watch", () -> watch(broker, crowd));
+          start("broker-watch", () -> watch(cell, crowd));
           return crowd;
         });
   }
@@ -245,11 +245,11 @@ public final class WaitingRoom implements AutoCloseable {
     }
   }
 
-  private void watch(BrokerAddress broker, Crowd crowd) throws InterruptedException {
+  private void watch(CellBrokers cell, Crowd crowd) throws InterruptedException {
     long pauseMs = LOOK_MS_MIN;
-    while (somebodyWaits(broker, crowd)) {
+    while (somebodyWaits(cell, crowd)) {
       Thread.sleep(pauseMs);
-      var state = look(broker);
+      var state = look(cell);
       boolean serves = state == BrokerHealth.State.SERVES;
       boolean answers = serves || state == BrokerHealth.State.ANSWERS;
       boolean went = answers && letGo(crowd, serves);
@@ -258,14 +258,14 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Waits for somebody; false when nobody came for long and the crowd is given up. */
-  private boolean somebodyWaits(BrokerAddress broker, Crowd crowd) throws InterruptedException {
+  private boolean somebodyWaits(CellBrokers cell, Crowd crowd) throws InterruptedException {
     lock.lockInterruptibly();
     try {
       long leftNanos = TimeUnit.MILLISECONDS.toNanos(LINGER_MS);
       while (crowd.isEmpty()) {
         if (leftNanos <= 0) {
-          crowds.remove(broker);
-          gone.remove(broker);
+          crowds.remove(cell);
+          gone.remove(cell);
           return false;
         }
         leftNanos = somebodyCame.awaitNanos(leftNanos);
@@ -277,23 +277,12 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** How the owner is, wherever it is. */
-  private BrokerHealth.State look(BrokerAddress broker) {
-    var state = health.of(broker);
-    if (state == BrokerHealth.State.SERVES) {
-      owners.remove(broker);
-    } else if (state != BrokerHealth.State.ANSWERS) {
-      var owner = state == BrokerHealth.State.STANDS_BY ? health.owner(broker) : owners.get(broker);
-      if (owner != null && health.of(owner) == BrokerHealth.State.SERVES) {
-        if (!owner.equals(owners.put(broker, owner))) {
-          LOG.info("the owner of {} is at {}", broker, owner);
-        }
-        state = BrokerHealth.State.SERVES;
-      }
-    }
+  private BrokerHealth.State look(CellBrokers cell) {
+    var state = owners.look(cell);
     if (state == BrokerHealth.State.AWAY) {
-      gone.add(broker);
+      gone.add(cell);
     } else {
-      gone.remove(broker);
+      gone.remove(cell);
     }
     return state;
   }

@@ -11,6 +11,8 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.metrics.EdgeMetrics;
+import dev.queencell.proxy.upstream.BrokerAddress;
+import dev.queencell.proxy.upstream.CellBrokers;
 import io.github.bucket4j.TimeMeter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -189,8 +191,7 @@ class ShadowModeTest {
         Set.of(),
         new ClusterView.Blocks(false, false),
         "cell",
-        "127.0.0.1",
-        1,
+        CellBrokers.of(new BrokerAddress("127.0.0.1", 1)),
         null);
   }
 }

@@ -3,6 +3,8 @@ package dev.queencell.proxy.limit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.upstream.BrokerAddress;
+import dev.queencell.proxy.upstream.CellBrokers;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.UUID;
@@ -21,8 +23,7 @@ final class TestClusters {
         Set.of(),
         new ClusterView.Blocks(false, false),
         "cell",
-        "127.0.0.1",
-        1,
+        CellBrokers.of(new BrokerAddress("127.0.0.1", 1)),
         null);
   }
 

@@ -23,18 +23,18 @@ class WaitingRoomTest {
   private static final long BYTES_MAX = 1_000;
 
   private final HttpCalls calls = new HttpCalls();
-  private final WaitingRoom room = new WaitingRoom(calls, BYTES_MAX);
+  private final WaitingRoom room = new WaitingRoom(new Owners(calls, replaced -> {}), BYTES_MAX);
   private final List<String> heard = Collections.synchronizedList(new ArrayList<>());
   private final AtomicReference<String> role = new AtomicReference<>("loading");
   private final AtomicReference<String> ownerUrl = new AtomicReference<>();
   private final AtomicInteger looks = new AtomicInteger();
   private HttpServer broker;
-  private BrokerAddress address;
+  private CellBrokers address;
 
   @BeforeEach
   void startBroker() {
     broker = broker(role, ownerUrl);
-    address = new BrokerAddress("127.0.0.1", broker.port());
+    address = CellBrokers.of(new BrokerAddress("127.0.0.1", broker.port()));
   }
 
   @AfterEach

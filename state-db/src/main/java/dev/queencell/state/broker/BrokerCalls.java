@@ -5,6 +5,7 @@ import dev.queencell.http.Json;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import java.io.IOException;
+import java.util.List;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +21,7 @@ public final class BrokerCalls {
       String slug,
       UUID tenantId,
       UUID brokerTenantUuid,
-      String baseUrl,
+      List<String> brokerUrls,
       String cellSecret,
       boolean deleting) {
     @Override
@@ -76,7 +77,7 @@ public final class BrokerCalls {
 
   private static BrokerNamespace.Answer call(Place place, String method, String path, byte[] body) {
     try (var broker =
-        new BrokerNamespace(place.baseUrl(), place.cellSecret(), place.brokerTenantUuid())) {
+        new BrokerNamespace(place.brokerUrls(), place.cellSecret(), place.brokerTenantUuid())) {
       var answer = broker.call(method, path, body, ANSWER_BYTES_MAX);
       if (answer.status() >= SERVER_ERROR) {
         throw new IOException("it answered " + answer.status());

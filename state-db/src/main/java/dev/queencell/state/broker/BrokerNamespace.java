@@ -36,7 +36,11 @@ public final class BrokerNamespace implements AutoCloseable {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(20);
   private static final int OK = 200;
 
-  private final String baseUrl;
+  private final List<String> brokerUrls;
+
+  /** Null until the first call. */
+  private volatile String chosenUrl;
+
   private final String secret;
   private final UUID tenant;
   private final HttpClient http =
@@ -48,10 +52,11 @@ public final class BrokerNamespace implements AutoCloseable {
           .build();
 
   /**
+   * @param brokerUrls of the cell's brokers
    * @param secret the cell's bearer token, or null for none
    */
-  public BrokerNamespace(String baseUrl, String secret, UUID tenant) {
-    this.baseUrl = baseUrl;
+  public BrokerNamespace(List<String> brokerUrls, String secret, UUID tenant) {
+    this.brokerUrls = brokerUrls;
     this.secret = secret;
     this.tenant = tenant;
   }
@@ -127,7 +132,7 @@ public final class BrokerNamespace implements AutoCloseable {
   Answer call(String method, String path, byte[] body, int answerBytesMax)
       throws IOException, InterruptedException {
     var request =
-        HttpRequest.newBuilder(URI.create(baseUrl + path))
+        HttpRequest.newBuilder(URI.create(brokerUrl() + path))
             .timeout(ANSWER_TIMEOUT)
             .header("x-queen-tenant", tenant.toString());
     if (secret != null) {
@@ -145,6 +150,25 @@ public final class BrokerNamespace implements AutoCloseable {
         throw new IOException("its answer is larger than %d bytes".formatted(answerBytesMax));
       }
       return new Answer(response.statusCode(), answer);
+    }
+  }
+
+  /** The first broker that answers; a standby forwards to the owner. */
+  private String brokerUrl() throws InterruptedException {
+    for (int i = 0; chosenUrl == null; i++) {
+      if (i == brokerUrls.size() - 1 || isWell(brokerUrls.get(i))) {
+        chosenUrl = brokerUrls.get(i);
+      }
+    }
+    return chosenUrl;
+  }
+
+  private boolean isWell(String url) throws InterruptedException {
+    var health = HttpRequest.newBuilder(URI.create(url + "/health")).timeout(CONNECT_TIMEOUT);
+    try {
+      return http.send(health.build(), BodyHandlers.discarding()).statusCode() == OK;
+    } catch (IOException e) {
+      return false;
     }
   }
 

@@ -55,7 +55,7 @@ public final class CellBroker {
   private static BrokerNamespace.Answer call(
       Cells.Cell cell, String method, String path, byte[] body) {
     try (var broker =
-        new BrokerNamespace(cell.baseUrl(), cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
+        new BrokerNamespace(cell.brokerUrls(), cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
       var answer = broker.call(method, path, body, ANSWER_BYTES_MAX);
       // The console would take the broker's 401 for the end of its own session.
       if (answer.status() == 401) {

@@ -370,7 +370,7 @@ final class Commands {
     }
   }
 
-  private ControlPlane plane() {
+  ControlPlane plane() {
     if (plane == null) {
       plane = new ControlPlane(stateUrl, Secrets.read(tokenFile));
     }
@@ -385,7 +385,7 @@ final class Commands {
     return "/clusters/" + part(text(cluster, "id")) + rest;
   }
 
-  private void print(JsonNode answer, String text) {
+  void print(JsonNode answer, String text) {
     out.println(
         json ? Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(answer) : text);
   }

@@ -27,6 +27,8 @@ public final class TenantCommand {
   /** The same without ending the process. */
   public static int run(String[] words, PrintStream out, PrintStream err) {
     return new CommandLine(new Commands(out))
+        .addSubcommand(new CellCommands.ListCells())
+        .addSubcommand(new CellCommands.SetCell())
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .registerConverter(Long.class, TenantCommand::number)

@@ -1,27 +1,41 @@
 package dev.queencell.state.control;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The cells that clusters live on. */
 public final class Cells {
   /**
    * A cell.
    *
+   * @param standbyUrls the other brokers on its database
+   * @param capacity clusters with which it is full; null for no bound
    * @param cellSecret sent to the broker as a bearer token, and shown to nobody else
    */
   public record Cell(
       UUID cellId,
       String slug,
       String baseUrl,
+      List<String> standbyUrls,
+      Long capacity,
       String region,
       @JsonProperty("class") String cellClass,
       @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) String cellSecret) {
+    /** The addresses of all its brokers. */
+    public List<String> brokerUrls() {
+      return Stream.concat(Stream.of(baseUrl), standbyUrls.stream()).toList();
+    }
+
     @JsonProperty("has_secret")
     public boolean hasSecret() {
       return cellSecret != null;
@@ -32,6 +46,13 @@ public final class Cells {
       return "Cell[" + slug + " at " + baseUrl + "]";
     }
   }
+
+  private record Use(String slug, long clusters) {}
+
+  public static final int STANDBYS_MAX = 7;
+
+  /** The capacity by which a cell without one is compared with others. */
+  private static final int CAPACITY_ASSUMED = 1000;
 
   /** More cells than anybody runs under one tenant state. */
   private static final int LISTED_MAX = 1000;
@@ -58,6 +79,8 @@ public final class Cells {
                       Cell.class,
                       wanted.slug(),
                       wanted.baseUrl(),
+                      wanted.standbyUrls(),
+                      wanted.capacity(),
                       wanted.region(),
                       wanted.cellClass(),
                       wanted.cellSecret());
@@ -78,24 +101,73 @@ public final class Cells {
     return ledger.read(tx -> tx.list("cells/list", Cell.class, LISTED_MAX));
   }
 
+  /** The number of clusters by the slug of their cell. */
+  public Map<String, Long> clusters() {
+    return ledger.read(tx -> tx.list("cells/use", Use.class)).stream()
+        .collect(Collectors.toMap(Use::slug, Use::clusters));
+  }
+
   /**
-   * The cell that a call means.
+   * Adds a broker to a known cell. The broker must show that it is on the cell's database: two
+   * databases under one name would split the tenants' messages.
    *
-   * @param reference slug or id; null means the only cell there is
+   * @param ownerUrl of the broker that owns this broker's database, or null
+   * @param formerUrl under which this broker was known, or null
    */
-  static Cell resolve(Tx tx, String reference) throws SQLException {
-    if (reference != null) {
-      return tx.one("cells/by_reference", Cell.class, reference, reference)
-          .orElseThrow(() -> Refusal.invalid("cell: there is no cell '" + reference + "'"));
+  public Cell join(String slug, String url, String ownerUrl, String formerUrl) {
+    return ledger.write(
+        mutation -> {
+          var known =
+              mutation
+                  .tx()
+                  .one("cells/lock", Cell.class, slug)
+                  .orElseThrow(() -> new HttpProblem(404, "no cell " + slug, "cell_unknown"));
+          var urls = new ArrayList<>(known.brokerUrls());
+          if (urls.contains(url)) {
+            return known;
+          }
+          if (urls.contains(formerUrl)) {
+            urls.set(urls.indexOf(formerUrl), url);
+          } else if (!urls.contains(ownerUrl)) {
+            throw Refusal.conflict(
+                "cell '%s' has the brokers %s, and %s is no standby of theirs"
+                    .formatted(slug, urls, url));
+          } else if (urls.size() > STANDBYS_MAX) {
+            throw Refusal.conflict("cell '%s' has %d brokers already".formatted(slug, urls.size()));
+          } else {
+            urls.add(url);
+          }
+          var standbys = urls.subList(1, urls.size());
+          return update(
+              mutation, new Cell(null, slug, urls.getFirst(), standbys, null, null, null, null));
+        });
+  }
+
+  /** The cell of a slug or an id. */
+  public static Cell resolve(Tx tx, String reference) throws SQLException {
+    return tx.one("cells/by_reference", Cell.class, reference, reference)
+        .orElseThrow(() -> Refusal.invalid("cell: there is no cell '" + reference + "'"));
+  }
+
+  /** The cell with the most room for a new cluster of a plan. */
+  static Cell roomiest(Tx tx, UUID plan) throws SQLException {
+    var slug = tx.one("cells/roomiest", String.class, plan, CAPACITY_ASSUMED);
+    if (slug.isPresent()) {
+      return resolve(tx, slug.get());
     }
-    var all = tx.list("cells/list", Cell.class, 2);
-    if (all.size() == 1) {
-      return all.getFirst();
+    throw tx.list("cells/list", Cell.class, 1).isEmpty()
+        ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells makes one")
+        : Refusal.conflict(
+            "cell: every cell for this plan is full; raise a capacity or name a cell");
+  }
+
+  /** A cell at a new address loses its standbys: they may serve another database. */
+  private static List<String> standbys(Cell known, Cell wanted) {
+    if (wanted.standbyUrls() != null) {
+      return wanted.standbyUrls();
     }
-    throw Refusal.invalid(
-        all.isEmpty()
-            ? "cell: no cell is registered yet; POST /api/cp/cells makes one"
-            : "cell: there are several cells; name one");
+    var others = new ArrayList<>(known.brokerUrls());
+    return others.remove(wanted.baseUrl()) ? others : List.of();
   }
 
   private static Cell update(Mutation mutation, Cell wanted) throws SQLException {
@@ -105,6 +177,8 @@ public final class Cells {
             known.cellId(),
             known.slug(),
             wanted.baseUrl(),
+            standbys(known, wanted),
+            wanted.capacity() == null ? known.capacity() : wanted.capacity(),
             Objects.requireNonNullElse(wanted.region(), known.region()),
             Objects.requireNonNullElse(wanted.cellClass(), known.cellClass()),
             wanted.cellSecret() == null ? known.cellSecret() : wanted.cellSecret());
@@ -116,6 +190,8 @@ public final class Cells {
         .change(
             "cells/update",
             updated.baseUrl(),
+            updated.standbyUrls(),
+            updated.capacity(),
             updated.region(),
             updated.cellClass(),
             updated.cellSecret(),
@@ -132,6 +208,10 @@ public final class Cells {
         null,
         action,
         cell.slug(),
-        Json.object().put("base_url", cell.baseUrl()).put("region", cell.region()));
+        Json.object()
+            .put("base_url", cell.baseUrl())
+            .put("region", cell.region())
+            .put("capacity", cell.capacity())
+            .set("standby_urls", Json.mapper().valueToTree(cell.standbyUrls())));
   }
 }

@@ -32,7 +32,7 @@ public final class Clusters {
    *
    * @param tenantName used when the tenant is new; null takes the slug
    * @param plan used when the cluster is new; null takes the free one
-   * @param cell slug or id; null means the only cell
+   * @param cell slug or id; null means the cell with the most room
    */
   public record Creation(
       String tenantSlug, String tenantName, String slug, String plan, String cell) {}
@@ -122,8 +122,10 @@ public final class Clusters {
     var plan = Plans.resolve(tx, wanted.plan() == null ? PLAN_DEFAULT : wanted.plan());
     var known = tx.one("clusters/lock_by_slug", UUID.class, wanted.slug());
     if (known.isEmpty()) {
-      var cell = Cells.resolve(tx, wanted.cell()).cellId();
-      var made = tx.one("clusters/insert", UUID.class, wanted.slug(), tenantId, cell, plan);
+      var cell =
+          wanted.cell() == null ? Cells.roomiest(tx, plan) : Cells.resolve(tx, wanted.cell());
+      var made =
+          tx.one("clusters/insert", UUID.class, wanted.slug(), tenantId, cell.cellId(), plan);
       if (made.isPresent()) {
         var cluster = get(tx, made.get());
         mutation.clusterChanged(cluster);
@@ -192,7 +194,7 @@ public final class Clusters {
     refuseDeleting(cluster);
     if (cell != null && !Cells.resolve(tx, cell).slug().equals(cluster.cell())) {
       throw Refusal.conflict(
-          "cell: cluster '%s' lives on cell '%s' and can't move"
+          "cell: cluster '%s' lives on cell '%s'; only a move changes that"
               .formatted(cluster.slug(), cluster.cell()));
     }
   }

@@ -8,7 +8,6 @@ import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.BrokerCalls;
 import dev.queencell.state.broker.BrokerNamespace;
-import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.EdgeSettings;
 import dev.queencell.state.control.Ids;
@@ -22,7 +21,6 @@ import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.UsageReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -33,9 +31,8 @@ import tools.jackson.databind.node.ObjectNode;
 final class ClusterRoutes {
   private static final int KEYS_CHECKED_MAX = 256;
   private static final long QUEUE_BYTES_MAX = 1024 * 1024;
-  private static final List<String> CELL_CLASSES = List.of("shared", "dedicated");
 
-  private final Cells cells;
+  private final CellRoutes cells;
   private final Plans plans;
   private final Clusters clusters;
   private final Keys keys;
@@ -48,7 +45,7 @@ final class ClusterRoutes {
 
   ClusterRoutes(Ledger ledger, MonthlyQuotas quotas) {
     this.quotas = quotas;
-    cells = new Cells(ledger);
+    cells = new CellRoutes(ledger);
     plans = new Plans(ledger);
     clusters = new Clusters(ledger);
     keys = new Keys(ledger);
@@ -60,8 +57,7 @@ final class ClusterRoutes {
   }
 
   void addTo(RoutesConfig routes) {
-    routes.post("/api/cp/cells", json(this::registerCell));
-    routes.get("/api/cp/cells", json(ctx -> Answers.of("cells", cells.list())));
+    cells.addTo(routes);
     routes.get("/api/cp/plans", json(ctx -> Answers.of("plans", plans.list())));
     routes.put("/api/cp/settings", json(this::changeSettings));
     routes.get("/api/cp/clusters", json(this::listClusters));
@@ -82,20 +78,6 @@ final class ClusterRoutes {
     routes.post("/api/cp/keys", json(this::issueKey));
     routes.post("/api/cp/keys/{id}/rotate", json(this::rotateKey));
     routes.delete("/api/cp/keys/{id}", json(this::revokeKey));
-  }
-
-  private Object registerCell(Context ctx) {
-    var fields = Fields.of(ctx);
-    var registered =
-        cells.register(
-            new Cells.Cell(
-                null,
-                fields.slug("slug"),
-                fields.baseUrl("base_url"),
-                fields.nameOr("region", null),
-                fields.choice("class", CELL_CLASSES),
-                fields.headerSecret("cell_secret")));
-    return tree(registered.value()).put("created", registered.created());
   }
 
   private Object changeSettings(Context ctx) {

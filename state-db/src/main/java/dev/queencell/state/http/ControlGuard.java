@@ -47,7 +47,8 @@ final class ControlGuard implements Handler {
       throw blocked();
     }
     boolean changesCell =
-        !ctx.req().getMethod().equals("GET") && ctx.path().matches("/api/cp/cells(/[^/]*)?");
+        !ctx.req().getMethod().equals("GET")
+            && ctx.path().matches("/api/cp/cells(/[^/]*(/brokers)?)?");
     if (changesCell || ctx.path().startsWith("/api/cp/operators")) {
       throw new HttpProblem(403, "this call needs the admin token, not a session", "forbidden");
     }

@@ -219,7 +219,10 @@ final class Fields {
 
   /** A broker's address: {@code http://host:port}, nothing behind it. */
   String baseUrl(String name) {
-    var text = required(raw(name), name, "an address like http://127.0.0.1:6632");
+    return checkBaseUrl(name, required(raw(name), name, "an address like http://127.0.0.1:6632"));
+  }
+
+  static String checkBaseUrl(String name, String text) {
     try {
       var url = new URI(text.strip());
       if (text.length() <= URL_CHARS_MAX && isBareHttp(url)) {

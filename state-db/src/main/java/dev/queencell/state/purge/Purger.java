@@ -28,7 +28,7 @@ public final class Purger {
       String slug,
       UUID tenantId,
       UUID brokerTenantUuid,
-      String baseUrl,
+      List<String> brokerUrls,
       String cellSecret,
       int attempts,
       long queuesDeleted,
@@ -80,7 +80,7 @@ public final class Purger {
 
   private void round(Job job) {
     try (var broker =
-        new BrokerNamespace(job.baseUrl(), job.cellSecret(), job.brokerTenantUuid())) {
+        new BrokerNamespace(job.brokerUrls(), job.cellSecret(), job.brokerTenantUuid())) {
       var queues = broker.queues();
       var failure = delete(job, broker, queues);
       if (failure != null) {

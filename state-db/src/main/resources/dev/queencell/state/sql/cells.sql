@@ -1,28 +1,45 @@
 -- name: insert
-INSERT INTO queen_proxy.cells (slug, base_url, region, class, cell_secret)
-VALUES (?, ?, coalesce(?, 'local'), coalesce(?, 'shared'), ?)
+INSERT INTO queen_proxy.cells (slug, base_url, standby_urls, capacity_slots, region, class, cell_secret)
+VALUES (?, ?, coalesce(?::text[], '{}'), ?, coalesce(?, 'local'), coalesce(?, 'shared'), ?)
 ON CONFLICT (slug) DO NOTHING
-RETURNING id AS cell_id, slug, base_url, region, class, cell_secret;
+RETURNING id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret;
 
 -- name: lock
-SELECT id AS cell_id, slug, base_url, region, class, cell_secret
+SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
 FROM queen_proxy.cells
 WHERE slug = ?
 FOR UPDATE;
 
 -- name: update
 UPDATE queen_proxy.cells
-SET base_url = ?, region = ?, class = ?, cell_secret = ?
+SET base_url = ?, standby_urls = ?, capacity_slots = ?, region = ?, class = ?, cell_secret = ?
 WHERE id = ?;
 
 -- name: list
-SELECT id AS cell_id, slug, base_url, region, class, cell_secret
+SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
 FROM queen_proxy.cells
 ORDER BY slug
 LIMIT ?;
 
 -- name: by_reference
 -- By slug or id; there are few cells.
-SELECT id AS cell_id, slug, base_url, region, class, cell_secret
+SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
 FROM queen_proxy.cells
 WHERE slug = ? OR id::text = lower(?);
+
+-- name: use
+-- clusters_cell
+SELECT l.slug, (SELECT count(*) FROM queen_proxy.clusters c WHERE c.cell_id = l.id) AS clusters
+FROM queen_proxy.cells l;
+
+-- name: roomiest
+-- clusters_cell. Among the cells of the plan's class, or among all where that class has none. A cell
+-- without a capacity is never full, and compares as one of the given capacity.
+SELECT l.slug
+FROM queen_proxy.cells l
+JOIN queen_proxy.plans p ON p.id = ?
+CROSS JOIN LATERAL (SELECT count(*) AS clusters FROM queen_proxy.clusters c WHERE c.cell_id = l.id) used
+WHERE (l.class = p.cell_class OR NOT EXISTS (SELECT FROM queen_proxy.cells o WHERE o.class = p.cell_class))
+  AND (l.capacity_slots IS NULL OR used.clusters < l.capacity_slots)
+ORDER BY coalesce(l.capacity_slots, ?) - used.clusters DESC, l.created_at
+LIMIT 1;

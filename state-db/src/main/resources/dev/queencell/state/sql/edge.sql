@@ -1,7 +1,8 @@
 -- name: cluster_by_id
 SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.status, coalesce(c.limit_overrides, '{}') AS overrides,
        t.status AS tenant_status,
-       jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'secret', l.cell_secret) AS cell,
+       jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
+                          'secret', l.cell_secret) AS cell,
        p.max_req_per_sec, p.req_burst, p.max_msgs_per_sec, p.msgs_burst,
        p.max_queues, p.max_partitions_per_queue, p.max_parked_pops,
        p.max_payload_bytes, p.max_batch_items, p.max_retained_bytes, p.max_retention_seconds,
@@ -21,7 +22,8 @@ WHERE c.id = ?;
 -- Walks clusters_slug_key upwards from a slug.
 SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.status, coalesce(c.limit_overrides, '{}') AS overrides,
        t.status AS tenant_status,
-       jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'secret', l.cell_secret) AS cell,
+       jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
+                          'secret', l.cell_secret) AS cell,
        p.max_req_per_sec, p.req_burst, p.max_msgs_per_sec, p.msgs_burst,
        p.max_queues, p.max_partitions_per_queue, p.max_parked_pops,
        p.max_payload_bytes, p.max_batch_items, p.max_retained_bytes, p.max_retention_seconds,

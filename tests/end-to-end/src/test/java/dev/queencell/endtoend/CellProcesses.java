@@ -95,20 +95,27 @@ final class CellProcesses implements AutoCloseable {
   }
 
   void startBroker() {
-    broker =
+    broker = startBroker(brokerPort, "postgres", Map.of());
+  }
+
+  /** Starts a broker on a database of the messages' server. */
+  JavaProcess startBroker(int port, String database, Map<String, String> settings) {
+    var started =
         keep(
             JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
                 .jvmFlag("-Xmx256m")
-                .env("PORT", Integer.toString(brokerPort))
+                .env("PORT", Integer.toString(port))
                 .env("PG_HOST", messages.host())
                 .env("PG_PORT", Integer.toString(messages.port()))
                 .env("PG_USER", PostgresServer.USER)
                 .env("PG_PASSWORD", messages.password())
-                .env("PG_DB", "postgres")
+                .env("PG_DB", database)
                 .env("QUEEN_TENANCY_HEADER", "true")
                 .env("QUEEN_KV_TRUSTED_PROXY", "true")
+                .env(settings)
                 .start());
-    broker.awaitReady();
+    started.awaitReady();
+    return started;
   }
 
   void startProxy() {

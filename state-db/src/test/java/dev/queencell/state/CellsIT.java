@@ -1,0 +1,61 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.testsupport.TestDatabase;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Several cells and several brokers under one tenant state. */
+class CellsIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  private RunningState state;
+
+  @BeforeEach
+  void start() throws Exception {
+    state = RunningState.start(DATABASE, Map.of());
+  }
+
+  @AfterEach
+  void stop() {
+    state.close();
+  }
+
+  private StateClient.Answer post(String path, String body) {
+    return state
+        .client()
+        .post("/api/cp" + path, body.replace('\'', '"').replace("@", "http://127.0.0.1:"));
+  }
+
+  private StateClient.Answer create(String slug, String plan) {
+    return post("/clusters", "{'tenant_slug':'t','slug':'%s','plan':'%s'}".formatted(slug, plan));
+  }
+
+  @Test
+  void aNewClusterGoesToTheCellOfItsClassWithTheMostRoom() {
+    post("/cells", "{'slug':'bench','base_url':'@1','capacity':1}");
+    post("/cells", "{'slug':'large','base_url':'@2','capacity':2}");
+    post("/cells", "{'slug':'own','base_url':'@3','class':'dedicated'}");
+    assertEquals("large", create("a", "free").text("cell"));
+    assertEquals("bench", create("b", "free").text("cell"));
+    assertEquals("large", create("c", "free").text("cell"));
+    assertEquals(409, create("d", "free").status());
+    assertEquals("own", create("d", "dedicated-s").text("cell"));
+    assertEquals(2, state.client().get("/api/cp/cells").body().at("/cells/1/clusters").asInt());
+  }
+
+  @Test
+  void onlyAStandbyOfACellsBrokerJoinsIt() {
+    var join = "/cells/bench/brokers";
+    assertEquals(409, post(join, "{'url':'@2','owner_url':'@2'}").status());
+    assertEquals(200, post(join, "{'url':'@2','owner_url':'@6632'}").status());
+    assertEquals(200, post(join, "{'url':'@3','former_url':'@2'}").status());
+    var kept = post("/cells", "{'slug':'bench','base_url':'@6632'}").body();
+    assertEquals("[\"http://127.0.0.1:3\"]", kept.get("standby_urls").toString());
+    assertEquals(
+        0, post("/cells", "{'slug':'bench','base_url':'@4'}").body().get("standby_urls").size());
+  }
+}

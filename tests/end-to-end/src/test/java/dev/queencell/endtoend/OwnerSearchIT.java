@@ -1,0 +1,39 @@
+package dev.queencell.endtoend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A proxy in front of a cell with two brokers. */
+class OwnerSearchIT {
+  @Test
+  void theProxyFollowsTheOwnerPastASilentAndADeadBroker(@TempDir Path folder) {
+    try (var cell = new CellProcesses(folder, ProxiedTenant.PROXY_SETTINGS)) {
+      int port = BrokerProcess.freePort();
+      var second = cell.startBroker(port, "postgres", Map.of());
+      cell.control(
+          "POST",
+          "/api/cp/cells/bench/brokers",
+          ProxiedTenant.json(
+              "{'url':'http://127.0.0.1:%d','owner_url':'%s'}".formatted(port, cell.brokerUrl())));
+      var acme = ProxiedTenant.create(cell, "acme", "bench");
+      assertEquals("queued", acme.push("orders", "first"));
+
+      cell.broker.pause();
+      assertEquals(List.of("first"), acme.take("orders"));
+      assertEquals("queued", acme.push("orders", "second"));
+      assertEquals(1, cell.control("GET", "/api/cp/clusters/acme/queues", "").get("queues").size());
+
+      cell.broker.resume();
+      second.kill9();
+      assertEquals(List.of("second"), acme.take("orders"));
+      var health = acme.get("/health").toString();
+      assertFalse(health.contains("127.0.0.1"), health);
+    }
+  }
+}
