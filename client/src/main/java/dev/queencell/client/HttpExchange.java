@@ -6,11 +6,16 @@ import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.apache.hc.client5.http.ConnectTimeoutException;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
@@ -18,6 +23,9 @@ import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.classic.MinimalHttpClient;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
+import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 import org.apache.hc.core5.http.ContentType;
@@ -29,6 +37,7 @@ import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.http.message.BasicHeader;
 import org.apache.hc.core5.pool.PoolReusePolicy;
+import org.apache.hc.core5.ssl.SSLContexts;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import tools.jackson.core.JacksonException;
@@ -75,10 +84,11 @@ final class HttpExchange implements AutoCloseable {
   @SuppressWarnings("ArrayRecordComponent")
   record Answer(int status, byte[] body, int retryAfterSeconds) {}
 
-  HttpExchange(URI baseUrl, QueenTransport.Options options) {
+  HttpExchange(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
     target = new HttpHost(baseUrl.getScheme(), baseUrl.getHost(), portOf(baseUrl));
     var connections =
         PoolingHttpClientConnectionManagerBuilder.create()
+            .setTlsSocketStrategy(trusted.isEmpty() ? null : trusting(trusted))
             .setMaxConnTotal(options.connectionsMax())
             .setMaxConnPerRoute(options.connectionsMax())
             .setConnPoolPolicy(PoolReusePolicy.LIFO)
@@ -93,6 +103,31 @@ final class HttpExchange implements AutoCloseable {
             .build();
     pool = new ConnectionPool(connections, options.idleConnectionsMax());
     http = HttpClients.createMinimal(pool);
+  }
+
+  private static DefaultClientTlsStrategy trusting(List<Certificate> trusted) {
+    try {
+      var store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      for (var certificate : trusted) {
+        store.setCertificateEntry("trusted-" + store.size(), certificate);
+      }
+      return new DefaultClientTlsStrategy(
+          SSLContexts.custom().loadTrustMaterial(store, null).build(),
+          HostnameVerificationPolicy.CLIENT,
+          (host, session) -> isExpected(host, session, trusted));
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalArgumentException("the certificates can't be used: " + e.getMessage(), e);
+    }
+  }
+
+  private static boolean isExpected(String host, SSLSession session, List<Certificate> trusted) {
+    try {
+      return trusted.contains(session.getPeerCertificates()[0])
+          || new DefaultHostnameVerifier().verify(host, session);
+    } catch (SSLPeerUnverifiedException e) {
+      return false;
+    }
   }
 
   private static int portOf(URI url) {

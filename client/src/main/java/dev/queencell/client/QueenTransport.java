@@ -1,6 +1,8 @@
 package dev.queencell.client;
 
 import java.net.URI;
+import java.security.cert.Certificate;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -64,12 +66,22 @@ public final class QueenTransport implements AutoCloseable {
    * @param baseUrl scheme, host and port, such as {@code http://127.0.0.1:6632}
    */
   public QueenTransport(URI baseUrl, Options options) {
+    this(baseUrl, options, List.of());
+  }
+
+  /**
+   * The same for an {@code https} server that the JDK's authorities do not know.
+   *
+   * @param trusted certificates of authorities, or the server's own, which then holds under any
+   *     host name; empty for the JDK's authorities
+   */
+  public QueenTransport(URI baseUrl, Options options, List<Certificate> trusted) {
     if (baseUrl.getHost() == null || !isHttp(baseUrl.getScheme())) {
       throw new IllegalArgumentException(
           "'%s' is no base URL; it takes http://HOST:PORT".formatted(baseUrl));
     }
     this.options = Objects.requireNonNull(options, "options");
-    exchange = new HttpExchange(baseUrl, options);
+    exchange = new HttpExchange(baseUrl, options, List.copyOf(trusted));
   }
 
   public QueenTransport(URI baseUrl) {

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 /**
  * Everything that can be set, checked before the first socket opens.
  *
+ * @param tlsCert file of the certificate chain; null, as {@code tlsKey}, for plain HTTP
  * @param adminPort of metrics, on loopback only
  * @param state address of the tenant-state service
  * @param edgeToken opens it; has no default
@@ -32,6 +33,8 @@ import java.util.stream.Collectors;
 record ProxyConfig(
     String host,
     int port,
+    Path tlsCert,
+    Path tlsKey,
     int adminPort,
     URI state,
     String edgeToken,
@@ -63,6 +66,11 @@ record ProxyConfig(
     // A port that the system chooses has no neighbour to count on.
     int adminPort =
         settings.integer("QUEENCELL_PROXY_ADMIN_PORT", port == 0 ? 0 : port + 1, 0, PORT_MAX);
+    var tlsCert = settings.text("QUEEN_PROXY_TLS_CERT", null);
+    var tlsKey = settings.text("QUEEN_PROXY_TLS_KEY", null);
+    if ((tlsCert == null) != (tlsKey == null)) {
+      settings.problem("TLS takes both QUEEN_PROXY_TLS_CERT and QUEEN_PROXY_TLS_KEY; one is set");
+    }
     var state = state(settings);
     var edgeToken = settings.secret("QUEENCELL_EDGE_TOKEN");
     if (edgeToken == null) {
@@ -85,6 +93,8 @@ record ProxyConfig(
     return new ProxyConfig(
         host,
         port,
+        tlsCert == null ? null : Path.of(tlsCert),
+        tlsKey == null ? null : Path.of(tlsKey),
         adminPort,
         state,
         edgeToken,
@@ -168,11 +178,7 @@ record ProxyConfig(
 
   /** Starting without what was asked for would be worse than not starting. */
   private static void refuseUnsupported(Settings settings) {
-    for (var name : new String[] {"QUEEN_PROXY_TLS_CERT", "QUEEN_PROXY_TLS_KEY"}) {
-      if (settings.text(name, null) != null) {
-        settings.problem(name + " is set, but this proxy has no TLS");
-      }
-    }
+
     for (var name :
         new String[] {
           "QUEEN_PROXY_JWT_SECRET", "QUEEN_PROXY_JWT_ED25519_PEM", "QUEEN_PROXY_JWT_ED25519_PUB_PEM"

@@ -7,6 +7,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Tls;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.Snapshot;
@@ -64,7 +65,9 @@ public final class ProxyMain implements AutoCloseable {
       var proxy = start(config);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(proxy::close));
       System.out.printf("metrics on http://127.0.0.1:%d/metrics/prometheus%n", proxy.adminPort());
-      System.out.printf("ready on http://%s:%d%n", config.host(), proxy.port());
+      System.out.printf(
+          "ready on %s://%s:%d%n",
+          config.tlsCert() == null ? "http" : "https", config.host(), proxy.port());
     } catch (IllegalStateException e) {
       System.err.println("queencell-proxy: " + e.getMessage());
       System.exit(1);
@@ -136,12 +139,13 @@ public final class ProxyMain implements AutoCloseable {
     gauges.show(directory, follower, cell, brokers);
     gauges.show(client);
     gauges.show(meter, enforcement, shared);
-    admin = opened(AdminApi.start(config.adminPort(), metrics, BuildIdentity.read()));
+    var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
     tenants =
         opened(
             EdgeApi.start(
                 config.host(),
                 config.port(),
+                tls,
                 config.policy(),
                 new EdgeApi.Parts(
                     directory,
@@ -156,6 +160,8 @@ public final class ProxyMain implements AutoCloseable {
                     enforcement,
                     metrics)));
     changes.tell(tenants);
+    // Last, so that its health answer also says that the tenants' port is open.
+    admin = opened(AdminApi.start(config.adminPort(), metrics, BuildIdentity.read()));
   }
 
   private static ChangeFollower follow(

@@ -7,6 +7,7 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.server.Request;
@@ -81,7 +82,9 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   }
 
   public static WatchedEndPoint of(Request request) {
-    return (WatchedEndPoint) request.getConnectionMetaData().getConnection().getEndPoint();
+    var endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+    // Under TLS the socket lies below; a stash then holds encrypted bytes.
+    return (WatchedEndPoint) (endPoint instanceof EndPoint.Wrapper tls ? tls.unwrap() : endPoint);
   }
 
   /** Runs something on the thread that serves this connection, see {@link SelectorTurn}. */

@@ -7,7 +7,6 @@ import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.SelectorTurn;
-import dev.queencell.http.selector.WatchedConnector;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.RoutesConfig;
@@ -16,7 +15,6 @@ import io.javalin.http.HandlerType;
 import io.javalin.router.Endpoint;
 import io.javalin.util.JavalinException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
@@ -29,15 +27,9 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.Content;
-import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
@@ -58,35 +50,15 @@ public final class HttpServer implements AutoCloseable {
   private static final int PLATFORM_THREADS_MAX = 16;
 
   /**
-   * What each connection reads into while a request is under way. On the heap, and small: thousands
-   * of clients may send at once, and in a small cell neither dispatcher memory nor heap is there
-   * for that.
-   */
-  private static final int INPUT_BUFFER_BYTES = 16 * 1024;
-
-  private static final int INPUT_BUFFER_SMALL_HEAP_BYTES = 4 * 1024;
-  private static final long SMALL_HEAP_BYTES = 512L * 1024 * 1024;
-
-  /**
-   * Header fields that a connection remembers: none. Jetty keeps them in a trie that takes a
-   * hundred bytes of heap for each byte of this, on every connection.
-   */
-  private static final int HEADER_CACHE_BYTES = 0;
-
-  /**
    * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
    */
   private static final long HEAP_PER_CONNECTION_BYTES = 32 * 1024;
 
-  private static final int REQUEST_HEADER_BYTES_MAX = 16 * 1024;
-
-  /** A parked pop is silent for minutes, so idleness says nothing about a connection's health. */
-  private static final long IDLE_TIMEOUT_MS = 300_000;
+  /** The same with two buffers of a TLS record each. */
+  private static final long HEAP_PER_TLS_CONNECTION_BYTES = 64 * 1024;
 
   /** When the server stops and all answers have been given, or their time is over. */
   private static final long CONNECTIONS_END_MS_MAX = 500;
-
-  private static final long SILENT_CONNECTION_END_MS = 50;
 
   private static final int ACCEPT_QUEUE = 4096;
 
@@ -182,14 +154,28 @@ public final class HttpServer implements AutoCloseable {
       ClientProbes probes,
       Consumer<RoutesConfig> routes,
       Async async) {
-    long fitting = Runtime.getRuntime().maxMemory() / HEAP_PER_CONNECTION_BYTES;
+    return start(socket, null, stopTimeoutMs, probes, routes, async);
+  }
+
+  /** The same with TLS; null for plain HTTP. */
+  public static HttpServer start(
+      ServerSocketChannel socket,
+      Tls tls,
+      long stopTimeoutMs,
+      ClientProbes probes,
+      Consumer<RoutesConfig> routes,
+      Async async) {
+    long fitting =
+        Runtime.getRuntime().maxMemory()
+            / (tls == null ? HEAP_PER_CONNECTION_BYTES : HEAP_PER_TLS_CONNECTION_BYTES);
     int connectionsMax = (int) Math.min(CONNECTIONS_MAX, fitting);
-    return start(socket, stopTimeoutMs, connectionsMax, probes, routes, async);
+    return start(socket, tls, stopTimeoutMs, connectionsMax, probes, routes, async);
   }
 
   /** With a limit of its own; a connection above it waits until another one ends. */
   static HttpServer start(
       ServerSocketChannel socket,
+      Tls tls,
       long stopTimeoutMs,
       int connectionsMax,
       ClientProbes probes,
@@ -219,7 +205,7 @@ public final class HttpServer implements AutoCloseable {
                   });
               config.jetty.addConnector(
                   (server, ignored) ->
-                      connector(server, socket, connectionsMax, probes, async.client));
+                      Connectors.open(server, socket, connectionsMax, probes, async.client, tls));
               config.routes.exception(HttpProblem.class, HttpServer::write);
               // Whoever reads a body meets it in a chunk that is none.
               config.routes.exception(
@@ -390,41 +376,6 @@ public final class HttpServer implements AutoCloseable {
   private static int linkedRequestsMax() {
     long fitting = Runtime.getRuntime().maxMemory() / HEAP_PER_LINKED_REQUEST_BYTES;
     return (int) Math.min(LINKED_REQUESTS_MAX, fitting);
-  }
-
-  private static ServerConnector connector(
-      Server server,
-      ServerSocketChannel socket,
-      int connectionsMax,
-      ClientProbes probes,
-      AsyncClient client) {
-    var http = new HttpConfiguration();
-    http.setSendServerVersion(false);
-    // Rendered once a second for all answers.
-    http.setSendDateHeader(true);
-    http.setRequestHeaderSize(REQUEST_HEADER_BYTES_MAX);
-    var factory = new HttpConnectionFactory(http);
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    factory.setInputBufferSize(
-        heapBytes < SMALL_HEAP_BYTES ? INPUT_BUFFER_SMALL_HEAP_BYTES : INPUT_BUFFER_BYTES);
-    http.setHeaderCacheSize(HEADER_CACHE_BYTES);
-    http.setUseInputDirectByteBuffers(false);
-    http.setUseOutputDirectByteBuffers(false);
-    // Names are in the paths, in whatever spelling: see RequestPath.
-    http.setUriCompliance(UriCompliance.UNSAFE);
-    Consumer<WatchedConnector> onStart = client == null ? started -> {} : client::attach;
-    var connector = new WatchedConnector(server, factory, probes, onStart);
-    try {
-      connector.open(socket);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    connector.setIdleTimeout(IDLE_TIMEOUT_MS);
-    connector.setShutdownIdleTimeout(SILENT_CONNECTION_END_MS);
-    // What is over the limit waits in the accept queue and is refused by the kernel when that is
-    // full.
-    connector.addBean(new NetworkConnectionLimit(connectionsMax, connector));
-    return connector;
   }
 
   private static IllegalStateException cantListen(String host, int port, Exception e) {

@@ -105,6 +105,7 @@ class ConnectionLimitTest {
   private static HttpServer server(int connectionsMax, HttpServer.Async async) {
     return HttpServer.start(
         HttpServer.listen("127.0.0.1", 0),
+        null,
         1000,
         connectionsMax,
         ClientProbes.DEFAULT,

@@ -12,8 +12,15 @@ final class CloudOptions {
           "url",
           null,
           "https?://.+",
-          "http://HOST:PORT",
+          "http://HOST:PORT or https://HOST:PORT",
           "its address (the home's, else http://127.0.0.1:6711 for proxy, :6632 for broker)");
+  static final Option<String> TLS_CERT =
+      Option.text(
+          "tls-cert",
+          null,
+          ".+",
+          "a PEM file",
+          "the proxy's certificate or its authority's (the home's, else the JDK's authorities)");
   static final Option<String> TENANTS_FILE =
       Option.text(
           "tenants-file",
@@ -53,7 +60,7 @@ final class CloudOptions {
               "Loads a proxy or a broker with many tenants' messages at a fixed rate, consumes them"
                   + " and accounts for every one.")
           .with(CellHome.HOME, RunOptions.TARGET, URL, TENANTS_FILE, TENANTS, BROKER_TENANT_HEADER)
-          .with(SHARED_QUEUE, RunOptions.QUEUE, RunOptions.GROUP, PARTITIONS)
+          .with(TLS_CERT, SHARED_QUEUE, RunOptions.QUEUE, RunOptions.GROUP, PARTITIONS)
           .with(RATE, PER_TENANT_RATE, RunOptions.RAMP_SEC, RunOptions.PUSH_BATCH, PRODUCERS)
           .with(RunOptions.MAX_INFLIGHT, RunOptions.PACERS, CONSUMERS, RunOptions.POP_BATCH)
           .with(RunOptions.POP_WAIT, RunOptions.POP_TIMEOUT, RunOptions.POP_PARTITIONS)

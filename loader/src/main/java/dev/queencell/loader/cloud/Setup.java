@@ -16,7 +16,11 @@ import dev.queencell.loader.run.RunOptions;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -57,7 +61,27 @@ final class Setup {
             + tenants * options.get(CloudOptions.CONSUMERS)
             + SPARE_CONNECTIONS;
     var brokerUrl = toProxy ? home.get("QUEENCELL_BROKER_URL", null) : url.toString();
-    return frame.open(url.toString(), brokerUrl, proxyUrl(), connections);
+    return frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
+  }
+
+  private List<Certificate> trusted() throws SetupException, IOException {
+    var file = options.get(CloudOptions.TLS_CERT);
+    if (file == null && toProxy && !options.isGiven(CloudOptions.URL)) {
+      file = home.get("QUEENCELL_TLS_CERT", null);
+    }
+    if (file == null) {
+      return List.of();
+    }
+    try (var in = Files.newInputStream(Path.of(file))) {
+      var certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
+      if (certificates.isEmpty()) {
+        throw new CertificateException("it is empty");
+      }
+      return List.copyOf(certificates);
+    } catch (CertificateException e) {
+      throw new SetupException(
+          "%s is no file of certificates in PEM: %s".formatted(file, e.getMessage()));
+    }
   }
 
   /**
@@ -68,11 +92,10 @@ final class Setup {
     if (!toProxy || url.getPort() < 0) {
       return null;
     }
-    var port =
-        options.isGiven(CloudOptions.URL)
-            ? Integer.toString(url.getPort() + 1)
-            : home.get("QUEENCELL_PORT_PROXY_ADMIN", Integer.toString(url.getPort() + 1));
-    return "http://" + url.getHost() + ":" + port;
+    var next = Integer.toString(url.getPort() + 1);
+    return options.isGiven(CloudOptions.URL)
+        ? "http://" + url.getHost() + ":" + next
+        : "http://127.0.0.1:" + home.get("QUEENCELL_PORT_PROXY_ADMIN", next);
   }
 
   /**

@@ -125,6 +125,7 @@ public final class RecordMerge {
     if (loader.path("saturation").asString("").isEmpty()) {
       loader.set("saturation", record.at("/loader/saturation"));
     }
+    merged.withArrayProperty("hostUse").addAll(record.path("hostUse").valueStream().toList());
     append(merged, record, "reasons", Integer.MAX_VALUE);
     append(merged, record, "offenders", OFFENDERS_MAX);
     append(merged, record, "tenants", Integer.MAX_VALUE);

@@ -17,12 +17,14 @@ import dev.queencell.loader.options.CellHome;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.record.Builds;
+import dev.queencell.loader.record.HostSampler;
 import dev.queencell.loader.record.HostShape;
 import dev.queencell.loader.record.RunRecord;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Map;
 import tools.jackson.databind.node.ObjectNode;
@@ -123,7 +125,7 @@ public final class RunFrame {
   public QueenTransport openBroker(int connections) throws SetupException, IOException {
     var given = options().get(RunOptions.BROKER_URL);
     var url = given != null ? given : home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
-    return open(url, url, null, connections);
+    return open(url, url, null, connections, List.of());
   }
 
   /**
@@ -134,8 +136,10 @@ public final class RunFrame {
    * @param brokerUrl where the broker answers about itself; null when that isn't known
    * @param proxyUrl the same of the proxy; null when it isn't in the path
    * @param connections most at once
+   * @param trusted certificates for TLS; empty for the JDK's authorities
    */
-  public QueenTransport open(String url, String brokerUrl, String proxyUrl, int connections)
+  public QueenTransport open(
+      String url, String brokerUrl, String proxyUrl, int connections, List<Certificate> trusted)
       throws SetupException, IOException {
     Files.createDirectories(out);
     var line =
@@ -157,7 +161,8 @@ public final class RunFrame {
               QueenTransport.Options.DEFAULTS
                   .withConnectionsMax(connections)
                   .withIdleConnectionsMax(idle == 0 ? connections : idle)
-                  .withResponseTimeoutMs(options().get(RunOptions.TIMEOUT)));
+                  .withResponseTimeoutMs(options().get(RunOptions.TIMEOUT)),
+              trusted);
       return transport;
     } catch (IllegalArgumentException e) {
       throw new SetupException(e.getMessage());
@@ -211,9 +216,11 @@ public final class RunFrame {
       Bench bench, Load load, List<? extends PollingWorker> consumers, Drainage drainage)
       throws IOException, InterruptedException {
     try (var files =
-        new IntervalFiles(out, runId, bench.counters(), bench.latencies(), bench.window())) {
+            new IntervalFiles(out, runId, bench.counters(), bench.latencies(), bench.window());
+        var host = HostSampler.start()) {
       var run = new LoadRun(bench, load, consumers, drainage, this, files);
       run.run();
+      record.json().putArray("hostUse").add(host.report(bench.window()).put("runId", runId));
       return run;
     }
   }

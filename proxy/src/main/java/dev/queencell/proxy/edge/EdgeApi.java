@@ -4,6 +4,7 @@ import dev.queencell.http.Json;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Tls;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;
@@ -57,7 +58,7 @@ public final class EdgeApi implements AutoCloseable {
   private final WaitingRoom room;
   private final HttpServer server;
 
-  private EdgeApi(String host, int port, EdgePolicy policy, Parts parts) {
+  private EdgeApi(String host, int port, Tls tls, EdgePolicy policy, Parts parts) {
     this.policy = policy;
     this.knowsTenants = parts.knowsTenants();
     this.enforcement = parts.enforcement();
@@ -96,8 +97,8 @@ public final class EdgeApi implements AutoCloseable {
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
         HttpServer.start(
-            host,
-            port,
+            HttpServer.listen(host, port),
+            tls,
             STOP_TIMEOUT_MS,
             ClientProbes.DEFAULT,
             routes -> routes.before(this::serve),
@@ -107,10 +108,11 @@ public final class EdgeApi implements AutoCloseable {
   /**
    * Starts listening.
    *
+   * @param tls null for plain HTTP
    * @throws IllegalStateException when the address can't be bound
    */
-  public static EdgeApi start(String host, int port, EdgePolicy policy, Parts parts) {
-    return new EdgeApi(host, port, policy, parts);
+  public static EdgeApi start(String host, int port, Tls tls, EdgePolicy policy, Parts parts) {
+    return new EdgeApi(host, port, tls, policy, parts);
   }
 
   /** The port that is listened on. */

@@ -26,6 +26,7 @@ import org.eclipse.jetty.http.HttpHeader;
 final class FrontDoor {
   private static final String PREFIX = "/api/edge/front";
   private static final String CONTROL_PLANE = "/api/cp/";
+  private static final String PROTOCOL = "X-Forwarded-Proto";
   private static final int BODY_BYTES_MAX = 64 * 1024;
 
   /** A slow hash is meant to be slow. */
@@ -41,7 +42,7 @@ final class FrontDoor {
           "Content-Type",
           "Origin",
           "Sec-Fetch-Mode",
-          "X-Forwarded-Proto",
+          PROTOCOL,
           Gatekeeper.ACT_CLUSTER);
 
   private static final Set<String> RETURNED =
@@ -123,6 +124,10 @@ final class FrontDoor {
     }
     if (Credential.isFromElsewhere(client)) {
       headers.add(new BasicHeader("Sec-Fetch-Site", "cross-site"));
+    }
+    if (request.getConnectionMetaData().isSecure()) {
+      headers.removeIf(header -> header.getName().equals(PROTOCOL));
+      headers.add(new BasicHeader(PROTOCOL, "https"));
     }
     var host = HostName.whole(client.get(HttpHeader.HOST));
     if (gatekeeper.isShared(host, client)) {

@@ -14,6 +14,7 @@ CREATE TABLE moves (
   source             text        NOT NULL REFERENCES cells (slug),
   target             text        NOT NULL REFERENCES cells (slug),
   max_seconds        integer     NOT NULL,
+  drop_ephemeral     boolean     NOT NULL,
   state              text        NOT NULL DEFAULT 'waiting' CHECK (state IN
                        ('waiting', 'copying', 'switched', 'releasing', 'done', 'undoing', 'discarding', 'undone')),
   copied             jsonb,

@@ -106,6 +106,16 @@ final class OutageCell implements AutoCloseable {
     }
   }
 
+  /** The status with which the proxy answers a probe. */
+  int probe(String path) {
+    try (var transport = new QueenTransport(URI.create(cell.proxyUrl()))) {
+      transport.client(Caller.ANONYMOUS).get(path);
+      return 200;
+    } catch (QueenStatusException e) {
+      return e.status();
+    }
+  }
+
   /** Starts the loader on its tenants. */
   JavaProcess load(int rate, int seconds) {
     return cell.loader(

@@ -3,6 +3,7 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.cell.process.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,7 @@ class OwnerSearchIT {
   @Test
   void theProxyFollowsTheOwnerPastASilentAndADeadBroker(@TempDir Path folder) {
     try (var cell = new CellProcesses(folder, ProxiedTenant.PROXY_SETTINGS)) {
-      int port = BrokerProcess.freePort();
+      int port = Ports.free();
       var second = cell.startBroker(port, "postgres", Map.of());
       cell.control(
           "POST",

@@ -77,6 +77,8 @@ class StateOutageIT {
       restartProxy(cell);
       assertGoesOn(outage);
       outage.await("known", GATEWAY);
+      Await.until("the proxy is not ready", DEADLINE, () -> outage.probe("/ready") == 503);
+      assertEquals(200, outage.probe("/live"));
       for (var stopped : OutageCell.STOPPED) {
         assertNotEquals(OutageCell.TAKEN, outage.push(stopped), "the grace ends for all");
       }
@@ -97,6 +99,7 @@ class StateOutageIT {
   }
 
   private static void assertGoesOn(OutageCell outage) {
+    assertEquals(200, outage.probe("/ready"));
     assertEquals(OutageCell.TAKEN, outage.push("known"));
     for (var slug : OutageCell.STOPPED) {
       assertEquals(OutageCell.REFUSED, outage.push(slug), slug);

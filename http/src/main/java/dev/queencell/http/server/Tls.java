@@ -1,0 +1,96 @@
+package dev.queencell.http.server;
+
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * TLS of a listener, from two PEM files. The files are read every second, since a renewal may swap
+ * links or whole folders. New connections get a renewed certificate, and open ones go on. While the
+ * files are unusable, for example between the writing of the two, the last good pair stays.
+ *
+ * <p>Thread-safe.
+ */
+public final class Tls implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
+  private static final int FILE_BYTES_MAX = 64 * 1024;
+
+  private final Path certificate;
+  private final Path key;
+  private final SslContextFactory.Server context = new SslContextFactory.Server();
+  private final ScheduledExecutorService renewal =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-renewal").factory());
+  private List<String> inUse;
+
+  /**
+   * Reads the files.
+   *
+   * @throws IllegalStateException when they are unusable
+   */
+  public Tls(Path certificate, Path key) {
+    this.certificate = certificate;
+    this.key = key;
+    try {
+      inUse = List.of(text(certificate), text(key));
+      context.setKeyStore(PemIdentity.read(inUse.getFirst(), inUse.getLast()));
+      context.setKeyStorePassword("");
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw new IllegalStateException(problem(e), e);
+    }
+    var _ = renewal.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
+  }
+
+  /** Puts TLS before the HTTP of a listener. */
+  void secure(ServerConnector connector, HttpConfiguration http) {
+    // The Host header names a cluster, and need not be a name of the certificate.
+    http.addCustomizer(new SecureRequestCustomizer(false));
+    connector.addFirstConnectionFactory(
+        new SslConnectionFactory(context, connector.getDefaultProtocol()));
+  }
+
+  private void renew() {
+    try {
+      var texts = List.of(text(certificate), text(key));
+      if (!texts.equals(inUse)) {
+        var store = PemIdentity.read(texts.getFirst(), texts.getLast());
+        context.reload(renewed -> renewed.setKeyStore(store));
+        inUse = texts;
+        LOG.info("TLS uses the renewed certificate in {}", certificate);
+      }
+    } catch (Exception e) {
+      LOG.warn("{}; the former certificate stays", problem(e));
+    }
+  }
+
+  private String problem(Exception e) {
+    return "can't use %s and %s for TLS: %s".formatted(certificate, key, e.getMessage());
+  }
+
+  private static String text(Path file) throws IOException {
+    try (var in = new FileInputStream(file.toFile())) {
+      var bytes = in.readNBytes(FILE_BYTES_MAX);
+      if (in.read() >= 0) {
+        throw new IOException("%s is larger than %d bytes".formatted(file, FILE_BYTES_MAX));
+      }
+      return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+  }
+
+  @Override
+  public void close() {
+    renewal.shutdown();
+  }
+}

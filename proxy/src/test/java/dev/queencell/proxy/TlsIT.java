@@ -1,0 +1,121 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import java.util.Map;
+import org.apache.hc.core5.ssl.SSLContexts;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The proxy with certificates that {@code openssl} makes. */
+class TlsIT extends EdgeFixture {
+  private static final String EC = "ecparam -genkey -name prime256v1";
+  @TempDir Path folder;
+
+  private void openssl(String words, String output) throws Exception {
+    var command = new ProcessBuilder(("openssl " + words).split(" ")).directory(folder.toFile());
+    assertEquals(
+        0, command.redirectOutput(folder.resolve(output).toFile()).start().waitFor(), words);
+  }
+
+  private Certificate issue(String makeKey) throws Exception {
+    openssl(makeKey, "key.pem");
+    openssl("req -x509 -key key.pem -subj /CN=cell.example", "cert.pem");
+    try (var in = Files.newInputStream(folder.resolve("cert.pem"))) {
+      return CertificateFactory.getInstance("X.509").generateCertificate(in);
+    }
+  }
+
+  private void start() {
+    tenant = state.tenant("bench");
+    restart(
+        Map.of(
+            "QUEEN_PROXY_TLS_CERT",
+            folder + "/cert.pem",
+            "QUEEN_PROXY_TLS_KEY",
+            folder + "/key.pem"));
+  }
+
+  private Socket connect(Certificate trusted) throws IOException, GeneralSecurityException {
+    var context =
+        SSLContexts.custom().loadTrustMaterial((chain, kind) -> chain[0].equals(trusted)).build();
+    var socket =
+        context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), proxy.port());
+    socket.setSoTimeout(60_000);
+    return socket;
+  }
+
+  private void send(Socket socket, String request, String body) throws IOException {
+    var text =
+        "%s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s"
+            .formatted(request, tenant.host(), tenant.key(), body.length(), body);
+    socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private int status(Socket socket, String request, String body) throws IOException {
+    send(socket, request, body);
+    return EdgeClient.read(socket.getInputStream(), "GET").status();
+  }
+
+  private boolean isServed(Certificate certificate) {
+    try (var socket = connect(certificate)) {
+      return status(socket, "GET /ready", "") == 200;
+    } catch (IOException | GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  @Test
+  void renewedFilesOfEveryKindArePickedUpAndOpenConnectionsGoOn() throws Exception {
+    var first = issue(EC);
+    start();
+    try (var open = connect(first)) {
+      assertEquals(200, status(open, "GET /live", ""));
+      for (var kind : List.of("genrsa -traditional", "genrsa", "genpkey -algorithm ed25519")) {
+        var renewed = issue(kind);
+        Await.until("the key of " + kind + " is in use", () -> isServed(renewed));
+      }
+      assertFalse(isServed(first));
+      assertEquals(201, status(open, "POST /api/v1/push", ONE));
+    }
+  }
+
+  @Test
+  void aKeyOfAnotherCertificateEndsTheStart() throws Exception {
+    issue(EC);
+    openssl(EC, "key.pem");
+    var refusal = assertThrows(IllegalStateException.class, this::start).getMessage();
+    assertTrue(refusal.endsWith("the key does not belong to the first certificate"), refusal);
+  }
+
+  @Test
+  void largeBodiesCrossAndAParkedPopEndsWithItsClient() throws Exception {
+    var certificate = issue(EC);
+    start();
+    try (var socket = connect(certificate)) {
+      for (int bytes : List.of(1, 20_000, 60_000, 2_000_000)) {
+        var body = ONE.replace("1", '"' + "x".repeat(bytes) + '"');
+        assertEquals(201, status(socket, "POST /api/v1/push", body));
+        assertEquals(body.length(), bench.broker.last().body().length);
+      }
+      bench.broker.reset();
+      send(socket, "GET /api/v1/pop/queue/q?wait=true&timeout=80000", "");
+      Await.until("the pop is parked", () -> bench.broker.parked() == 1);
+    }
+    Await.until("the broker notices", () -> bench.broker.left() == 1);
+  }
+}
