@@ -16,6 +16,7 @@
     <module>cell</module>
     <module>tests/support</module>
     <module>client</module>
+    <module>console</module>
     <module>broker</module>
     <module>state-db</module>
     <module>proxy</module>
@@ -52,6 +53,8 @@
     <hash4j.version>0.31.0</hash4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hikaricp.version>7.1.0</hikaricp.version>
+    <!-- ConsolePage names this version in the path of its toolkit. -->
+    <htm.version>3.1.1</htm.version>
     <httpclient5.version>5.6.5</httpclient5.version>
     <jackson.version>3.3.0</jackson.version>
     <javalin.version>7.2.3</javalin.version>
@@ -90,6 +93,11 @@
       <dependency>
         <groupId>dev.queencell</groupId>
         <artifactId>client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.queencell</groupId>
+        <artifactId>console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -178,6 +186,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>${htm.version}</version>
       </dependency>
       <dependency>
         <groupId>io.javalin</groupId>

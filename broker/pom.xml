@@ -21,6 +21,10 @@
       <artifactId>http</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>console</artifactId>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

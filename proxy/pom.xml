@@ -21,6 +21,10 @@
       <artifactId>http</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>console</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.httpcomponents.client5</groupId>
       <artifactId>httpclient5</artifactId>
     </dependency>

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.browse.BrowseRoutes;
 import dev.queencell.broker.browse.MessageBrowser;
 import dev.queencell.broker.deadletters.DeadLetterRoutes;
@@ -39,6 +40,7 @@ import dev.queencell.broker.system.SystemRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
@@ -104,6 +106,7 @@ public final class BrokerApi implements AutoCloseable {
             config.probes(),
             routes -> {
               crossOrigin(routes, config.corsOrigin());
+              console(routes, gates.access());
               new AccessGate(gates.access()).register(routes);
               // Routes are tried in this order: the busiest stand first.
               new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
@@ -159,6 +162,23 @@ public final class BrokerApi implements AutoCloseable {
     pops.close();
     ephemeral.close();
     replays.close();
+  }
+
+  /** The console stands in front of the access gate: its page is where a token is asked for. */
+  private static void console(RoutesConfig routes, AccessControl access) {
+    var page =
+        new ConsolePage(
+            ctx ->
+                Json.object()
+                    .put("atBroker", true)
+                    .putPOJO("levels", access.levelsOf(ctx.header("Authorization"))));
+    routes.before(
+        ctx -> {
+          if (ConsolePage.owns(ctx.req().getRequestURI())) {
+            ctx.skipRemainingHandlers();
+            page.serve(ctx);
+          }
+        });
   }
 
   /**

@@ -5,6 +5,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Lets a request in or not: first the level of its path, then, unless that is public, its token.
@@ -60,6 +61,25 @@ public final class AccessControl implements AutoCloseable {
       throw new HttpProblem(403, "Insufficient permissions", null);
     }
     return bearer.subject();
+  }
+
+  /**
+   * The levels that a caller holds.
+   *
+   * @param authorization the header's value, or null
+   * @throws HttpProblem 401 for a token that is no good
+   */
+  public List<AccessLevel> levelsOf(String authorization) {
+    if (!config.enabled()) {
+      return List.of(AccessLevel.values());
+    }
+    if (authorization == null) {
+      return List.of(AccessLevel.PUBLIC);
+    }
+    var roles = verifier.verify(token(authorization)).roles();
+    return Stream.of(AccessLevel.values())
+        .filter(level -> roles.stream().anyMatch(role -> role.satisfies(level)))
+        .toList();
   }
 
   private boolean isSkipped(String path) {

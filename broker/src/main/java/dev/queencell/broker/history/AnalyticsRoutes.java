@@ -258,7 +258,7 @@ public final class AnalyticsRoutes {
     if (word == null) {
       return fallback;
     }
-    for (var key : List.of(GroupBy.NAMESPACE, GroupBy.TASK, GroupBy.QUEUE)) {
+    for (var key : GroupBy.values()) {
       if (word(key).equals(word)) {
         return key;
       }

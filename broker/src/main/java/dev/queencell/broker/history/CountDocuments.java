@@ -65,6 +65,7 @@ final class CountDocuments {
             QueueCount.ACK_REQUESTS,
             QueueCount.ACK_SUCCESS,
             QueueCount.ACK_FAILED,
+            QueueCount.DEAD_LETTERS,
             QueueCount.TRANSACTIONS,
             QueueCount.PARTITIONS_CREATED,
             QueueCount.PARTITIONS_DELETED,

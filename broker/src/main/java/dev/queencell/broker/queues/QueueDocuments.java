@@ -40,7 +40,8 @@ public final class QueueDocuments {
           .putObject("messages")
           .put("total", queue.retained())
           .put("pending", queue.pending())
-          .put("processing", queue.processing());
+          .put("processing", queue.processing())
+          .put("deadLetter", queue.deadLetters());
     }
     return document;
   }

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.console.ConsolePage;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.AsyncRoutes;
@@ -95,7 +96,11 @@ final class BrokerRoutes implements AsyncRoutes<HttpExchange> {
   @Override
   public boolean serve(HttpExchange http) {
     var path = http.uri().getPath();
-    if (path.equals(HEALTH) || path.equals(LIVE) || path.equals(READY) || FrontDoor.carries(path)) {
+    if (path.equals(HEALTH)
+        || path.equals(LIVE)
+        || path.equals(READY)
+        || FrontDoor.carries(path)
+        || ConsolePage.owns(path)) {
       return false;
     }
     if (parts.policy.operatorEnabled() && FrontDoor.isControlPlane(path)) {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
@@ -53,6 +54,8 @@ public final class EdgeApi implements AutoCloseable {
   private final EdgePolicy policy;
   private final Enforcement enforcement;
   private final FrontDoor frontDoor;
+  private final ConsolePage console =
+      new ConsolePage(ctx -> Json.object().put("hasSession", ctx.cookie("queen_session") != null));
   private final Waiting waiting;
   private final BooleanSupplier knowsTenants;
   private final WaitingRoom room;
@@ -158,6 +161,8 @@ public final class EdgeApi implements AutoCloseable {
       probed(ctx, 200, "live");
     } else if (ctx.req().getRequestURI().equals(BrokerRoutes.READY)) {
       ready(ctx);
+    } else if (ConsolePage.owns(ctx.req().getRequestURI())) {
+      console.serve(ctx);
     } else {
       frontDoor.handle(ctx);
     }

@@ -45,6 +45,7 @@ final class CellProcesses implements AutoCloseable {
   private final List<JavaProcess> processes = new ArrayList<>();
   private final Path spool;
   private final Map<String, String> proxySettings;
+  private final Map<String, String> stateSettings;
   JavaProcess state;
   JavaProcess broker;
   JavaProcess proxy;
@@ -64,6 +65,12 @@ final class CellProcesses implements AutoCloseable {
    * @param proxySettings win over those that every test has
    */
   CellProcesses(Path folder, Map<String, String> proxySettings) {
+    this(folder, proxySettings, Map.of());
+  }
+
+  /** The same with settings of the tenant-state service too. */
+  CellProcesses(Path folder, Map<String, String> proxySettings, Map<String, String> stateSettings) {
+    this.stateSettings = stateSettings;
     spool = folder.resolve("spool");
     this.proxySettings = proxySettings;
     startState();
@@ -85,6 +92,7 @@ final class CellProcesses implements AutoCloseable {
                 .env("PXDB_DB", "postgres")
                 .env("QUEENCELL_ADMIN_TOKEN", ADMIN_TOKEN)
                 .env("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN)
+                .env(stateSettings)
                 .start());
     state.awaitReady();
   }
@@ -95,7 +103,11 @@ final class CellProcesses implements AutoCloseable {
   }
 
   void startBroker() {
-    broker = startBroker(brokerPort, "postgres", Map.of());
+    startBroker(Map.of());
+  }
+
+  void startBroker(Map<String, String> settings) {
+    broker = startBroker(brokerPort, "postgres", settings);
   }
 
   /** Starts a broker on a database of the messages' server. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Which module may know which, over the classes of all of them. The services meet by HTTP only;
- * what they have in common is {@code http}, and that knows none of them.
+ * what they have in common is {@code http} and {@code console}, which know none of them.
  */
 class ModuleDirectionsTest {
   private static final String ROOT = "dev.queencell.";
@@ -29,14 +29,24 @@ class ModuleDirectionsTest {
   /** Each module's package with those of other modules that it may use. */
   private static final Map<String, List<String>> ALLOWED =
       Map.of(
-          "http", List.of(),
-          "cell", List.of(),
-          "client", List.of(),
-          "broker", List.of("http"),
-          "state", List.of("http"),
-          "proxy", List.of("http"),
-          "loader", List.of("client", "http"),
-          "measure", List.of("cell"));
+          "http",
+          List.of(),
+          "cell",
+          List.of(),
+          "client",
+          List.of(),
+          "console",
+          List.of("http"),
+          "broker",
+          List.of("http", "console"),
+          "state",
+          List.of("http"),
+          "proxy",
+          List.of("http", "console"),
+          "loader",
+          List.of("client", "http"),
+          "measure",
+          List.of("cell"));
 
   /** Files that know each other, directly or over others. */
   private static final int CIRCLE_FILES_MAX = 12;

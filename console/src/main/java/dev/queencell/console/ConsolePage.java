@@ -1,0 +1,80 @@
+package dev.queencell.console;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import dev.queencell.http.server.HttpServer;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Serves {@code /console} to everybody: the files hold no data. The address of a screen is answered
+ * with the page, which then asks {@code /console/visitor} how people sign in at this server.
+ *
+ * <p>A file is read and compressed when it is first asked for. Thread-safe.
+ */
+public final class ConsolePage {
+  private static final String PATH = "/console";
+  private static final Pattern SCREEN = Pattern.compile("(/[a-z-]{0,40})?");
+  private static final Pattern FILE = Pattern.compile("(/[a-z-]{1,40}){1,2}\\.(js|css|svg)");
+  private static final String TOOLKIT =
+      "/META-INF/resources/_static/htm/3.1.1/preact/standalone.module.js";
+
+  private static final String POLICY =
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
+          + " frame-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+  /** Only files that exist, so that the jar is its bound. */
+  private final Map<String, PageFile> files = new ConcurrentHashMap<>();
+
+  private final Function<Context, ObjectNode> visitor;
+
+  /**
+   * @param visitor the answer of {@code /console/visitor}, which {@code kit/session.js} reads
+   */
+  public ConsolePage(Function<Context, ObjectNode> visitor) {
+    this.visitor = visitor;
+  }
+
+  /** True for the paths that {@link #serve} answers. */
+  public static boolean owns(String rawPath) {
+    return rawPath.equals(PATH) || rawPath.startsWith(PATH + "/");
+  }
+
+  /**
+   * Answers a request for a path that the console {@link #owns}.
+   *
+   * @throws HttpProblem 404 for an unknown file, 405 for a method other than GET and HEAD
+   */
+  public void serve(Context ctx) throws IOException {
+    var method = ctx.req().getMethod();
+    if (!method.equals("GET") && !method.equals("HEAD")) {
+      ctx.header("Allow", "GET, HEAD");
+      throw new HttpProblem(405, "the console takes GET and HEAD", "method_not_allowed");
+    }
+    ctx.header("Content-Security-Policy", POLICY);
+    ctx.header("X-Content-Type-Options", "nosniff");
+    ctx.header("Referrer-Policy", "same-origin");
+    var path = ctx.req().getRequestURI().substring(PATH.length());
+    if (path.equals("/visitor")) {
+      ctx.header("Cache-Control", "no-store");
+      HttpServer.json(ctx, 200, Json.bytes(visitor.apply(ctx)));
+    } else {
+      files.computeIfAbsent(resource(path), PageFile::read).send(ctx);
+    }
+  }
+
+  private static String resource(String path) {
+    if (SCREEN.matcher(path).matches()) {
+      return "page/index.html";
+    }
+    if (!FILE.matcher(path).matches()) {
+      throw PageFile.missing();
+    }
+    return path.equals("/preact.js") ? TOOLKIT : "page" + path;
+  }
+}

@@ -1,0 +1,146 @@
+// The frame: session, menu, and the screen that the address names.
+import { render, useErrorBoundary, useLayoutEffect } from "./preact.js";
+import {
+  Badge,
+  Empty,
+  Field,
+  Loaded,
+  MINUTE_MS,
+  Overlays,
+  Strip,
+  address,
+  closeDialog,
+  followLink,
+  get,
+  go,
+  html,
+  identity,
+  link,
+  notify,
+  openSession,
+  session,
+  signOut,
+  useLoad,
+  useRef,
+  useState,
+} from "./kit.js";
+import { SCREENS } from "./screens.js";
+import SignIn from "./screens/sign-in.js";
+
+const PUSH_BLOCKS = {
+  storage:
+    "The cluster stores more than its plan allows. Purge a queue, shorten its retention, or ask the operator for a larger plan.",
+  monthly_quota: "This month's messages are used up. Ask the operator for a larger quota.",
+  push_blocked: "The operator has blocked them. Consumers still work. Ask the operator why.",
+};
+
+function Menu({ screens, current }) {
+  const [open, setOpen] = useState(false);
+  const entries = screens.filter((screen) => !screen.under);
+  const entry = ({ path, title, section }, i) => html`
+    ${section !== entries[i - 1]?.section && html`<small class="quiet">${section}</small>`}
+    <a href=${link(path)} aria-current=${path === current && "page"}>${title}</a>`;
+  const slugs = [...new Set([...session.clusters.map(({ slug }) => slug), session.cluster])];
+  const choose = (event) => go(link(current, { cluster: event.target.value }));
+  const leave = () => signOut().catch((error) => notify(error.message));
+  return html`
+    <aside class=${open ? "open" : null}>
+      <div class="brand">
+        <img src="/console/icon.svg" alt="" />
+        <div><b>Queen Cell</b><small class="quiet">${session.cluster ?? location.host}</small></div>
+        <button aria-expanded=${open} onClick=${() => setOpen(!open)}>Menu</button>
+      </div>
+      ${
+        slugs.length > 1 &&
+        html`
+        <${Field} label="Cluster" options=${slugs} value=${session.cluster} onChange=${choose} />`
+      }
+      <nav aria-label="Screens" onClick=${() => setOpen(false)}>${entries.map(entry)}</nav>
+      <footer>
+        <span>${session.email ?? "At the broker"}</span>
+        <${Badge}>${session.operator ? "operator" : (session.role ?? "no role")}<//>
+        ${
+          (session.email || identity.Authorization) &&
+          html`
+          <button class="link" onClick=${leave}>Sign out</button>`
+        }
+      </footer>
+    </aside>`;
+}
+
+function Content({ path, query }) {
+  const module = useLoad(() => import(`./screens/${path}.js`));
+  const [fault] = useErrorBoundary(console.error);
+  if (fault) return html`<${Strip} tone="bad" title="This screen failed">${fault.message}<//>`;
+  return html`<${Loaded} from=${module}>${(screen) => html`<${screen.default} query=${query} />`}<//>`;
+}
+
+function Frame({ path, query }) {
+  const inCluster = Boolean(session.cluster && session.role);
+  const cluster = useLoad(() => (inCluster ? get("/api/console/overview") : {}), [], MINUTE_MS);
+  const { features = {}, push_block, status } = cluster.data ?? {};
+  const screens = SCREENS.filter(
+    ({ section, shown = () => true }) =>
+      (inCluster || session.atBroker || section === "Cell") && shown(session, features),
+  );
+  const screen = path ? screens.find((each) => each.path === path) : screens[0];
+  const block = PUSH_BLOCKS[push_block ?? status];
+  const main = useRef();
+  useLayoutEffect(() => {
+    main.current.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [path]);
+  const missing = () => html`
+    <${Empty} title="There is no such screen for you">
+      The address is wrong, or your role or the plan of this cluster does not include the screen.
+    <//>`;
+  return html`
+    <div class="frame">
+      <${Menu} screens=${screens} current=${screen?.under ?? screen?.path ?? ""} />
+      <main ref=${main} tabindex="-1">
+        ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}<//>`}
+        ${
+          screen
+            ? html`<${Content} key=${screen.path} path=${screen.path} query=${query} />`
+            : html`<${Loaded} from=${cluster}>${missing}<//>`
+        }
+      </main>
+    </div>`;
+}
+
+function show(view) {
+  render([html`<${Overlays} />`, view], document.getElementById("app"));
+}
+
+/** Opens the session, and names its cluster in the address so that a link can be passed on. */
+async function enter() {
+  const { path, query } = address();
+  // No screen of the cluster before may poll or act while the session changes.
+  show(html`<p class="loading" aria-busy="true">Loading…</p>`);
+  try {
+    await openSession(query.cluster);
+  } catch (error) {
+    const again = html`<button onClick=${enter}>Try again</button>`;
+    return show(html`<main><${Strip} tone="bad" actions=${again}>${error.message}<//></main>`);
+  }
+  if (session.signedIn) go(link(path, { ...query, cluster: session.cluster }), { replace: true });
+  else askToSignIn();
+}
+
+function askToSignIn() {
+  session.signedIn = false;
+  closeDialog();
+  show(html`<${SignIn} onDone=${enter} />`);
+}
+
+function navigate() {
+  closeDialog();
+  const sameCluster = (address().query.cluster ?? null) === (session.cluster ?? null);
+  if (session.signedIn && sameCluster) show(html`<${Frame} ...${address()} />`);
+  else enter();
+}
+
+addEventListener("click", followLink);
+addEventListener("popstate", navigate);
+addEventListener("signed-out", askToSignIn);
+enter();

@@ -1,0 +1,45 @@
+// Calls of the HTTP API. A call that fails throws an Error with `status` and `code`.
+import { search } from "./address.js";
+
+/** Longer than broker and proxy let a request wait. */
+const TIMEOUT_MS = 45_000;
+
+/** The headers of every call; the session sets them. */
+export const identity = {};
+
+/** A template tag that escapes the names in a path. */
+export const route = (texts, ...names) => String.raw(texts, ...names.map(encodeURIComponent));
+
+/** JSON in which a number keeps its digits where a double would change them. */
+export const parseExact = (text) =>
+  JSON.parse(text, (key, value, context) =>
+    typeof value === "number" && context && String(value) !== context.source
+      ? JSON.rawJSON(context.source)
+      : value,
+  );
+
+/** `body` is a value or JSON text; `exact` is for answers that hold payloads. */
+export async function call(method, path, { query, body, exact } = {}) {
+  const response = await fetch(path + search(query), {
+    method,
+    headers: { ...identity, ...(body && { "Content-Type": "application/json" }) },
+    body: typeof body === "object" ? JSON.stringify(body) : body,
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => {
+    const doubt = method === "GET" ? "" : " Look whether it was done before you try again.";
+    throw new Error(`The cell does not answer.${doubt}`);
+  });
+  const text = await response.text();
+  const isJson = text && response.headers.get("Content-Type")?.includes("json");
+  const answer = isJson ? (exact ? parseExact : JSON.parse)(text) : text;
+  if (response.ok) return answer;
+  if (response.status === 401 && path.startsWith("/api/")) dispatchEvent(new Event("signed-out"));
+  const reason = answer.detail ?? answer.error ?? `The cell answers ${response.status}.`;
+  throw Object.assign(new Error(reason), { status: response.status, code: answer.code });
+}
+
+export const get = (path, query) => call("GET", path, { query });
+export const getExact = (path, query) => call("GET", path, { query, exact: true });
+export const post = (path, body = {}) => call("POST", path, { body });
+export const put = (path, body) => call("PUT", path, { body });
+export const del = (path, query, body) => call("DELETE", path, { query, body });

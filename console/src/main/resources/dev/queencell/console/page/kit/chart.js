@@ -1,0 +1,54 @@
+// Lines over time, in SVG that stretches to its box. The scale begins at 0.
+import { html, useState } from "../preact.js";
+import { count, dateTime } from "./format.js";
+
+const clock = (time) => dateTime(time).slice(11, 16);
+
+/** The runs of known values, as points in a box of 100 by 100. */
+function runs(values, x, y) {
+  const all = [[]];
+  values.forEach((value, i) => (value == null ? all.push([]) : all.at(-1).push([x(i), y(value)])));
+  return all.filter((run) => run.length > 0);
+}
+
+/**
+ * `times` are rising milliseconds and `lines` are { name, values }, where null leaves a gap.
+ * `limit` draws a dashed line, such as a cap. The pointer shows the values at a time.
+ */
+export function Chart({ times, lines, format = count, limit, tall, formatTime = clock }) {
+  const [pointed, setPointed] = useState(null);
+  const values = lines.flatMap((line) => line.values).filter((value) => value != null);
+  const peak = values.length > 0 ? Math.max(...values) : null;
+  const top = Math.max(peak, limit ?? 0) || 1;
+  const span = times.at(-1) - times[0];
+  const x = (i) => (span ? (100 * (times[i] - times[0])) / span : 100);
+  const y = (value) => 100 - (95 * value) / top;
+  const at = pointed < times.length ? pointed : null;
+  function point(event) {
+    const box = event.currentTarget.getBoundingClientRect();
+    const away = times.map((_, i) => Math.abs(box.left + (x(i) * box.width) / 100 - event.clientX));
+    setPointed(away.length > 0 ? away.indexOf(Math.min(...away)) : null);
+  }
+  const draw = (run) => html`
+    <path class="area" d="M${run[0][0]},100L${run.join("L")}V100" />
+    <path class=${run.length > 1 ? "line" : "line dot"} d="M${run.join("L")}h0.01" />`;
+  const legend = (line, i) => html`
+    <span class="series-${i}">${line.name} ${at != null && format(line.values[at])}</span>`;
+  const summary = peak == null ? "no values" : `peak ${format(peak)}`;
+  return html`
+    <figure class="chart ${tall ? "tall" : ""}">
+      <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img"
+        aria-label="${lines.map((line) => line.name).join(", ")}: ${summary}"
+        onPointerMove=${point} onPointerLeave=${() => setPointed(null)}>
+        ${lines.map((line, i) => html`<g class="series-${i}">${runs(line.values, x, y).map(draw)}</g>`)}
+        ${limit > 0 && html`<path class="rule" d="M0,${y(limit)}H100" />`}
+        ${at != null && html`<path class="rule" d="M${x(at)},0V100" />`}
+      </svg>
+      <div class="axis">
+        <span>${times.length > 0 && formatTime(times[0])}</span>
+        <span>${at == null ? summary : formatTime(times[at])}</span>
+        <span>${times.length > 0 && formatTime(times.at(-1))}</span>
+      </div>
+      <figcaption>${lines.map(legend)}</figcaption>
+    </figure>`;
+}

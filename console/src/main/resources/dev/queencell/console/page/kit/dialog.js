@@ -1,0 +1,74 @@
+// One dialog and one notice at a time, both above the screen, so that a poll takes neither away.
+import { html, useLayoutEffect, useRef, useState } from "../preact.js";
+import { Form } from "./form.js";
+import { refresh } from "./load.js";
+
+const NOTICE_MS = 8_000;
+let overlays;
+
+/** Shows a `Dialog`, in place of the one that is open. */
+export const openDialog = (dialog) => overlays.setDialog({ dialog, key: Math.random() });
+export const closeDialog = () => overlays.setDialog(null);
+
+/** Says for a moment what an action did. */
+export const notify = (text) => overlays.setNotice({ text });
+
+export function Overlays() {
+  const [open, setDialog] = useState(null);
+  const [notice, setNotice] = useState(null);
+  overlays = { setDialog, setNotice };
+  useLayoutEffect(() => {
+    const timer = setTimeout(() => setNotice(null), NOTICE_MS);
+    return () => clearTimeout(timer);
+  }, [notice]);
+  return html`
+    ${open && html`<div key=${open.key}>${open.dialog}</div>`}
+    <div key="notice" class="notice" role="status">${notice?.text}</div>`;
+}
+
+/** A button that opens the component `dialog` with the properties `of`. */
+export const Opens = ({ dialog, of, children, ...rest }) => html`
+  <button type="button" onClick=${() => openDialog(html`<${dialog} ...${of} />`)} ...${rest}>
+    ${children}
+  </button>`;
+
+/**
+ * A modal dialog, at the side with `drawer`. With `onSubmit` it is a `Form`: on success it closes,
+ * the page refreshes, and a text that `onSubmit` returns becomes the notice.
+ */
+export function Dialog({ title, drawer, dismiss = "Cancel", onSubmit, children, ...form }) {
+  const element = useRef();
+  useLayoutEffect(() => {
+    const dialog = element.current;
+    dialog.onclose = closeDialog;
+    dialog.showModal();
+    dialog.querySelector("input, select, textarea")?.focus();
+    return () => {
+      // Closing gives the focus back to the button that opened the dialog.
+      dialog.onclose = null;
+      dialog.close();
+    };
+  }, []);
+  async function submit(values) {
+    const said = await onSubmit(values).catch((error) => {
+      // Somebody closed the dialog before the answer came.
+      if (!element.current) notify(error.message);
+      throw error;
+    });
+    element.current?.close();
+    if (typeof said === "string") notify(said);
+    refresh();
+  }
+  const cancel = html`<button type="button" onClick=${closeDialog}>${dismiss}</button>`;
+  const body = onSubmit
+    ? html`<${Form} onSubmit=${submit} buttons=${cancel} ...${form}>${children}<//>`
+    : html`<div class="stack">${children}</div>`;
+  return html`
+    <dialog ref=${element} class=${drawer ? "drawer" : null} aria-label=${title}>
+      <header>
+        <h2>${title}</h2>
+        <button type="button" aria-label="Close" onClick=${closeDialog}>×</button>
+      </header>
+      ${body}
+    </dialog>`;
+}

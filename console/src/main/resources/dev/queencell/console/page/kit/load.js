@@ -1,0 +1,60 @@
+// Loading and polling. A load is { data, error }; the last data stays while a repetition fails.
+import { html, useEffect, useState } from "../preact.js";
+import { Strip } from "./layout.js";
+
+export const POLL_MS = 5_000;
+export const MINUTE_MS = 60_000;
+
+/** Repeats every load of the page, as after an action. */
+export const refresh = () => dispatchEvent(new Event("refresh"));
+
+/**
+ * Runs `load` when `inputs` change and at `refresh`; with `everyMs` also that long after each
+ * answer, while the tab is visible.
+ */
+export function useLoad(load, inputs = [], everyMs = 0) {
+  const key = JSON.stringify(inputs);
+  const [state, setState] = useState({});
+  useEffect(() => {
+    let timer;
+    let newest = 0;
+    async function run() {
+      clearTimeout(timer);
+      const turn = ++newest;
+      const outcome = { key, error: null };
+      try {
+        outcome.data = await load();
+      } catch (error) {
+        outcome.error = error;
+      }
+      if (turn !== newest) return;
+      setState((last) => (last.key === key ? { ...last, ...outcome } : outcome));
+      if (everyMs) timer = setTimeout(poll, everyMs);
+    }
+    const poll = () => everyMs && !document.hidden && run();
+    addEventListener("refresh", run);
+    document.addEventListener("visibilitychange", poll);
+    run();
+    return () => {
+      newest++;
+      clearTimeout(timer);
+      removeEventListener("refresh", run);
+      document.removeEventListener("visibilitychange", poll);
+    };
+  }, [key, everyMs]);
+  return state.key === key ? state : {};
+}
+
+export const usePoll = (load, inputs) => useLoad(load, inputs, POLL_MS);
+
+/** Shows a load: its child is a function of the data. */
+export function Loaded({ from: { data, error }, children }) {
+  const has = data !== undefined;
+  const title = has ? "What you see is out of date" : "This could not be loaded";
+  return [
+    error && html`<${Strip} tone="bad" title=${title}>${error.message}<//>`,
+    has ? [children(data)] : !error && html`<p class="loading" aria-busy="true">Loading…</p>`,
+  ];
+}
+
+export const Refresh = () => html`<button type="button" onClick=${refresh}>Refresh</button>`;

@@ -1,0 +1,92 @@
+// Who looks at the page, at which cluster, and what they may do there.
+import { get, identity, post } from "./api.js";
+
+const RIGHTS_OF_ROLE = {
+  admin: ["produce", "consume", "admin"],
+  producer: ["produce"],
+  consumer: ["consume"],
+};
+const RIGHT_OF_LEVEL = { WRITE_ONLY: "produce", READ_WRITE: "consume", ADMIN: "admin" };
+
+export const session = {
+  signedIn: false,
+  /** A broker serves the page: there are no tenants, and a token stands in for an account. */
+  atBroker: false,
+  email: null,
+  operator: false,
+  clusters: [],
+  /** The slug. */
+  cluster: null,
+  role: null,
+  rights: [],
+  /** `right` is "produce", "consume" or "admin". */
+  may: (right) => session.rights.includes(right),
+};
+
+/** Fills `session` in, for a cluster or else for the likeliest one. */
+export async function openSession(cluster) {
+  session.signedIn = false;
+  for (const name in identity) delete identity[name];
+  const visitor = await get("/console/visitor");
+  session.atBroker = Boolean(visitor.atBroker);
+  try {
+    if (session.atBroker) await openAtBroker(visitor.levels);
+    else if (visitor.hasSession) await openAtProxy(cluster);
+  } catch (error) {
+    if (error.status !== 401) throw error;
+  }
+}
+
+async function openAtBroker(levels) {
+  if (sessionStorage.token) {
+    identity.Authorization = `Bearer ${sessionStorage.token}`;
+    ({ levels } = await get("/console/visitor"));
+  }
+  session.signedIn = levels.includes("READ_ONLY");
+  session.rights = levels.map((level) => RIGHT_OF_LEVEL[level]);
+  session.operator = session.may("admin");
+  session.role = session.operator ? "admin" : session.may("produce") ? "read-write" : "read-only";
+}
+
+async function openAtProxy(wanted) {
+  const { user, operator, host_cluster, clusters: all } = await get("/auth/me");
+  // A host that names a cluster serves that cluster alone.
+  const clusters = all.filter(({ id }) => !host_cluster || id === host_cluster);
+  const own = (slug) => clusters.find((each) => each.slug === slug);
+  const cluster = wanted ?? (own(localStorage.cluster) ?? clusters[0])?.slug;
+  const role = operator && !host_cluster ? "admin" : own(cluster)?.role;
+  const rights = RIGHTS_OF_ROLE[role] ?? [];
+  Object.assign(session, { email: user.email, operator, clusters, cluster, role, rights });
+  session.signedIn = true;
+  if (cluster && role) identity["x-queen-act-cluster"] = localStorage.cluster = cluster;
+}
+
+export async function signIn({ email, password, token }) {
+  if (!session.atBroker) return post("/auth/login", { email, password });
+  identity.Authorization = `Bearer ${token.trim()}`;
+  const { levels } = await get("/console/visitor");
+  if (!levels.includes("READ_ONLY")) throw new Error("This token has no role that may read.");
+  sessionStorage.token = token.trim();
+}
+
+export async function signOut() {
+  if (session.atBroker) delete sessionStorage.token;
+  else await post("/auth/logout");
+  location.assign("/console");
+}
+
+const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
+
+/** The shell command of a call to this address: a GET, or a POST of `body`, which is JSON text. */
+export function curl(path, body) {
+  const lines = [`curl -sS ${quoted(location.origin + path)}`];
+  if (!session.atBroker) {
+    const namesNoCluster = /^(localhost|[\d.]+|\[.*\])$/.test(location.hostname);
+    if (namesNoCluster) lines.push(`-H ${quoted(`Host: ${session.cluster}.localhost`)}`);
+    lines.push('-H "Authorization: Bearer $KEY"');
+  } else if (identity.Authorization) {
+    lines.push('-H "Authorization: Bearer $TOKEN"');
+  }
+  if (body) lines.push("-H 'Content-Type: application/json'", `-d ${quoted(body)}`);
+  return lines.join(" \\\n  ");
+}

@@ -1,0 +1,49 @@
+// Tables, which become lists of cards on a narrow screen.
+import { html, useState } from "../preact.js";
+import { here } from "./address.js";
+import { UNKNOWN, count } from "./format.js";
+
+const ROWS_MAX = 200;
+
+/**
+ * `columns` are { title, cell(row), kind }, or false for none; a kind is "number", "wide" or
+ * "buttons". `id(row)` keeps a row and its focus through a refresh. `empty` stands in for no rows.
+ */
+export function Table({ label, columns, rows, id = (row) => row.id, empty, marked }) {
+  const [wanted, setFirst] = useState(0);
+  if (rows.length === 0) return empty ?? html`<p class="card quiet">None.</p>`;
+  const first = wanted < rows.length ? wanted : 0;
+  const end = Math.min(rows.length, first + ROWS_MAX);
+  const shown = columns.filter(Boolean);
+  const head = ({ title, kind }) => html`<th scope="col" class=${kind}><span>${title}</span></th>`;
+  const line = (row) => html`
+    <tr key=${id(row)} aria-current=${marked?.(row)}>
+      ${shown.map(
+        ({ title, kind, cell }) => html`
+        <td class=${kind} data-title=${title}>${cell(row) ?? UNKNOWN}</td>`,
+      )}
+    </tr>`;
+  return html`
+    <div class="card table">
+      <table aria-label=${label}>
+        <thead><tr>${shown.map(head)}</tr></thead>
+        <tbody>${rows.slice(first, end).map(line)}</tbody>
+      </table>
+    </div>
+    ${
+      rows.length > ROWS_MAX &&
+      html`
+      <div class="actions">
+        <span class="quiet">${count(first + 1)} to ${count(end)} of ${count(rows.length)}</span>
+        <button disabled=${first === 0} onClick=${() => setFirst(first - ROWS_MAX)}>Previous</button>
+        <button disabled=${end === rows.length} onClick=${() => setFirst(end)}>Next</button>
+      </div>`
+    }`;
+}
+
+/** Links through a list that the server pages. `next` is { offset } or { after }, or false. */
+export const Pager = ({ query, next }) => html`
+  <div class="actions">
+    ${(query.offset || query.after) && html`<a class="button" href=${here()}>First page</a>`}
+    ${next && html`<a class="button" href=${here(next)}>Next page</a>`}
+  </div>`;

@@ -1,0 +1,50 @@
+// The queues and groups of the cluster as they are now, worst first. The broker answers both lists
+// from its cursors, so that polling them scans no messages.
+import { Empty, Field, curl, get, html, link, useLoad, usePoll } from "../kit.js";
+import { severity, standingOf } from "./standing.js";
+
+export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
+
+function standingOfQueue({ paused, messages }, [worst]) {
+  if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
+  if (worst && severity(worst.standing) > 1) return worst.standing;
+  if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
+  if (worst) return worst.standing;
+  return messages.pending > 0 ? { tone: "warn", word: "Never read" } : { word: "Empty" };
+}
+
+async function loadCluster() {
+  const [queues, groups] = await Promise.all([loadQueues(), get("/api/v1/consumer-groups")]);
+  const worse = (a, b) => severity(b.standing) - severity(a.standing);
+  const byName = new Map(queues.map((queue) => [queue.name, queue]));
+  for (const group of groups) group.standing = standingOf(group, byName.get(group.queueName));
+  groups.sort((a, b) => worse(a, b) || b.totalLag - a.totalLag);
+  const groupsOf = Map.groupBy(groups, (group) => group.queueName);
+  for (const queue of queues) {
+    queue.groups = groupsOf.get(queue.name) ?? [];
+    queue.standing = standingOfQueue(queue, queue.groups);
+  }
+  queues.sort((a, b) => worse(a, b) || b.messages.pending - a.messages.pending);
+  return { queues, groups };
+}
+
+export const useCluster = () => usePoll(loadCluster);
+
+/** How long the oldest due message of some groups has waited; unknown without a group. */
+export const oldestUnread = (groups) =>
+  groups.length > 0 ? Math.max(...groups.map((group) => group.maxTimeLag)) : null;
+
+export const matches = (name, wanted = "") => name.toLowerCase().includes(wanted.toLowerCase());
+
+export const QueueLink = ({ queue }) => html`<a href=${link("queue", { queue })}>${queue}</a>`;
+
+export function QueueField(field) {
+  const names = useLoad(loadQueues).data?.map((queue) => queue.name);
+  return html`<${Field} label="Queue" name="queue" suggestions=${names} ...${field} />`;
+}
+
+export const NoQueues = () => html`
+  <${Empty} title="No queues yet"
+    command=${curl("/api/v1/push", '{"items":[{"queue":"orders","payload":{"n":1}}]}')}>
+    The first push makes its queue:
+  <//>`;

@@ -1,0 +1,72 @@
+// One dead letter: look at it, replay it, delete it.
+import {
+  Dialog,
+  Facts,
+  Field,
+  Opens,
+  Strip,
+  dateTime,
+  del,
+  html,
+  post,
+  route,
+  session,
+} from "../kit.js";
+import { QueueField } from "./cluster.js";
+import { Payload } from "./payload.js";
+import { AS_NEW } from "./replay.js";
+import { groupName } from "./standing.js";
+
+function Replay({ letter }) {
+  async function replay(place) {
+    const { result, queue } = await post(route`/api/v1/dlq/${letter.id}/replay`, place);
+    if (result !== "moved")
+      throw new Error(`${queue} has this message already. The dead letter stays.`);
+    return `Replayed to ${queue}.`;
+  }
+  return html`
+    <${Dialog} title="Replay a dead letter" action="Replay" onSubmit=${replay}>
+      <div class="fields">
+        <${QueueField} label="To queue" value=${letter.queue} required />
+        <${Field} label="To partition" name="partition" value=${letter.partition} required />
+      </div>
+      <p>${AS_NEW}</p>
+    <//>`;
+}
+
+function Delete({ letter }) {
+  async function remove() {
+    await del(route`/api/v1/messages/${letter.partitionId}/${letter.transactionId}`);
+    return "Deleted the dead letter.";
+  }
+  return html`
+    <${Dialog} title="Delete a dead letter" action="Delete" danger onSubmit=${remove}>
+      <p>The dead letters of message <code>${letter.transactionId}</code> are deleted for every group.</p>
+      <p>This can't be undone.</p>
+    <//>`;
+}
+
+export function DeadLetter({ letter }) {
+  const facts = {
+    Failed: dateTime(letter.failedAt),
+    Retries: letter.retryCount,
+    Group: groupName(letter.consumerGroup),
+    Queue: letter.queue,
+    Partition: letter.partition,
+    "Transaction id": html`<code>${letter.transactionId}</code>`,
+  };
+  return html`
+    <${Dialog} title="Dead letter" drawer>
+      <${Strip} tone="bad" role=${null}><pre>${letter.errorMessage || "No error text"}</pre><//>
+      <${Facts} of=${facts} />
+      <${Payload} value=${letter.data} />
+      ${
+        session.may("admin") &&
+        html`
+        <div class="actions">
+          <${Opens} class="primary" dialog=${Replay} of=${{ letter }}>Replay this one<//>
+          <${Opens} dialog=${Delete} of=${{ letter }}>Delete this one<//>
+        </div>`
+      }
+    <//>`;
+}

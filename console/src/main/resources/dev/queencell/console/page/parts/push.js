@@ -1,0 +1,58 @@
+// The dialog that pushes a message. It sends the payload as it was typed, digit for digit.
+import { Code, Dialog, Field, Opens, curl, html, post, session, useState } from "../kit.js";
+import { QueueField } from "./cluster.js";
+
+const PUSH = "/api/v1/push";
+
+function bodyOf({ queue = "", partition, id, delay, payload }) {
+  const item = JSON.stringify({
+    queue,
+    partition: partition || undefined,
+    transactionId: id || undefined,
+    delaySeconds: Number(delay) || undefined,
+  });
+  return `{"items":[${item.slice(0, -1)},"payload":${payload}}]}`;
+}
+
+export const pushCurl = (message) => curl(PUSH, bodyOf(message));
+
+function faultOf(payload) {
+  try {
+    JSON.parse(payload);
+    return null;
+  } catch (error) {
+    return error.message;
+  }
+}
+
+async function push(message) {
+  if (faultOf(message.payload)) throw new Error("The payload is not JSON. Nothing was sent.");
+  const [{ status, error }] = await post(PUSH, bodyOf(message));
+  if (status === "queued") return `Queued: the message is stored in ${message.queue}.`;
+  if (status === "buffered")
+    return "Buffered: the message is safe on the broker's disk, and reaches its queue later.";
+  if (status === "duplicate")
+    throw new Error(
+      "Duplicate: the partition already has a message with this id. Nothing was stored.",
+    );
+  throw new Error(`Failed: ${error ?? "the broker did not store the message"}.`);
+}
+
+function Push({ queue, partition, payload = '{"hello": "world"}' }) {
+  const [message, setMessage] = useState({ queue, partition, payload });
+  return html`
+    <${Dialog} title="Push a message" action="Push" onSubmit=${push} onInput=${setMessage}>
+      <div class="fields">
+        <${QueueField} value=${queue} required />
+        <${Field} label="Partition" name="partition" value=${partition} placeholder="Default" />
+        <${Field} label="Transaction id" name="id" placeholder="A new one" />
+        <${Field} label="Delay in seconds" name="delay" type="number" min="0" placeholder="0" />
+      </div>
+      <${Field} label="Payload" name="payload" rows="6" value=${payload}
+        hint=${faultOf(message.payload) ?? "Valid JSON."} />
+      <${Code} text=${pushCurl(message)} />
+    <//>`;
+}
+
+export const PushButton = ({ children = "Push a message", ...message }) =>
+  session.may("produce") && html`<${Opens} dialog=${Push} of=${message}>${children}<//>`;

@@ -1,0 +1,112 @@
+// Replaying many dead letters. The broker does the work; the page starts, shows and stops it.
+import {
+  Dialog,
+  Field,
+  POLL_MS,
+  Strip,
+  count,
+  del,
+  duration,
+  get,
+  html,
+  notify,
+  post,
+  refresh,
+  relative,
+  session,
+  some,
+  useEffect,
+  useLoad,
+  useRef,
+  useState,
+} from "../kit.js";
+import { QueueField } from "./cluster.js";
+
+const JOBS = "/api/v1/dlq/replay";
+const PER_SECOND = 100;
+const RUNNING_POLL_MS = 1_000;
+const ENDED_SHOWN = 2;
+const ENDED_SHOWN_MS = 24 * 3_600_000;
+
+export const causeText = (signature) =>
+  signature == null ? "All causes" : signature || "No error text";
+
+export const AS_NEW =
+  "A replayed message joins the end of its partition, and every group of the queue gets it.";
+
+/** `filter` is { queue, consumerGroup, signature }, and `n` letters match it. */
+export function ReplayAll({ filter, n }) {
+  const [{ perSecond, limit }, setValues] = useState({ perSecond: PER_SECOND });
+  const wanted = Math.min(n, Number(limit) || n);
+  const start = ({ perSecond, limit, toQueue }) =>
+    post(JOBS, {
+      ...filter,
+      perSecond: Number(perSecond),
+      limit: Number(limit) || undefined,
+      toQueue: toQueue || undefined,
+    });
+  return html`
+    <${Dialog} title="Replay ${some(wanted, "dead letter")}" action="Start the replay" onSubmit=${start} onInput=${setValues}>
+      <pre class="code">${causeText(filter.signature)}</pre>
+      <div class="fields">
+        <${Field} label="Messages a second" name="perSecond" type="number" min="1" max="10000" required
+          value=${PER_SECOND} hint=${perSecond > 0 && `Takes about ${duration(Math.ceil(wanted / perSecond))}.`} />
+        <${Field} label="At most" name="limit" type="number" min="1" placeholder="All"
+          hint="Try a few, to see that they pass now." />
+      </div>
+      <${QueueField} label="To queue" name="toQueue" placeholder=${filter.queue} hint=${AS_NEW} />
+      <p>The replay goes on when you close this page. Stopping it loses and doubles nothing.</p>
+    <//>`;
+}
+
+const TITLES = {
+  running: "Replaying",
+  done: "Replay done",
+  stopped: "Replay stopped",
+  failed: "Replay failed",
+};
+
+function Job({ job }) {
+  const runs = job.state === "running";
+  const stop = () => del(`${JOBS}/${job.job}`).then(refresh, (error) => notify(error.message));
+  const notes = [
+    causeText(job.signature),
+    job.toQueue ? `from ${job.queue} to ${job.toQueue}` : `in ${job.queue}`,
+    job.skipped > 0 && `${count(job.skipped)} were gone meanwhile`,
+    runs &&
+      !job.waitsFor &&
+      `${count(job.perSecond)} a second, about ${duration(Math.ceil(job.remaining / job.perSecond))} left`,
+    job.waitsFor && `waiting: ${job.waitsFor}`,
+    job.error,
+    !runs && relative(job.endedAt),
+  ];
+  return html`
+    <${Strip} tone=${job.waitsFor ? "warn" : { done: "good", failed: "bad" }[job.state]} role=${null}
+      title="${TITLES[job.state]}: ${count(job.moved)} of ${count(job.total)}"
+      actions=${runs && session.may("admin") && html`<button onClick=${stop}>Stop</button>`}>
+      ${runs && html`<progress aria-label="Replay" max=${job.total} value=${job.total - job.remaining} />`}
+      <span class="quiet">${notes.filter(Boolean).join(" · ")}</span>
+    <//>`;
+}
+
+/** The replays that run and the last that ended. The page refreshes when one ends. */
+export function Replays({ queue }) {
+  const endedBefore = useRef(null);
+  const [everyMs, setEveryMs] = useState(POLL_MS);
+  const { data, error } = useLoad(() => get(JOBS, { queue }), [queue], everyMs);
+  const jobs = data?.jobs ?? [];
+  const running = jobs.filter((job) => job.state === "running");
+  const ended = jobs.filter(
+    (job) => job.endedAt && Date.now() - new Date(job.endedAt) < ENDED_SHOWN_MS,
+  );
+  useEffect(() => {
+    if (!data) return;
+    const ids = ended.map((job) => job.job).join();
+    if (ids !== (endedBefore.current ?? ids)) refresh();
+    endedBefore.current = ids;
+    setEveryMs(running.length > 0 ? RUNNING_POLL_MS : POLL_MS);
+  }, [data]);
+  return html`
+    ${error && html`<${Strip} tone="warn" title="The progress of replays is unknown">${error.message}<//>`}
+    ${[...running, ...ended.slice(0, ENDED_SHOWN)].map((job) => html`<${Job} key=${job.job} job=${job} />`)}`;
+}

@@ -1,0 +1,20 @@
+// Every screen, in the order of the menu. `path` is its address and its file under screens/.
+// `shown(session, features)` says for whom it exists. A screen `under` another has no entry of its
+// own in the menu. The screens of the section "Cell" need no cluster.
+const having = (feature) => (session, features) => session.atBroker || features[feature];
+
+export const SCREENS = [
+  { path: "overview", title: "Overview" },
+  { path: "queues", title: "Queues" },
+  { path: "queue", under: "queues" },
+  { path: "groups", title: "Groups" },
+  { path: "group", under: "groups" },
+  { path: "dead-letters", title: "Dead letters" },
+  { path: "messages", title: "Messages" },
+  { path: "traces", title: "Traces", shown: having("traces") },
+  { path: "partition", title: "Read by offset", shown: (session) => session.may("consume") },
+  { path: "key-values", title: "Key-values", section: "State", shown: having("kv") },
+  { path: "timers", title: "Timers", section: "State", shown: having("timers") },
+  { path: "ephemeral", title: "Ephemeral queues", section: "State", shown: having("ephemeral") },
+  { path: "streams", title: "Streams", section: "State", shown: having("streams") },
+];

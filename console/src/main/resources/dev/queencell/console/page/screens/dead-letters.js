@@ -1,0 +1,160 @@
+import {
+  Empty,
+  Field,
+  Loaded,
+  Opens,
+  Pager,
+  Refresh,
+  Screen,
+  Section,
+  Table,
+  When,
+  count,
+  cut,
+  del,
+  get,
+  getExact,
+  go,
+  here,
+  html,
+  link,
+  session,
+  setQuery,
+  some,
+  useEffect,
+  useLoad,
+  usePoll,
+} from "../kit.js";
+import { loadQueues } from "../parts/cluster.js";
+import { DeadLetter } from "../parts/dead-letter.js";
+import { Export } from "../parts/export.js";
+import { preview } from "../parts/payload.js";
+import { Destroy } from "../parts/queue-actions.js";
+import { ReplayAll, Replays, causeText } from "../parts/replay.js";
+import { groupName } from "../parts/standing.js";
+
+const PAGE = 25;
+const ERROR_CHARS = 120;
+
+const None = () => html`
+  <${Empty} title="No dead letters">
+    A message comes here when it has failed more often than its queue's retry limit allows.
+  <//>`;
+
+function DeleteAll({ filter, n }) {
+  const remove = async () =>
+    `Deleted ${some((await del("/api/v1/dlq", filter)).deleted, "dead letter")}.`;
+  return html`
+    <${Destroy} title="Delete ${some(n, "dead letter")}" action="Delete" queue=${filter.queue} onSubmit=${remove}>
+      The dead letters of “${causeText(filter.signature)}” are deleted, with any that came meanwhile.
+    <//>`;
+}
+
+function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups } }) {
+  const cause = ({ text }) => html`<a href=${here({ cause: text })}>${causeText(text)}</a>`;
+  const replay = ({ text, n }) => html`
+    <${Opens} class="primary" dialog=${ReplayAll} of=${{ filter: { ...filter, signature: text }, n }}>
+      Replay ${count(n)}
+    <//>`;
+  const columns = [
+    { title: "Cause", kind: "wide", cell: cause },
+    { title: "Letters", kind: "number", cell: ({ n }) => count(n) },
+    {
+      title: "Share",
+      cell: ({ share }) => html`<progress class="bad" aria-label="Share" value=${share} />`,
+    },
+    { title: "Last seen", cell: ({ newest }) => html`<${When} at=${newest} />` },
+    session.may("admin") && { title: "Actions", kind: "buttons", cell: replay },
+  ];
+  const only = ({ group, n }) =>
+    html`<a class="button" href=${here({ group })}>Only ${groupName(group)} (${count(n)})</a>`;
+  const actions = html`
+    ${groups.length > 1 && groups.map(only)}
+    ${filter.consumerGroup && html`<a class="button" href=${here({ group: null })}>All groups</a>`}
+    <${Refresh} />`;
+  const whose = filter.consumerGroup ? ` of ${groupName(filter.consumerGroup)}` : "";
+  const title = `${some(rowsNow, "dead letter")}${whose}, ${some(signatureCount, "cause")}`;
+  const cutOff =
+    signatureCount > signatures.length ? ` These are the ${signatures.length} largest.` : "";
+  return html`
+    <${Section} title=${title} actions=${actions}
+      about="Errors that differ only in numbers and ids are one cause.${cutOff}">
+      <${Table} label="Causes" columns=${columns} rows=${signatures} id=${({ text }) => text}
+        marked=${({ text }) => text === filter.signature} empty=${html`<${None} />`} />
+    <//>`;
+}
+
+const open = (letter) =>
+  html`<${Opens} class="link" dialog=${DeadLetter} of=${{ letter }}><${When} at=${letter.failedAt} /><//>`;
+
+const LETTER_COLUMNS = [
+  { title: "Failed", cell: open },
+  { title: "Group", cell: (letter) => groupName(letter.consumerGroup) },
+  { title: "Retries", kind: "number", cell: (letter) => count(letter.retryCount) },
+  { title: "Error", cell: (letter) => cut(letter.errorMessage ?? "", ERROR_CHARS) },
+  { title: "Payload", cell: (letter) => preview(letter.data) },
+];
+
+function Letters({ filter, n, query }) {
+  const offset = Number(query.offset ?? 0);
+  const page = useLoad(
+    () => getExact("/api/v1/dlq", { ...filter, limit: PAGE, offset }),
+    [filter, offset],
+  );
+  const of = { filter, n };
+  const actions = html`
+    ${filter.signature != null && html`<a class="button" href=${here({ cause: null })}>All causes</a>`}
+    ${n > 0 && html`<${Opens} dialog=${Export} of=${of}>Export<//>`}
+    ${
+      n > 0 &&
+      session.may("admin") &&
+      html`
+      <${Opens} dialog=${ReplayAll} of=${of}>Replay these<//>
+      <${Opens} dialog=${DeleteAll} of=${of}>Delete these<//>`
+    }`;
+  const show = ({ messages }) => html`
+    <${Table} label="Dead letters" columns=${LETTER_COLUMNS} rows=${messages} />
+    <${Pager} query=${query} next=${offset + messages.length < n && { offset: offset + messages.length }} />`;
+  return html`
+    <${Section} title=${causeText(filter.signature)} about="${some(n, "letter")}, newest first." actions=${actions}>
+      <${Loaded} from=${page}>${show}<//>
+    <//>`;
+}
+
+export function DeadLettersOf({ query }) {
+  const scope = { queue: query.queue, consumerGroup: query.group };
+  const filter = { ...scope, signature: query.cause };
+  const loaded = useLoad(() => get("/api/v1/analytics/dlq-signatures", scope), [scope]);
+  function show(causes) {
+    const chosen = causes.signatures.find(({ text }) => text === query.cause);
+    const n = query.cause == null ? causes.rowsNow : (chosen?.n ?? 0);
+    return html`
+      <${Causes} filter=${filter} causes=${causes} />
+      ${causes.rowsNow > 0 && html`<${Letters} filter=${filter} n=${n} query=${query} />`}`;
+  }
+  return html`<${Replays} key=${query.queue} queue=${query.queue} /><${Loaded} from=${loaded}>${show}<//>`;
+}
+
+export default function DeadLetters({ query }) {
+  const loaded = usePoll(loadQueues);
+  const queues = (loaded.data ?? [])
+    .filter(({ name, messages }) => messages.deadLetter > 0 || name === query.queue)
+    .sort((a, b) => b.messages.deadLetter - a.messages.deadLetter);
+  useEffect(() => {
+    if (!query.queue && queues.length > 0) setQuery({ queue: queues[0].name });
+  }, [query.queue, loaded.data]);
+  const picker =
+    queues.length > 0 &&
+    html`
+    <${Field} label="Queue" value=${query.queue}
+      options=${queues.map(({ name, messages }) => [name, `${name} (${count(messages.deadLetter)})`])}
+      onChange=${(event) => go(link("dead-letters", { queue: event.target.value }))} />`;
+  const show = () =>
+    query.queue
+      ? html`<${DeadLettersOf} query=${query} />`
+      : queues.length === 0 && html`<${Replays} /><${None} />`;
+  return html`
+    <${Screen} title="Dead letters" about="See why messages failed, mend the cause, and send them back." actions=${picker}>
+      <${Loaded} from=${loaded}>${show}<//>
+    <//>`;
+}

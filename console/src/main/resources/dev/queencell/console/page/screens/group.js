@@ -1,0 +1,133 @@
+// One group on one queue.
+import {
+  Dialog,
+  Empty,
+  Field,
+  Loaded,
+  Opens,
+  Refresh,
+  Screen,
+  Section,
+  Table,
+  Tile,
+  Tiles,
+  When,
+  count,
+  del,
+  duration,
+  get,
+  go,
+  html,
+  link,
+  post,
+  relative,
+  route,
+  session,
+  some,
+  useLoad,
+  useState,
+} from "../kit.js";
+import { QueueLink, useCluster } from "../parts/cluster.js";
+import { Standing, groupName } from "../parts/standing.js";
+
+const pathOf = (group) => route`/api/v1/consumer-groups/${group.name}/queues/${group.queueName}`;
+
+const PLACES = [
+  ["time", "A time"],
+  ["start", "The start"],
+  ["end", "The end"],
+];
+const EFFECTS = {
+  time: "The group gets every message since then, completed ones too, and skips earlier ones.",
+  start: "The group gets every stored message, completed ones too.",
+  end: "The group skips its whole backlog.",
+};
+
+function Move({ group, partition }) {
+  const [{ to }, setValues] = useState({ to: "time" });
+  async function move({ to, time }) {
+    const place =
+      to === "end" ? { toEnd: true } : { timestamp: new Date(to === "time" ? time : 0) };
+    const within = partition ? route`/partitions/${partition}` : "";
+    const { partitionsUpdated = 1 } = await post(`${pathOf(group)}${within}/seek`, place);
+    return `Moved the group on ${some(partitionsUpdated, "partition")}.`;
+  }
+  const title = `Move ${groupName(group.name)} on ${partition ? `partition ${partition}` : group.queueName}`;
+  return html`
+    <${Dialog} title=${title} action="Move" danger onSubmit=${move} onInput=${setValues}>
+      <${Field} label="Move to" name="to" options=${PLACES} />
+      ${to === "time" && html`<${Field} label="Time" name="time" type="datetime-local" step="1" required />`}
+      <p>${EFFECTS[to]} Its leases end, so acknowledgements of work under way are refused.</p>
+    <//>`;
+}
+
+function Delete({ group }) {
+  async function remove() {
+    await del(pathOf(group));
+    go(link("groups"));
+    return `Deleted the group ${groupName(group.name)}.`;
+  }
+  return html`
+    <${Dialog} title="Delete ${groupName(group.name)} on ${group.queueName}" action="Delete" danger onSubmit=${remove}>
+      <p>The group loses its place and its leases. Messages stay. Its next pop makes it anew.</p>
+    <//>`;
+}
+
+function Partitions({ group }) {
+  const detail = useLoad(() => get(route`/api/v1/consumer-groups/${group.name}`), [group.name]);
+  const name = ({ partition }) =>
+    html`<a href=${link("messages", { queue: group.queueName, partition })}>${partition}</a>`;
+  const move = ({ partition }) =>
+    html`<${Opens} dialog=${Move} of=${{ group, partition }}>Move<//>`;
+  const columns = [
+    { title: "Partition", cell: name },
+    { title: "Backlog", kind: "number", cell: (row) => count(row.offsetLag) },
+    { title: "Oldest unread", kind: "number", cell: (row) => duration(row.timeLagSeconds) },
+    { title: "Deliveries", kind: "number", cell: (row) => count(row.attempts) },
+    { title: "Failures", kind: "number", cell: (row) => count(row.failures) },
+    {
+      title: "Lease ends",
+      cell: (row) => (row.leaseActive ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"),
+    },
+    session.may("admin") && { title: "Actions", kind: "buttons", cell: move },
+  ];
+  function show(queues) {
+    const rows = (queues[group.queueName]?.partitions ?? []).filter((row) => row.offsetLag > 0);
+    rows.sort((a, b) => b.timeLagSeconds - a.timeLagSeconds);
+    return html`<${Table} label="Partitions" columns=${columns} rows=${rows} id=${(row) => row.partition} />`;
+  }
+  return html`
+    <${Section} title="Partitions with a backlog" actions=${html`<${Refresh} />`}>
+      <${Loaded} from=${detail}>${show}<//>
+    <//>`;
+}
+
+export default function Group({ query }) {
+  function show({ groups }) {
+    const group = groups.find(
+      (each) => each.name === query.group && each.queueName === query.queue,
+    );
+    if (!group)
+      return html`<${Empty} title="There is no group ${query.group} on ${query.queue}" />`;
+    const about = html`A group on the queue <${QueueLink} queue=${group.queueName} />`;
+    const actions =
+      session.may("admin") &&
+      html`
+      <${Opens} dialog=${Move} of=${{ group }}>Move the group<//>
+      <${Opens} dialog=${Delete} of=${{ group }}>Delete<//>`;
+    return html`
+      <${Screen} title=${groupName(group.name)} about=${about} actions=${actions}>
+        <${Standing} group=${group} />
+        <${Tiles}>
+          <${Tile} label="Backlog" value=${count(group.totalLag)} />
+          <${Tile} label="Oldest unread" value=${duration(group.maxTimeLag)} />
+          <${Tile} label="Leased partitions" value=${count(group.leasedPartitions)} />
+          <${Tile} label="Waiting consumers" value=${count(group.waitingConsumers)} />
+          <${Tile} label="Last pop" value=${relative(group.lastPopAt)} />
+          <${Tile} label="Last ack" value=${relative(group.lastAckAt)} />
+        <//>
+        <${Partitions} group=${group} />
+      <//>`;
+  }
+  return html`<${Loaded} from=${useCluster()}>${show}<//>`;
+}

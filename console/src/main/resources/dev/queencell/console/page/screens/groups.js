@@ -1,0 +1,54 @@
+import {
+  Empty,
+  Field,
+  Loaded,
+  Screen,
+  Table,
+  count,
+  curl,
+  duration,
+  html,
+  route,
+  setQuery,
+} from "../kit.js";
+import { QueueLink, matches, useCluster } from "../parts/cluster.js";
+import { State, Why, groupLink, groupName } from "../parts/standing.js";
+
+const name = (group) => html`
+  <a href=${groupLink(group)}><b>${groupName(group.name)}</b></a>
+  <p class="quiet">on <${QueueLink} queue=${group.queueName} /></p>`;
+
+const COLUMNS = [
+  { title: "Group", cell: name },
+  { title: "State", cell: (group) => html`<${State} of=${group.standing} />` },
+  { title: "Why, and what to do", kind: "wide", cell: (group) => html`<${Why} group=${group} />` },
+  { title: "Backlog", kind: "number", cell: (group) => count(group.totalLag) },
+  { title: "Oldest", kind: "number", cell: (group) => duration(group.maxTimeLag) },
+  { title: "Waiting pops", kind: "number", cell: (group) => count(group.waitingConsumers) },
+];
+
+export const GroupTable = ({ groups, empty }) =>
+  html`<${Table} label="Groups" columns=${COLUMNS} rows=${groups} id=${groupLink} empty=${empty} />`;
+
+export const NoGroups = ({ queue = "orders" }) => html`
+  <${Empty} title="No consumer has asked for messages"
+    command=${curl(route`/api/v1/pop/queue/${queue}?consumerGroup=workers&subscriptionMode=all`)}>
+    If a consumer runs, check its address, key and queue name. The first pop makes its group:
+  <//>`;
+
+export default function Groups({ query }) {
+  const wanted = (group) => matches(`${groupName(group.name)} ${group.queueName}`, query.search);
+  const unknown = html`
+    <${Empty} title="No group has such a name">
+      A group appears with its first pop. If its consumer runs, check its address and key.
+    <//>`;
+  const show = ({ groups, queues }) => html`
+    <${GroupTable} groups=${groups.filter(wanted)}
+      empty=${groups.length > 0 ? unknown : html`<${NoGroups} queue=${queues[0]?.name} />`} />`;
+  return html`
+    <${Screen} title="Groups" about="The consumers of each queue, and why they stand still.">
+      <${Field} label="Search" type="search" value=${query.search}
+        onInput=${(event) => setQuery({ search: event.target.value || null })} />
+      <${Loaded} from=${useCluster()}>${show}<//>
+    <//>`;
+}

@@ -1,0 +1,40 @@
+import { Loaded, Screen, Section, Strip, html, link, some } from "../kit.js";
+import { NoQueues, useCluster } from "../parts/cluster.js";
+import { PushButton } from "../parts/push.js";
+import { QueueTable } from "../parts/queue-table.js";
+import { groupName, severity } from "../parts/standing.js";
+import { Traffic } from "../parts/traffic.js";
+
+const WORST = 5;
+
+function Troubled({ groups }) {
+  const troubled = groups.filter((group) => severity(group.standing) > 1);
+  if (troubled.length === 0) return null;
+  const title = `${some(troubled.length, "group")} ${troubled.length === 1 ? "needs" : "need"} a look`;
+  const named = (group) =>
+    `${groupName(group.name)} on ${group.queueName} (${group.standing.word.toLowerCase()})`;
+  const why = html`<a class="button" href=${link("groups")}>See why</a>`;
+  return html`
+    <${Strip} tone="warn" title=${title} actions=${why}>
+      ${troubled.slice(0, WORST).map(named).join(", ")}${troubled.length > WORST && ", …"}
+    <//>`;
+}
+
+export default function Overview() {
+  const all = html`<a href=${link("queues")}>All queues</a>`;
+  const show = ({ queues, groups }) => html`
+    <${Troubled} groups=${groups} />
+    ${
+      queues.length === 0
+        ? html`<${NoQueues} />`
+        : html`
+      <${Traffic} queues=${queues} groups=${groups} />
+      <${Section} title="Queues to look at first" actions=${all}>
+        <${QueueTable} queues=${queues.slice(0, WORST)} />
+      <//>`
+    }`;
+  return html`
+    <${Screen} title="Overview" about="Now, and over the last hour." actions=${html`<${PushButton} />`}>
+      <${Loaded} from=${useCluster()}>${show}<//>
+    <//>`;
+}

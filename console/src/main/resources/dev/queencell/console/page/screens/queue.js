@@ -1,0 +1,126 @@
+import {
+  Empty,
+  Field,
+  Filters,
+  Loaded,
+  Opens,
+  Screen,
+  Strip,
+  Table,
+  Tabs,
+  When,
+  bytes,
+  count,
+  get,
+  html,
+  link,
+  route,
+  session,
+  some,
+  useLoad,
+} from "../kit.js";
+import { matches, useCluster } from "../parts/cluster.js";
+import { PushButton } from "../parts/push.js";
+import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
+import { Settings } from "../parts/queue-settings.js";
+import { Standing, groupLink } from "../parts/standing.js";
+import { Traffic } from "../parts/traffic.js";
+import { DeadLettersOf } from "./dead-letters.js";
+import { GroupTable, NoGroups } from "./groups.js";
+import { MessageList } from "./messages.js";
+
+const STANDINGS_MAX = 4;
+
+function Now({ queue }) {
+  const standing = (group) => html`
+    <${Standing} key=${group.name} group=${group}
+      actions=${html`<a class="button" href=${groupLink(group)}>Open group</a>`} />`;
+  return html`
+    <div class="stack">
+      ${queue.groups.slice(0, STANDINGS_MAX).map(standing)}
+      ${queue.groups.length === 0 && html`<${NoGroups} queue=${queue.name} />`}
+    </div>
+    <${Traffic} queue=${queue.name} queues=${[queue]} groups=${queue.groups} />`;
+}
+
+function Partitions({ queue: { name: queue }, query }) {
+  const detail = useLoad(() => get(route`/api/v1/resources/queues/${queue}`), [queue]);
+  const name = ({ name: partition }) =>
+    html`<a href=${link("queue", { queue, tab: "messages", partition })}>${partition}</a>`;
+  const buttons = ({ name: partition }) => html`
+    <a class="button" href=${link("partition", { queue, partition })}>Read</a>
+    ${session.may("admin") && html`<${Opens} dialog=${Purge} of=${{ queue, partition }}>Purge<//>`}`;
+  const columns = [
+    { title: "Partition", cell: name },
+    { title: "Backlog", kind: "number", cell: ({ stats }) => count(stats.pending) },
+    { title: "Under lease", kind: "number", cell: ({ stats }) => count(stats.processing) },
+    { title: "Stored", kind: "number", cell: ({ stats }) => count(stats.total) },
+    { title: "Dead letters", kind: "number", cell: ({ stats }) => count(stats.deadLetter) },
+    { title: "Last push", cell: (row) => html`<${When} at=${row.newestMessage} />` },
+    session.may("consume") && { title: "Actions", kind: "buttons", cell: buttons },
+  ];
+  function show({ partitions }) {
+    const rows = partitions.filter((row) => matches(row.name, query.search));
+    rows.sort((a, b) => b.stats.pending - a.stats.pending);
+    return html`<${Table} label="Partitions" columns=${columns} rows=${rows} />`;
+  }
+  return html`
+    <${Filters}><${Field} label="Name contains" name="search" value=${query.search} /><//>
+    <${Loaded} from=${detail}>${show}<//>`;
+}
+
+const Groups = ({ queue }) =>
+  html`<${GroupTable} groups=${queue.groups} empty=${html`<${NoGroups} queue=${queue.name} />`} />`;
+
+const TABS = [
+  { title: "Now", view: Now },
+  { title: "Partitions", tab: "partitions", view: Partitions },
+  { title: "Groups", tab: "groups", view: Groups },
+  { title: "Messages", tab: "messages", view: MessageList },
+  { title: "Dead letters", tab: "dead-letters", view: DeadLettersOf },
+  { title: "Settings", tab: "settings", view: Settings },
+];
+
+function Found({ queue, query }) {
+  const of = { queue: queue.name };
+  const paused = ["pushes", "pops"].filter((half) => queue.paused?.[half]).join(" and ");
+  const chosen = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
+  const tabs = TABS.map(({ title, tab }) => ({
+    title,
+    href: link("queue", { ...of, tab }),
+    current: tab === chosen.tab,
+  }));
+  const about = [
+    some(queue.partitions, "partition"),
+    some(queue.groups.length, "group"),
+    some(queue.messages.total, "stored message"),
+    bytes(queue.retainedBytes),
+  ];
+  const actions = html`
+    <${PushButton} ...${of} />
+    ${
+      session.may("admin") &&
+      html`
+      <${Opens} class=${paused && "primary"} dialog=${paused ? Resume : Pause} of=${of}>
+        ${paused ? "Resume" : "Pause"}
+      <//>
+      <${Opens} dialog=${Purge} of=${of}>Purge<//>
+      <${Opens} dialog=${Delete} of=${of}>Delete<//>`
+    }`;
+  return html`
+    <${Screen} title=${queue.name} about=${about.join(" · ")} actions=${actions}>
+      ${paused && html`<${Strip} tone="warn" title="This queue's ${paused} are paused" />`}
+      <${Tabs} label="Queue" tabs=${tabs} />
+      <${chosen.view} queue=${queue} query=${query} />
+    <//>`;
+}
+
+export default function Queue({ query }) {
+  function show({ queues }) {
+    const queue = queues.find(({ name }) => name === query.queue);
+    return queue
+      ? html`<${Found} key=${queue.id} queue=${queue} query=${query} />`
+      : html`<${Empty} title="There is no queue ${query.queue}">It was deleted, or nothing was pushed to it.<//>`;
+  }
+  return html`<${Loaded} from=${useCluster()}>${show}<//>`;
+}

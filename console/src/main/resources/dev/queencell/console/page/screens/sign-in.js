@@ -1,0 +1,26 @@
+import { Field, Form, html, session, signIn } from "../kit.js";
+
+const Account = () => html`
+  <${Field} label="Email" name="email" inputmode="email" autocomplete="username" required />
+  <${Field} label="Password" name="password" type="password" autocomplete="current-password" required />`;
+
+const Token = () => html`
+  <${Field} label="Token" name="token" type="password" required pattern=" *[!-~]+ *"
+    hint="This broker asks for a JSON Web Token. The browser keeps it until you close the tab." />`;
+
+export default function SignIn({ onDone }) {
+  return html`
+    <main class="sign-in">
+      <div class="brand"><img src="/console/icon.svg" alt="" /><h1>Queen Cell</h1></div>
+      <div class="card">
+        <${Form} action="Sign in" onSubmit=${(values) => signIn(values).then(onDone)}>
+          <${session.atBroker ? Token : Account} />
+        <//>
+      </div>
+      ${
+        !session.atBroker &&
+        html`
+        <p class="quiet">No account? The operator makes one with <code>tools/tenant.sh</code>.</p>`
+      }
+    </main>`;
+}

@@ -1,0 +1,111 @@
+import {
+  Dialog,
+  Empty,
+  Facts,
+  Filters,
+  Loaded,
+  Opens,
+  Pager,
+  Screen,
+  Table,
+  When,
+  curl,
+  dateTime,
+  del,
+  get,
+  html,
+  parseExact,
+  relative,
+  route,
+  session,
+  useLoad,
+} from "../kit.js";
+import { QueueField } from "../parts/cluster.js";
+import { Payload } from "../parts/payload.js";
+
+const pathOf = ({ queue, timerKey }) => route`/api/v1/timers/${queue}/${timerKey}`;
+
+/** A payload that is compressed or encrypted is shown as the API gives it. */
+function payloadOf(base64) {
+  try {
+    const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+    return { value: parseExact(new TextDecoder().decode(bytes)) };
+  } catch {
+    return { title: "Payload, in base64", value: base64 };
+  }
+}
+
+function Timer(listed) {
+  function show(timer) {
+    if (!timer.found) return html`<p>The timer has fired or was cancelled.</p>`;
+    const facts = {
+      Fires: `${dateTime(timer.deliverAt)}, ${relative(timer.deliverAt)}`,
+      Partition: timer.partition,
+      "Transaction id": timer.txn,
+      Attempts: timer.attempts,
+      "Last error": timer.lastError ?? "none",
+    };
+    return html`<${Facts} of=${facts} /><${Payload} ...${payloadOf(timer.payload)} />`;
+  }
+  return html`
+    <${Dialog} title=${listed.timerKey} drawer>
+      <${Loaded} from=${useLoad(() => get(pathOf(listed)))}>${show}<//>
+    <//>`;
+}
+
+function Cancel(timer) {
+  async function cancel() {
+    const { status } = await del(pathOf(timer));
+    return status === "cancelled"
+      ? "Cancelled the timer."
+      : "Too late: the timer is gone, and may have fired.";
+  }
+  return html`
+    <${Dialog} title="Cancel ${timer.timerKey}" action="Cancel the timer" dismiss="Keep it" danger onSubmit=${cancel}>
+      <p>Its message never reaches ${timer.queue}.</p>
+    <//>`;
+}
+
+function TimersOf({ query }) {
+  const { queue, after } = query;
+  const page = useLoad(() => get(route`/api/v1/timers/${queue}`, { after }), [query]);
+  const cancel = (timer) => html`<${Opens} dialog=${Cancel} of=${timer}>Cancel<//>`;
+  const columns = [
+    {
+      title: "Key",
+      cell: (timer) =>
+        html`<${Opens} class="link" dialog=${Timer} of=${timer}>${timer.timerKey}<//>`,
+    },
+    { title: "Fires", cell: (timer) => html`<${When} at=${timer.deliverAt} />` },
+    { title: "Partition", cell: (timer) => timer.partition },
+    (session.may("produce") || session.may("consume")) && {
+      title: "Actions",
+      kind: "buttons",
+      cell: cancel,
+    },
+  ];
+  const example = {
+    op: "schedule",
+    queue,
+    timerKey: "first",
+    delayMs: 3_600_000,
+    txn: "first",
+    payload: btoa("{}"),
+  };
+  const empty = html`
+    <${Empty} title="No timers for ${queue}" command=${curl("/api/v1/timers", JSON.stringify({ operations: [example] }))}>
+      This timer fires in an hour:
+    <//>`;
+  const show = ({ rows, truncated, nextAfter }) => html`
+    <${Table} label="Timers" columns=${columns} rows=${rows} id=${(timer) => timer.timerKey} empty=${empty} />
+    <${Pager} query=${query} next=${truncated && { after: nextAfter }} />`;
+  return html`<${Loaded} from=${page}>${show}<//>`;
+}
+
+export default function Timers({ query }) {
+  return html`
+    <${Screen} title="Timers" about="Messages that the broker will push later.">
+      <${Filters}><${QueueField} value=${query.queue} required /><//>
+      ${query.queue ? html`<${TimersOf} query=${query} />` : html`<${Empty} title="Name a queue to see its timers" />`}
+    <//>`;
+}

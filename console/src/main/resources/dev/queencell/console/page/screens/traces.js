@@ -1,0 +1,102 @@
+import {
+  Badge,
+  Dialog,
+  Empty,
+  Facts,
+  Field,
+  Filters,
+  Loaded,
+  Opens,
+  Pager,
+  Screen,
+  Table,
+  When,
+  count,
+  curl,
+  duration,
+  get,
+  getExact,
+  here,
+  html,
+  route,
+  useLoad,
+} from "../kit.js";
+import { QueueLink } from "../parts/cluster.js";
+import { Payload, preview } from "../parts/payload.js";
+import { groupName } from "../parts/standing.js";
+
+const PAGE = 100;
+const EXAMPLE =
+  '{"partitionId":"ID","transactionId":"ID","traceNames":["order-1"],"data":{"step":"paid"}}';
+
+function Step({ step }) {
+  const facts = {
+    Time: step.created_at,
+    Event: step.event_type,
+    Group: groupName(step.consumer_group),
+    Names: step.trace_names?.join(", "),
+    "Transaction id": step.transaction_id,
+  };
+  return html`
+    <${Dialog} title="Step" drawer><${Facts} of=${facts} /><${Payload} title="Data" value=${step.data} /><//>`;
+}
+
+/** Steps on a time line, oldest first. */
+export function Steps({ traces, overQueues }) {
+  const timeOf = (step) => Date.parse(step.created_at);
+  const steps = traces.toSorted((a, b) => timeOf(a) - timeOf(b));
+  const since = (step) => timeOf(step) - timeOf(steps[0]);
+  const tone = (step) => (step.event_type === "error" ? "bad" : "");
+  const moment = (step) => html`
+    +${duration(since(step) / 1000)}
+    <div class="moment ${tone(step)}">
+      <i style=${{ left: `${(100 * since(step)) / (since(steps.at(-1)) || 1)}%` }} />
+    </div>`;
+  const open = (step) =>
+    html`<${Opens} class="link" dialog=${Step} of=${{ step }}><${When} at=${step.created_at} /><//>`;
+  const columns = [
+    { title: "Time", cell: open },
+    overQueues && { title: "Time line", kind: "wide", cell: moment },
+    overQueues && {
+      title: "Queue",
+      cell: (step) => html`<${QueueLink} queue=${step.queue_name} />`,
+    },
+    { title: "Event", cell: (step) => html`<${Badge} tone=${tone(step)}>${step.event_type}<//>` },
+    { title: "Data", cell: (step) => preview(step.data) },
+  ];
+  return html`<${Table} label="Steps" columns=${columns} rows=${steps} />`;
+}
+
+const NAME_COLUMNS = [
+  { title: "Name", cell: ({ trace_name: name }) => html`<a href=${here({ name })}>${name}</a>` },
+  { title: "Last step", cell: (row) => html`<${When} at=${row.last_seen} />` },
+  { title: "Steps", kind: "number", cell: (row) => count(row.trace_count) },
+  { title: "Messages", kind: "number", cell: (row) => count(row.message_count) },
+];
+
+function Names({ names }) {
+  const empty = html`
+    <${Empty} title="No traces yet" command=${curl("/api/v1/traces", EXAMPLE)}>
+      A consumer records a step with the ids of the message that it popped:
+    <//>`;
+  return html`<${Table} label="Names" columns=${NAME_COLUMNS} rows=${names} id=${(row) => row.trace_name} empty=${empty} />`;
+}
+
+export default function Traces({ query }) {
+  const page = { limit: PAGE, offset: Number(query.offset ?? 0) };
+  const loaded = useLoad(
+    () =>
+      query.name
+        ? getExact(route`/api/v1/traces/by-name/${query.name}`, page)
+        : get("/api/v1/traces/names", page),
+    [query],
+  );
+  const show = ({ traces, trace_names, total }) => html`
+    ${traces ? html`<${Steps} traces=${traces} overQueues />` : html`<${Names} names=${trace_names} />`}
+    <${Pager} query=${query} next=${page.offset + PAGE < total && { offset: page.offset + PAGE }} />`;
+  return html`
+    <${Screen} title="Traces" about="The steps that consumers recorded under a name, over all queues.">
+      <${Filters}><${Field} label="Name" name="name" value=${query.name} /><//>
+      <${Loaded} from=${loaded}>${show}<//>
+    <//>`;
+}

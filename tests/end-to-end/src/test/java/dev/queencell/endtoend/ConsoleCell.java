@@ -1,0 +1,133 @@
+package dev.queencell.endtoend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import dev.queencell.http.Json;
+import dev.queencell.measure.page.Pictures;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import tools.jackson.databind.JsonNode;
+
+/** The cell and the Chromium that all tests of the console share, with the tenant acme. */
+final class ConsoleCell implements AutoCloseable {
+  static final String ADMIN = "admin@acme.example";
+  static final String VIEWER = "viewer@acme.example";
+  static final String OPERATOR = "operator@localhost";
+  static final String PASSWORD = "password-of-a-test";
+  static final double DEADLINE_MS = 60_000;
+
+  final Path folder = newFolder();
+  final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  final CellProcesses processes;
+  final Browser browser;
+  private final Playwright playwright;
+  private final Map<String, String> sessions = new ConcurrentHashMap<>();
+  private int clusters;
+
+  ConsoleCell() {
+    var chromium =
+        Pictures.chromium()
+            .orElseThrow(
+                () -> new AssertionError("no Chromium on the PATH; install the package chromium"));
+    processes =
+        new CellProcesses(
+            folder,
+            Map.of("QUEEN_PROXY_OPERATOR_ENABLED", "true", "QUEEN_PROXY_METER_FLUSH_MS", "1000"),
+            Map.of(
+                "QUEEN_PROXY_OPERATOR_ENABLED",
+                "true",
+                "QUEEN_PROXY_JWT_SECRET",
+                "session-secret-of-a-test-that-nobody-else-uses"));
+    control("PUT", "/operators/first", Map.of("email", OPERATOR, "password", PASSWORD));
+    control("POST", "/tenants", Map.of("slug", "acme"));
+    for (var email : List.of(ADMIN, VIEWER)) {
+      control(
+          "POST", "/users", Map.of("tenant_slug", "acme", "email", email, "password", PASSWORD));
+    }
+    playwright =
+        Playwright.create(
+            new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+    PlaywrightAssertions.setDefaultAssertionTimeout(DEADLINE_MS);
+    browser =
+        playwright
+            .chromium()
+            .launch(
+                new BrowserType.LaunchOptions()
+                    .setExecutablePath(chromium)
+                    .setChromiumSandbox(!"root".equals(System.getProperty("user.name")))
+                    .setArgs(List.of("--disable-gpu", "--disable-dev-shm-usage")));
+  }
+
+  /** A call under {@code /api/cp}, which must succeed. */
+  JsonNode control(String method, String path, Map<String, ?> body) {
+    return processes.control(method, "/api/cp" + path, Json.mapper().writeValueAsString(body));
+  }
+
+  /** An empty cluster without limits, on which the admin and the viewer have their roles. */
+  ConsoleCluster newCluster() {
+    var slug = "acme-" + ++clusters;
+    control(
+        "POST",
+        "/clusters",
+        Map.of("tenant_slug", "acme", "slug", slug, "plan", "bench", "cell", "bench"));
+    var members = "/clusters/" + slug + "/members";
+    control("PUT", members, Map.of("email", ADMIN, "role", "admin"));
+    control("PUT", members, Map.of("email", VIEWER, "role", "viewer"));
+    return new ConsoleCluster(this, slug);
+  }
+
+  /** One session for each person, because an address may sign in only ten times a minute. */
+  String session(String email) {
+    return sessions.computeIfAbsent(email, this::signIn);
+  }
+
+  private String signIn(String email) {
+    var body = Json.object().put("email", email).put("password", PASSWORD).toString();
+    var answer = send(request("/auth/login").POST(HttpRequest.BodyPublishers.ofString(body)));
+    assertEquals(200, answer.statusCode(), answer.body());
+    return answer.headers().firstValue("Set-Cookie").orElseThrow().split("[=;]", -1)[1];
+  }
+
+  HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create(processes.proxyUrl() + path));
+  }
+
+  HttpResponse<String> send(HttpRequest.Builder request) {
+    try {
+      return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static Path newFolder() {
+    try {
+      return Files.createTempDirectory(Path.of("target").toAbsolutePath(), "console-cell-");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try (processes;
+        http) {
+      playwright.close();
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+
+/** Serving the page, signing in, and what all screens share. */
+class ConsoleFrameIT extends ConsoleFixture {
+  private static final String TOKEN_SECRET = "token-secret-of-a-test-that-nobody-else-uses";
+
+  @Test
+  void aLinkLeadsThroughSignInToItsScreenAndClustersKeepTheirQueuesApart() {
+    cluster.push("orders", "eu", 1);
+    var other = cell.newCluster();
+    openBrowser();
+    page.navigate(cell.processes.proxyUrl() + "/console/queues?cluster=" + cluster.slug());
+    expectRefusal(401);
+    field("Email").fill(VIEWER);
+    field("Password").fill("not the password");
+    press("Sign in");
+    sees("wrong email or password");
+    look("sign-in");
+    field("Password").fill(ConsoleCell.PASSWORD);
+    page.keyboard().press("Enter");
+    assertThat(row("orders")).isVisible();
+    field("Cluster").selectOption(other.slug());
+    sees("No queues yet");
+    sees("Host: " + other.slug() + ".localhost");
+    look("empty");
+    page.goBack();
+    assertThat(row("orders")).isVisible();
+    press("Sign out");
+    assertThat(field("Password")).isVisible();
+  }
+
+  @Test
+  void theFirstViewIsSmallAndAPollKeepsTheFocus() {
+    cluster.push("orders", "eu", 1);
+    open(OPERATOR, "");
+    named(AriaRole.LINK, "orders").focus();
+    int bytes =
+        (Integer)
+            page.evaluate(
+                "performance.getEntries().reduce((sum, each) => sum + (each.transferSize ?? 0), 0)");
+    assertTrue(bytes > 10_000 && bytes < 300_000, "bytes: " + bytes);
+    cluster.deadLetters("mails", 7, "no such mailbox");
+    assertThat(named(AriaRole.GROUP, "Dead letters")).containsText("7 kept");
+    assertThat(named(AriaRole.LINK, "orders")).isFocused();
+
+    expectRefusal(401);
+    page.context().clearCookies();
+    assertThat(field("Password")).isVisible();
+  }
+
+  @Test
+  void blockedPushesAreAnnounced() {
+    var id =
+        cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).findValue("id").stringValue();
+    cell.control("PUT", "/clusters/" + id + "/status", Map.of("status", "push_blocked"));
+    open(VIEWER, "");
+    assertThat(page.getByRole(AriaRole.ALERT)).containsText("Pushes are blocked");
+  }
+
+  @Test
+  void filesAreCompressedKeptByTheirTagAndUnderAStrictPolicy() {
+    var first = cell.send(cell.request("/console").header("Accept-Encoding", "gzip")).headers();
+    assertEquals(List.of("gzip"), first.allValues("Content-Encoding"));
+    var policy = first.firstValue("Content-Security-Policy").orElseThrow();
+    assertTrue(policy.startsWith("default-src 'none'") && !policy.contains("unsafe"), policy);
+    var tag = first.firstValue("ETag").orElseThrow();
+    assertEquals(
+        304, cell.send(cell.request("/console").header("If-None-Match", tag)).statusCode());
+    assertTrue(
+        cell.send(cell.request("/console/app.js").header("If-None-Match", tag))
+            .body()
+            .contains("import"));
+    assertEquals(404, cell.send(cell.request("/console/none.js")).statusCode());
+    assertEquals(4, cell.send(cell.request("/console/../PageFile.class")).statusCode() / 100);
+    assertEquals(405, cell.send(cell.request("/console").DELETE()).statusCode());
+  }
+
+  @Test
+  void aBrokerNeedsNoSignInUnlessItAsksForTokens() throws GeneralSecurityException {
+    var queues = cell.processes.brokerUrl() + "/console/queues";
+    openBrowser();
+    page.navigate(queues);
+    press("Push a message");
+    field("Queue").fill("direct");
+    press("Push");
+    assertThat(row("direct")).isVisible();
+    openBrowser();
+    try {
+      restartBroker(Map.of("JWT_ENABLED", "true", "JWT_SECRET", TOKEN_SECRET));
+      page.navigate(queues);
+      field("Token").fill(token("write-only"));
+      press("Sign in");
+      sees("no role that may read");
+      field("Token").fill(token("read-only"));
+      press("Sign in");
+      assertThat(row("direct")).isVisible();
+      assertThat(button("Push a message")).hasCount(0);
+    } finally {
+      closeBrowser();
+      restartBroker(Map.of());
+    }
+  }
+
+  private void restartBroker(Map<String, String> settings) {
+    cell.processes.broker.terminate();
+    cell.processes.broker.exitCode(Await.USUAL_DEADLINE);
+    cell.processes.startBroker(settings);
+  }
+
+  private static String token(String role) throws GeneralSecurityException {
+    var base64 = Base64.getUrlEncoder().withoutPadding();
+    var claims = Json.object().put("role", role).put("exp", Instant.now().getEpochSecond() + 3600);
+    var signed =
+        base64.encodeToString(Json.bytes(Json.object().put("alg", "HS256")))
+            + "."
+            + base64.encodeToString(Json.bytes(claims));
+    var mac = Mac.getInstance("HmacSHA256");
+    mac.init(new SecretKeySpec(TOKEN_SECRET.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+    return signed
+        + "."
+        + base64.encodeToString(mac.doFinal(signed.getBytes(StandardCharsets.UTF_8)));
+  }
+}
