@@ -10,6 +10,7 @@ import dev.queencell.broker.deadletters.ReplayRunner;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.ephemeral.EphemeralRoutes;
 import dev.queencell.broker.fetch.FetchRoutes;
+import dev.queencell.broker.groups.BacklogSeries;
 import dev.queencell.broker.groups.GroupRoutes;
 import dev.queencell.broker.groups.Groups;
 import dev.queencell.broker.history.Analytics;
@@ -39,6 +40,7 @@ import dev.queencell.broker.system.StatusRoutes;
 import dev.queencell.broker.system.SystemRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
+import dev.queencell.broker.writer.QueuePurge;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
@@ -89,6 +91,7 @@ public final class BrokerApi implements AutoCloseable {
     var replays = new ReplayRunner(calls, gates.maintenance());
     var metrics =
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
+    metrics.add(registry -> new BacklogSeries(registry, calls, gates.maintenance())::refresh);
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
     var messages = new Messages(engine, gates.pushes());
@@ -114,7 +117,7 @@ public final class BrokerApi implements AutoCloseable {
               new TransactionRoutes(engine, tenancy, bodies).register(routes);
               metrics.measured(ephemeral).register(routes);
               new ConfigureRoute(engine, tenancy, bodies).register(routes);
-              new QueueRoutes(engine, tenancy).register(routes);
+              new QueueRoutes(engine, new QueuePurge(calls), tenancy).register(routes);
               new DeadLetterRoutes(
                       new DeadLetters(calls), tenancy, bodies, gates.maintenance(), gates.cipher())
                   .register(routes);
@@ -125,7 +128,8 @@ public final class BrokerApi implements AutoCloseable {
                   .measured(
                       new FetchRoutes(calls, tenancy, bodies, gates.maintenance(), gates.cipher()))
                   .register(routes);
-              new GroupRoutes(engine, new Groups(calls), tenancy, bodies).register(routes);
+              new GroupRoutes(engine, new Groups(calls), gates.maintenance(), tenancy, bodies)
+                  .register(routes);
               new OverviewRoutes(engine, analytics, tenancy).register(routes);
               new AnalyticsRoutes(analytics, tenancy).register(routes);
               new CellRoutes(analytics, tenancy).register(routes);

@@ -35,10 +35,18 @@ class BrokerArchitectureTest {
               Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "store")),
               Map.entry("rule", List.of("engine", "store")),
               Map.entry("retention", List.of("writer", "engine", "store")),
-              Map.entry("queues", List.of("http", "json", "engine", "store")),
+              Map.entry("queues", List.of("http", "json", "writer", "engine", "store")),
               Map.entry(
                   "groups",
-                  List.of("http", "json", "writer", "rule", "journal", "engine", "store")),
+                  List.of(
+                      "http",
+                      "json",
+                      "maintenance",
+                      "writer",
+                      "rule",
+                      "journal",
+                      "engine",
+                      "store")),
               Map.entry(
                   "deadletters",
                   List.of(

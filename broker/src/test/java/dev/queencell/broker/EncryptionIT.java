@@ -123,6 +123,7 @@ class EncryptionIT {
     var listed = ann.get("/api/v1/messages?queue=q").json().get("messages").get(0);
     assertEquals(Json.mapper().readTree(PLAIN), listed.get("payload"));
     assertTrue(listed.get("isEncrypted").booleanValue());
+    assertEquals(1, ann.get("/api/v1/messages?contains=of+ann").json().get("messages").size());
   }
 
   @Test
@@ -143,6 +144,8 @@ class EncryptionIT {
     var message = ann.pop("q", "batch=1").getFirst();
     assertTrue(ann.ack(message, "dlq").get("success").booleanValue());
     assertSealed(column("SELECT payload FROM queen.dead_letters"));
+    ann.post("/api/v1/dlq/replay", Json.object().put("queue", "q"));
+    Await.until("the replayed message is sealed once", () -> popped("q").contains(PLAIN));
   }
 
   @Test

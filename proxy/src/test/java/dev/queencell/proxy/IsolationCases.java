@@ -63,6 +63,7 @@ final class IsolationCases {
       GET    /api/v1/consumer-groups/{group}             |  |
       GET    /api/v1/messages                            | ?queue={queue}&partition={partition} |
       GET    /api/v1/messages                            | ?partitionId={partitionId} |
+      GET    /api/v1/messages                            | ?contains=text |
       GET    /api/v1/messages                            | ?ns={namespace}&task={task} |
       GET    /api/v1/messages/{partitionId}/{transactionId} |  |
       GET    /api/v1/dlq                                 | ?queue={queue}&consumerGroup={group} |
@@ -109,6 +110,7 @@ final class IsolationCases {
       DELETE /api/v1/dlq                                 | ?queue={queue} |
       DELETE /api/v1/consumer-groups/{group}/queues/{queue} | ?deleteMetadata=true |
       DELETE /api/v1/consumer-groups/{group}             | ?deleteMetadata=true |
+      DELETE /api/v1/resources/queues/{queue}/messages   |  |
       DELETE /api/v1/resources/queues/                   |  |
       DELETE /api/v1/resources/queues/{queue}            |  |
       """;

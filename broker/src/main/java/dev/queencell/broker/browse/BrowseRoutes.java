@@ -53,7 +53,8 @@ public final class BrowseRoutes {
             Window.micros(window.toMinuteEnd()),
             page.limit(),
             page.offset());
-    Answer.send(ctx, 200, MessageDocuments.list(browser.list(tenant, filter), cipher));
+    var search = new PayloadSearch(query.text("contains"), cipher);
+    Answer.send(ctx, 200, MessageDocuments.list(browser.list(tenant, filter, search), cipher));
   }
 
   private void one(Context ctx) throws IOException {

@@ -33,7 +33,7 @@ import java.util.UUID;
  *
  * <p>Browses beside the writer, which tells which partitions there are and how far their readers
  * are; the segments are read on a session for reads. A message's fate follows from its offset
- * alone, so that what a filter leaves out is never read.
+ * alone, so that only a {@link PayloadSearch} reads messages that are left out.
  */
 public final class MessageBrowser {
   /** Partitions that one page is drawn from; of more, those written last. */
@@ -151,7 +151,7 @@ public final class MessageBrowser {
   /** A message that belongs on the page, before it is read. */
   private record Wanted(Step step, State state, long offset, boolean dead) {}
 
-  Page list(UUID tenant, Filter filter) {
+  Page list(UUID tenant, Filter filter, PayloadSearch search) {
     var candidates =
         calls.onWriter(tenant, writer -> BrowseTasks.candidates(writer, tenant, filter));
     var groups = candidates.groups();
@@ -165,7 +165,7 @@ public final class MessageBrowser {
         session -> {
           var reader = new BrowseReader(session);
           var walk = new BrowseWalk(reader, newest, filter.fromMicros(), filter.toMicros());
-          var selection = new Selection(tenant, filter);
+          var selection = new Selection(tenant, filter, search, session);
           boolean ended = selection.fill(walk, reader);
           var messages = read(session, selection.wanted);
           return new Page(
@@ -175,18 +175,22 @@ public final class MessageBrowser {
         });
   }
 
-  /** Picks the messages of a page by their fate. */
+  /** Picks the messages of a page by their fate and their payload. */
   private final class Selection {
     private final UUID tenant;
     private final Filter filter;
+    private final PayloadSearch search;
+    private final Connection session;
     private final List<Wanted> wanted = new ArrayList<>();
     private int skipped;
     private int segments;
     private int messages;
 
-    Selection(UUID tenant, Filter filter) {
+    Selection(UUID tenant, Filter filter, PayloadSearch search, Connection session) {
       this.tenant = tenant;
       this.filter = filter;
+      this.search = search;
+      this.session = session;
     }
 
     /** Fills the page; false when a limit ended the walk before the page or the walk was full. */
@@ -202,7 +206,7 @@ public final class MessageBrowser {
         }
         select(chunk, reader);
         segments += chunk.size();
-        if (segments >= SEGMENTS_MAX || messages >= MESSAGES_MAX) {
+        if (segments >= SEGMENTS_MAX || messages >= MESSAGES_MAX || search.isSpent()) {
           return wanted.size() == filter.limit();
         }
       }
@@ -216,13 +220,13 @@ public final class MessageBrowser {
       var dead = reader.deadOffsets(chunk.stream().map(Step::head).toList());
       for (var step : chunk) {
         var state = states.get(step.head().partitionId());
-        if (state != null) {
+        if (state != null && !search.isSpent()) {
           select(step, state, dead);
         }
       }
     }
 
-    private void select(Step step, State state, Set<Address> dead) {
+    private void select(Step step, State state, Set<Address> dead) throws SQLException {
       long first = Math.max(step.head().base(), step.candidate().firstOffset());
       for (long offset = step.head().end() - 1;
           offset >= first && wanted.size() < filter.limit() && messages < MESSAGES_MAX;
@@ -230,6 +234,9 @@ public final class MessageBrowser {
         messages++;
         boolean isDead = dead.contains(new Address(step.head().partitionId(), offset));
         if (filter.status() != null && filter.status() != status(state, offset, isDead)) {
+          continue;
+        }
+        if (!search.fits(session, step.head(), offset)) {
           continue;
         }
         if (skipped < filter.offset()) {

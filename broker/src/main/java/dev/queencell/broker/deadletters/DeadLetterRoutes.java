@@ -5,6 +5,7 @@ import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
 import dev.queencell.broker.deadletters.DeadLetters.NotMovedException;
 import dev.queencell.broker.deadletters.DeadLetters.Replay;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Names;
@@ -270,7 +271,8 @@ public final class DeadLetterRoutes {
     try {
       return deadLetters.replay(tenant, id, queue, partition);
     } catch (NotMovedException e) {
-      Answer.send(ctx, 500, failed(id, e.getMessage()).put("dlqRowRemoved", false));
+      int status = PushOutcome.QUEUE_PAUSED.equals(e.getMessage()) ? 409 : 500;
+      Answer.send(ctx, status, failed(id, e.getMessage()).put("dlqRowRemoved", false));
       return null;
     } catch (EngineUnavailableException e) {
       if (!e.inDoubt()) {

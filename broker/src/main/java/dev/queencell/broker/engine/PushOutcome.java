@@ -23,6 +23,9 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, St
   /** The item may or may not have been written. */
   public static final String IN_DOUBT = "its commit is in doubt";
 
+  /** Pushes to its queue are paused. */
+  public static final String QUEUE_PAUSED = "queue is paused";
+
   /** Its queue holds as many messages as it may. */
   public static final String QUEUE_FULL = "queue is full";
 

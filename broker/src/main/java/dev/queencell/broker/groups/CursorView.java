@@ -22,4 +22,5 @@ public record CursorView(
     long completed,
     long lag,
     long lagSeconds,
-    Instant oldestAt) {}
+    Instant oldestAt,
+    Delivery delivery) {}

@@ -12,11 +12,14 @@ final class GroupDocuments {
   /** A group that is further behind than this is said to lag. */
   private static final long LAGGING_SECONDS = 300;
 
+  /** A group without a sign of life for so long is said to have no consumer. */
+  private static final long ABSENT_SECONDS = 30;
+
   private static final double SECONDS_PER_HOUR = 3600.0;
 
   private GroupDocuments() {}
 
-  static ArrayNode list(List<GroupView> groups) {
+  static ArrayNode list(List<GroupView> groups, boolean cellPaused) {
     var array = Json.mapper().createArrayNode();
     for (var group : groups) {
       var entry = array.addObject().put("name", group.name());
@@ -34,8 +37,55 @@ final class GroupDocuments {
           .put("subscriptionTimestamp", time(group.subscribedFrom()))
           .put("subscriptionCreatedAt", group.mode() == null ? null : time(group.createdAt()))
           .put("conflation", group.conflation());
+      standing(entry, group, cellPaused);
     }
     return array;
+  }
+
+  /** Why the group stands still, if it does, and the facts behind the reason. */
+  private static void standing(ObjectNode entry, GroupView group, boolean cellPaused) {
+    var pausedBy = cellPaused ? "cell" : group.paused() ? "queue" : null;
+    entry
+        .put("reason", pausedBy == null ? reason(group) : "paused")
+        .put("pausedBy", pausedBy)
+        .put("waitingConsumers", group.consumers().waiting())
+        .put("lastPopAt", time(group.consumers().lastPopAt()))
+        .put("lastAckAt", time(group.consumers().lastAckAt()))
+        .put("leasedPartitions", group.leased());
+    if (group.head() == null) {
+      entry.putNull("head");
+    } else {
+      delivery(entry.putObject("head"), group.head());
+    }
+  }
+
+  private static String reason(GroupView group) {
+    var head = group.head();
+    if (head == null) {
+      return "caught_up";
+    }
+    var delivery = head.delivery();
+    if (delivery.leaseExpiresAt() != null || delivery.retryAt() != null) {
+      return delivery.isRepeated() ? "retrying" : "leased";
+    }
+    if (delivery.gathering()
+        || (head.oldestAt() != null && head.oldestAt().isAfter(group.consumers().now()))) {
+      return "delayed";
+    }
+    if (group.consumers().idleSeconds(Instant.EPOCH) >= ABSENT_SECONDS) {
+      return "no_consumer";
+    }
+    return delivery.isRepeated() ? "retrying" : "consuming";
+  }
+
+  private static ObjectNode delivery(ObjectNode row, CursorView position) {
+    var delivery = position.delivery();
+    return row.put("partition", position.partition())
+        .put("dueAt", time(position.oldestAt()))
+        .put("leaseExpiresAt", time(delivery.leaseExpiresAt()))
+        .put("attempts", delivery.attempts())
+        .put("failures", delivery.failures())
+        .put("retryAt", time(delivery.retryAt()));
   }
 
   private static String state(GroupView group) {
@@ -74,9 +124,7 @@ final class GroupDocuments {
               : document.putObject(position.queue()).put("conflation", position.conflation());
       var partitions =
           queue.get("partitions") instanceof ArrayNode known ? known : queue.putArray("partitions");
-      partitions
-          .addObject()
-          .put("partition", position.partition())
+      delivery(partitions.addObject(), position)
           .put("workerId", worker(position))
           .putNull("lastConsumedAt")
           .put("totalConsumed", position.completed())

@@ -10,6 +10,7 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.Utf8;
+import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
@@ -33,12 +34,15 @@ public final class GroupRoutes {
 
   private final Engine engine;
   private final Groups groups;
+  private final Maintenance maintenance;
   private final Tenancy tenancy;
   private final BodyBudget bodies;
 
-  public GroupRoutes(Engine engine, Groups groups, Tenancy tenancy, BodyBudget bodies) {
+  public GroupRoutes(
+      Engine engine, Groups groups, Maintenance maintenance, Tenancy tenancy, BodyBudget bodies) {
     this.engine = engine;
     this.groups = groups;
+    this.maintenance = maintenance;
     this.tenancy = tenancy;
     this.bodies = bodies;
   }
@@ -57,7 +61,7 @@ public final class GroupRoutes {
 
   private void list(Context ctx) throws IOException {
     var found = groups.list(tenancy.of(ctx));
-    HttpServer.json(ctx, 200, Json.bytes(GroupDocuments.list(found)));
+    HttpServer.json(ctx, 200, Json.bytes(GroupDocuments.list(found, maintenance.popPaused())));
   }
 
   private void lagging(Context ctx) throws IOException {

@@ -43,7 +43,8 @@ final class GroupTasks {
       long oldestMicros,
       long delayMicros,
       boolean delaysMessages,
-      long nowMicros) {}
+      long nowMicros,
+      Delivery delivery) {}
 
   /** A group on a queue with its positions. */
   record State(
@@ -53,6 +54,8 @@ final class GroupTasks {
       long subscribedFromMicros,
       long createdAtMicros,
       boolean conflation,
+      boolean paused,
+      Consumers consumers,
       List<Position> positions) {}
 
   /**
@@ -80,6 +83,10 @@ final class GroupTasks {
         positions.add(position(writer, cursor));
       }
     }
+    return state(writer, group, positions);
+  }
+
+  static State state(Writer writer, Group group, List<Position> positions) {
     return new State(
         group.name,
         group.queue.key.name(),
@@ -87,10 +94,12 @@ final class GroupTasks {
         group.subscribedFromMicros,
         group.createdAtMicros,
         group.conflation,
+        group.queue.options.paused().pops(),
+        Consumers.of(writer, group),
         positions);
   }
 
-  private static Position position(Writer writer, GroupCursor cursor) {
+  static Position position(Writer writer, GroupCursor cursor) {
     long wanted = cursor.nextWanted();
     var segment = cursor.hasPending() ? cursor.partition.cachedAt(wanted) : null;
     var options = cursor.partition.queue.options;
@@ -113,7 +122,8 @@ final class GroupTasks {
                 delay),
         delay,
         options.delaysMessages(),
-        writer.commit.createdAtMicros());
+        writer.commit.createdAtMicros(),
+        Delivery.of(cursor));
   }
 
   static int resubscribe(Writer writer, UUID tenant, String groupName, Instant from) {
@@ -176,15 +186,8 @@ final class GroupTasks {
 
   private static void move(Writer writer, Group group, Partition partition, long committed) {
     var cursor = partition.cursor(group);
-    if (cursor == null) {
-      cursor = partition.addCursor(group, committed);
-    } else if (cursor.lease != null) {
-      writer.delivery.leases().release(cursor);
-    }
-    writer.delivery.endRest(cursor);
-    cursor.moveTo(committed);
-    writer.commit.dirty(cursor);
-    writer.delivery.ready(cursor);
+    writer.delivery.move(
+        cursor == null ? partition.addCursor(group, committed) : cursor, committed);
   }
 
   /** Removes a group's positions; see {@code Groups.delete}. */

@@ -12,6 +12,9 @@ import java.time.Instant;
  * @param consumed messages have been handed to it and completed
  * @param mode how it subscribed; null when it only popped named partitions
  * @param subscribedFrom its messages are those since then; null without a subscription
+ * @param paused the pops of its queue are paused
+ * @param leased partitions under a lease
+ * @param head the position with the oldest message left; null when none is left
  */
 public record GroupView(
     String name,
@@ -24,4 +27,8 @@ public record GroupView(
     String mode,
     Instant subscribedFrom,
     Instant createdAt,
-    boolean conflation) {}
+    boolean conflation,
+    boolean paused,
+    Consumers consumers,
+    int leased,
+    CursorView head) {}

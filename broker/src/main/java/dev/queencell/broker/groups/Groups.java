@@ -82,7 +82,7 @@ public final class Groups {
     return calls.onWriter(tenant, writer -> GroupTasks.states(writer, tenant, group));
   }
 
-  private static GroupView view(State state, Map<Position, Long> times) {
+  static GroupView view(State state, Map<Position, Long> times) {
     long lag = 0;
     long lagSeconds = 0;
     int lagging = 0;
@@ -93,6 +93,11 @@ public final class Groups {
       lagSeconds = Math.max(lagSeconds, lagSeconds(position, times));
       consumed |= position.delivered() && position.committed() >= 0;
     }
+    var head =
+        state.positions().stream()
+            .filter(position -> position.lag() > 0)
+            .min(
+                Comparator.comparingLong(position -> times.getOrDefault(position, Long.MAX_VALUE)));
     boolean subscribed = state.mode() != null;
     return new GroupView(
         state.name(),
@@ -105,7 +110,11 @@ public final class Groups {
         state.mode(),
         subscribed ? instant(state.subscribedFromMicros()) : null,
         instant(state.createdAtMicros()),
-        state.conflation());
+        state.conflation(),
+        state.paused(),
+        state.consumers(),
+        (int) state.positions().stream().filter(position -> position.leaseId() != null).count(),
+        head.map(position -> cursorView(state, position, times)).orElse(null));
   }
 
   private List<CursorView> cursorViews(List<State> states) {
@@ -113,22 +122,26 @@ public final class Groups {
     var views = new ArrayList<CursorView>();
     for (var state : states) {
       for (var position : state.positions()) {
-        var oldest = times.get(position);
-        views.add(
-            new CursorView(
-                state.name(),
-                state.queue(),
-                state.conflation(),
-                position.partitionName(),
-                position.partitionId(),
-                position.leaseId(),
-                position.committed() + 1,
-                position.lag(),
-                lagSeconds(position, times),
-                oldest == null ? null : instant(oldest)));
+        views.add(cursorView(state, position, times));
       }
     }
     return views;
+  }
+
+  private static CursorView cursorView(State state, Position position, Map<Position, Long> times) {
+    var oldest = times.get(position);
+    return new CursorView(
+        state.name(),
+        state.queue(),
+        state.conflation(),
+        position.partitionName(),
+        position.partitionId(),
+        position.leaseId(),
+        position.committed() + 1,
+        position.lag(),
+        lagSeconds(position, times),
+        oldest == null ? null : instant(oldest),
+        position.delivery());
   }
 
   private static long lagSeconds(Position position, Map<Position, Long> times) {
@@ -141,7 +154,7 @@ public final class Groups {
   }
 
   /** When the oldest message left of each position was, or is, due. */
-  private Map<Position, Long> oldestTimes(List<State> states) {
+  Map<Position, Long> oldestTimes(List<State> states) {
     var times = new HashMap<Position, Long>();
     for (var state : states) {
       // A partition has one position per group, so that its number names the position.

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.history.Analytics.QueueNow;
 import dev.queencell.broker.history.HistoryReader.Interval;
+import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
@@ -124,6 +125,7 @@ final class StatusDocuments {
 
   static ObjectNode queueRow(QueueView queue) {
     var row = identity(queue).put("partitions", queue.partitionCount());
+    row.set("paused", OptionsDocument.paused(queue.options()));
     row.set(
         "messages",
         stats(queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));

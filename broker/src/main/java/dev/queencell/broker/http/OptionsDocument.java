@@ -21,7 +21,14 @@ public final class OptionsDocument {
     if (o.relaxesLeases()) {
       document.put("leaseDurability", o.leaseDurability());
     }
+    if (!o.paused().equals(QueueOptions.Paused.NOTHING)) {
+      document.set("paused", paused(o));
+    }
     return document;
+  }
+
+  public static ObjectNode paused(QueueOptions o) {
+    return Json.object().put("pops", o.paused().pops()).put("pushes", o.paused().pushes());
   }
 
   private static ObjectNode contractOptions(QueueOptions o) {

@@ -35,6 +35,7 @@ public final class QueueDocuments {
     var array = document.putArray("queues");
     for (var queue : queues) {
       var entry = identity(queue).put("partitions", queue.partitionCount());
+      entry.set("paused", OptionsDocument.paused(queue.options()));
       array.add(storage(entry, queue));
       entry
           .putObject("messages")

@@ -7,6 +7,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.QueueInPath;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.writer.QueuePurge;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import io.javalin.config.RoutesConfig;
@@ -18,10 +19,12 @@ public final class QueueRoutes {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
 
   private final Engine engine;
+  private final QueuePurge purge;
   private final Tenancy tenancy;
 
-  public QueueRoutes(Engine engine, Tenancy tenancy) {
+  public QueueRoutes(Engine engine, QueuePurge purge, Tenancy tenancy) {
     this.engine = engine;
+    this.purge = purge;
     this.tenancy = tenancy;
   }
 
@@ -32,6 +35,7 @@ public final class QueueRoutes {
     // Older versions let the empty name in.
     routes.delete("/api/v1/resources/queues/", ctx -> delete(ctx, ""));
     routes.get(ONE + "/depth", this::depth);
+    routes.delete(ONE + "/messages", this::purge);
   }
 
   private void list(Context ctx) throws IOException {
@@ -59,6 +63,41 @@ public final class QueueRoutes {
       answer.put("message", "Queue not found, nothing was deleted");
     }
     Answer.send(ctx, 200, answer);
+  }
+
+  private void purge(Context ctx) throws IOException {
+    var tenant = tenancy.of(ctx);
+    var queue = QueueInPath.of(ctx, engine, tenant);
+    var query = Query.of(ctx);
+    // An empty name, as from an unset variable, must not mean all partitions.
+    var partition = query.textOrEmpty("partition");
+    // Clients leave slashes unencoded, so the same path deletes a queue of this name.
+    var namesake = queue + "/messages";
+    if (partition == null
+        && !query.flag("purge")
+        && engine.queue(tenant, namesake, null).isPresent()) {
+      if (engine.queue(tenant, queue, null).isPresent()) {
+        throw new HttpProblem(
+            409,
+            "add ?purge=true to purge '%s', or write %%2Fmessages to delete '%s'"
+                .formatted(queue, namesake),
+            "ambiguous_path");
+      }
+      delete(ctx, namesake);
+      return;
+    }
+    long deleted =
+        purge
+            .purge(tenant, queue, partition)
+            .orElseThrow(
+                () ->
+                    partition == null
+                        ? notFound()
+                        : new HttpProblem(404, "Partition not found", null));
+    Answer.send(
+        ctx,
+        200,
+        Json.object().put("deleted", deleted).put("queue", queue).put("partition", partition));
   }
 
   private QueueView find(Context ctx, String group) {

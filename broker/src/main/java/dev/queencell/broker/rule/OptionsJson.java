@@ -22,6 +22,8 @@ public final class OptionsJson {
   /** What is known of a queue, and no option. */
   private static final String DELAYS = "delaysMessages";
 
+  private static final String PAUSED = "paused";
+
   /** Options that do more where a queue has asked for them: what says so. */
   private static final Map<String, String> ASKED_FOR =
       Map.of(
@@ -55,7 +57,7 @@ public final class OptionsJson {
     for (Map.Entry<String, JsonNode> entry : defaults.properties()) {
       var name = entry.getKey();
       var value = changes.get(name);
-      if (value == null || ASKED_FOR.containsValue(name)) {
+      if (value == null || ASKED_FOR.containsValue(name) || name.equals(PAUSED)) {
         continue;
       }
       if (ASKED_FOR.containsKey(name)) {
@@ -63,11 +65,36 @@ public final class OptionsJson {
       }
       result.set(name, value.isNull() ? entry.getValue() : checked(name, value, entry.getValue()));
     }
+    result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.put(DELAYS, current != null && current.delaysMessages());
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
     check(options);
     Undeliverable.check(options, changes);
     return options;
+  }
+
+  /**
+   * The pauses after a configure call. A pause that the call does not name stays in both modes: an
+   * application that sets its options at every start must not end an operator's pause.
+   */
+  private static ObjectNode paused(QueueOptions current, JsonNode change) {
+    ObjectNode paused =
+        Json.mapper()
+            .valueToTree(
+                current == null || change.isNull()
+                    ? QueueOptions.Paused.NOTHING
+                    : current.paused());
+    if (change.isNull() || change.isMissingNode()) {
+      return paused;
+    }
+    if (change instanceof ObjectNode halves
+        && halves
+            .propertyStream()
+            .allMatch(half -> paused.has(half.getKey()) && half.getValue().isBoolean())) {
+      return paused.setAll(halves);
+    }
+    throw new OptionRefusedException(
+        "options.paused must be null or an object like {\"pops\":true,\"pushes\":false}");
   }
 
   /** The same options of a queue that has got a message with a delay of its own. */

@@ -7,11 +7,13 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -283,6 +285,11 @@ public final class Pushes implements AutoCloseable {
   /** What is spooled; nothing without a spool. */
   public Spool.Status status() {
     return spool == null ? new Spool.Status(0, 0, 0, 0, false) : spool.status();
+  }
+
+  /** The spool's directory; empty without a spool. */
+  public Optional<Path> spoolDirectory() {
+    return Optional.ofNullable(spool).map(open -> open.config.directory());
   }
 
   /** Spools nothing any more: producers are told to go elsewhere instead. */

@@ -35,7 +35,7 @@ public final class Spool implements AutoCloseable {
   private static final int BATCH_BYTES_MAX = 8 * 1024 * 1024;
   private static final long CLOSE_MS = 3_000;
 
-  private final SpoolConfig config;
+  final SpoolConfig config;
   private final PayloadCipher cipher;
   private final FailedRecords failed;
   private final SpoolDirectory directory;

@@ -14,6 +14,7 @@ package dev.queencell.broker.store;
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param backPressure a full queue answers a push with 429
  * @param leaseDurability {@link #LEASES_STRICT} or {@link #LEASES_RELAXED}
+ * @param paused the queue's pauses
  */
 public record QueueOptions(
     int leaseTime,
@@ -41,7 +42,18 @@ public record QueueOptions(
     String retryLimitCounts,
     boolean delaysMessages,
     boolean backPressure,
-    String leaseDurability) {
+    String leaseDurability,
+    Paused paused) {
+
+  /**
+   * The pauses of one queue.
+   *
+   * @param pops nothing is delivered; waiting pops stay waiting
+   * @param pushes new messages are refused
+   */
+  public record Paused(boolean pops, boolean pushes) {
+    public static final Paused NOTHING = new Paused(false, false);
+  }
 
   /** Only {@code failed} acknowledgements count towards {@code retryLimit}. */
   public static final String COUNTS_FAILURES = "failures";
@@ -91,7 +103,8 @@ public record QueueOptions(
         "",
         false,
         false,
-        LEASES_STRICT);
+        LEASES_STRICT,
+        Paused.NOTHING);
   }
 
   /** How old a message may be to be delivered, in seconds; 0 for any age. */

@@ -16,6 +16,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.JvmAllocation;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -26,8 +27,12 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import tools.jackson.databind.node.ObjectNode;
@@ -45,6 +50,7 @@ public final class MetricsPages {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
   private final QueueSeries series;
+  private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
 
   /** As of the last page: a broker that can't tell now repeats itself, counters never go back. */
   private volatile EngineStats stats =
@@ -126,9 +132,17 @@ public final class MetricsPages {
     return database;
   }
 
-  /** The Prometheus text page. */
-  byte[] prometheus() {
+  /**
+   * Lets a subject register series; the function's result brings them up to date before a scrape.
+   */
+  public void add(Function<MeterRegistry, Runnable> subject) {
+    beforeScrape.add(subject.apply(registry));
+  }
+
+  /** The Prometheus text page; one at a time, since a refresh replaces series. */
+  synchronized byte[] prometheus() {
     refresh();
+    beforeScrape.forEach(Runnable::run);
     return registry.scrape().getBytes(StandardCharsets.UTF_8);
   }
 
@@ -190,6 +204,14 @@ public final class MetricsPages {
         "queen.db.pool.active",
         "Sessions in use",
         () -> metering.sessions().open() - metering.sessions().idle());
+    pushes
+        .spoolDirectory()
+        .map(Path::toFile)
+        .ifPresent(
+            disk -> {
+              gauge("queencell.disk.free.bytes", "Free on the spool's disk", disk::getUsableSpace);
+              gauge("queencell.disk.size.bytes", "Size of the spool's disk", disk::getTotalSpace);
+            });
     gauge("queen.file.buffer.pending", "Pushes spooled", () -> pushes.status().pendingRecords());
     gauge(
         "queen.file.buffer.failed",

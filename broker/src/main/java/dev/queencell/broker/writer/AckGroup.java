@@ -287,6 +287,7 @@ final class AckGroup {
     cursor.committed = decision.committed();
     cursor.retries = decision.retries();
     cursor.unanswered = 0;
+    cursor.group.lastAckMicros = writer.commit.createdAtMicros();
     if (decision.batchCompleted()) {
       cursor.attempts = 0;
     }

@@ -41,6 +41,11 @@ public final class Group {
   /** Where its cursors belong is being read; nothing is delivered to it meanwhile. */
   public boolean seeding;
 
+  /** When a pop last came or ended, and when an acknowledgement last came; 0: not in this term. */
+  public long lastPopMicros;
+
+  public long lastAckMicros;
+
   /** How often that began in this term: a read that comes late must not pass for the newest. */
   int seedings;
 

@@ -104,7 +104,24 @@ public final class GroupCursor {
 
   /** Nothing can be taken from it now, whatever it has. */
   boolean isHeld() {
-    return lease != null || fetching || rest != null || gone || group.seeding;
+    return lease != null
+        || fetching
+        || rest != null
+        || gone
+        || group.seeding
+        || group.queue.options.paused().pops();
+  }
+
+  /** How long the partition still rests after a failure; 0 when it does not. */
+  public long untilRetryNanos(long nanoTime) {
+    return rest == null || rest.why() != CursorRest.Why.RETRY
+        ? 0
+        : Math.max(0, rest.timer().atNanos - nanoTime);
+  }
+
+  /** Whether the partition waits for more messages, by {@code windowBuffer}. */
+  public boolean isGathering() {
+    return rest != null && rest.why() == CursorRest.Why.WINDOW;
   }
 
   /** Where the next delivery begins. */

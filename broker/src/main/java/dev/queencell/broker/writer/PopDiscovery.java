@@ -92,6 +92,15 @@ public final class PopDiscovery {
     return waiting.containsKey(tenant);
   }
 
+  /** How many discovery pops wait for a group. */
+  public int waitingFor(Group group) {
+    int count = 0;
+    for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Map.of()).keySet()) {
+      count += group.name.equals(pop.request.group()) && group.queue.matches(pop.request) ? 1 : 0;
+    }
+    return count;
+  }
+
   /** Gives a pop that waits here another end. */
   void rearm(PopWork pop, Timers.Timer end) {
     var pops = waiting.get(pop.tenant);
@@ -187,6 +196,7 @@ public final class PopDiscovery {
       if (queue.matches(pop.request)) {
         var group = match.directory.group(queue, pop.request.group());
         GroupStart.register(match, group, pop.request);
+        group.lastPopMicros = match.commit.createdAtMicros();
         pop.asks(group);
         fetching |= group.fetching > 0;
         if (!group.ready.isEmpty()) {

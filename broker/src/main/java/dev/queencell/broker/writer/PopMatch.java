@@ -87,6 +87,7 @@ public final class PopMatch {
       pop.asks(group);
       pop.group = group;
       group.park(pop);
+      group.lastPopMicros = commit.createdAtMicros();
       touched.add(group);
       if (request.waitMs() > 0) {
         pop.timer = timer(pop);
@@ -137,6 +138,7 @@ public final class PopMatch {
       return;
     }
     if (pop.group.unpark(pop)) {
+      pop.group.lastPopMicros = commit.createdAtMicros();
       counters.parked.decrement();
     }
     if (pop.timer != null) {
@@ -209,6 +211,17 @@ public final class PopMatch {
       cursor.rest.timer().cancel();
       cursor.rest = null;
     }
+  }
+
+  /** Places a cursor anew; its lease and its rest end. */
+  public void move(GroupCursor cursor, long committed) {
+    if (cursor.lease != null) {
+      leases.release(cursor);
+    }
+    endRest(cursor);
+    cursor.moveTo(committed);
+    commit.dirty(cursor);
+    ready(cursor);
   }
 
   /** Has a partition rest whose delivery has failed, if its queue asks for that. */

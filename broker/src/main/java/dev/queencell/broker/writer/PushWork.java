@@ -176,6 +176,9 @@ final class PushWork extends WriterWork {
           "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept));
     }
     // What was promised before, with its id, is owed a place.
+    if (item.id() == null && partition.queue.options.paused().pushes()) {
+      return PushOutcome.failed(item.transactionId(), PushOutcome.QUEUE_PAUSED);
+    }
     if (item.id() == null && !partition.queue.size.hasRoom()) {
       return PushOutcome.failed(
           item.transactionId(),

@@ -142,6 +142,9 @@ public final class ReplayWork extends WriterWork {
   }
 
   private static String obstacle(Writer writer, Queue destination) {
+    if (destination.options.paused().pushes()) {
+      return "pushes to the destination queue are paused";
+    }
     return destination.size.hasRoom()
         ? writer.commit.sealing.refusal(destination.options)
         : "the destination queue is full (maxSize)";

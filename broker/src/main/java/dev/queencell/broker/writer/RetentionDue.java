@@ -250,7 +250,11 @@ public final class RetentionDue {
     var dead = new ArrayList<Dead>();
     for (var partition : partitions) {
       if (directory.isThere(partition)) {
-        var known = heads.getOrDefault(partition.id, List.of());
+        // A purge may have passed the segments since they were read.
+        var known =
+            heads.getOrDefault(partition.id, List.of()).stream()
+                .filter(head -> head.end() > partition.firstOffset)
+                .toList();
         boolean moved = expire(partition, known, now);
         if (partition.sweepDue) {
           dead.add(new Dead(partition, start(partition)));
@@ -314,6 +318,17 @@ public final class RetentionDue {
       delivery.ready(cursor);
     }
     return true;
+  }
+
+  /** Gives up all segments of a partition that has no open one. */
+  void purge(Partition partition) {
+    partition.firstOffset = partition.nextOffset;
+    partition.segmentCount = 0;
+    partition.retainedBytes = 0;
+    partition.sweepDue = true;
+    partition.uncacheBelow(partition.firstOffset);
+    commit.contentsChanged(partition);
+    watchAnew(partition);
   }
 
   /** The dead rows of partitions have been deleted. */

@@ -17,7 +17,7 @@ final class Timers {
 
   /** An entry; cancelling lets go of what it holds at once, its place in the heap goes later. */
   final class Timer {
-    private final long atNanos;
+    final long atNanos;
     private Runnable action;
 
     private Timer(long atNanos, Runnable action) {

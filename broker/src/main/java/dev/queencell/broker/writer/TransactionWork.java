@@ -126,6 +126,9 @@ final class TransactionWork extends WriterWork {
     for (var push : pushes.values()) {
       var queue = writer.directory.find(tenant, push.item().queue());
       var problem = queue == null ? null : writer.commit.sealing.refusal(queue.options);
+      if (queue != null && queue.options.paused().pushes()) {
+        problem = PushOutcome.QUEUE_PAUSED;
+      }
       if (problem != null) {
         outcome = Outcome.refused(Reason.DB_ERROR, problem);
         return Step.REFUSED;

@@ -2,12 +2,11 @@ package dev.queencell.broker.deadletters;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.cell.process.Ports;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
-import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -52,7 +51,7 @@ class ReplayCrashIT {
   @TempDir Path spools;
 
   @Test
-  void theStandbyFinishesTheJobAndEveryLetterIsDeliveredOnceMore() throws IOException {
+  void theStandbyFinishesTheJobAndEveryLetterIsDeliveredOnceMore() {
     try (var owner = startBroker()) {
       broker = owner.awaitReady();
       try (var standby = startBroker()) {
@@ -160,11 +159,8 @@ class ReplayCrashIT {
             http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join().body());
   }
 
-  private JavaProcess startBroker() throws IOException {
-    String port;
-    try (var socket = new ServerSocket(0)) {
-      port = Integer.toString(socket.getLocalPort());
-    }
+  private JavaProcess startBroker() {
+    var port = Integer.toString(Ports.free());
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", port)
         .env("FILE_BUFFER_DIR", spools.resolve(port).toString())

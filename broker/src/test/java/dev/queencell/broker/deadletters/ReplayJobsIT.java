@@ -138,6 +138,18 @@ class ReplayJobsIT {
   }
 
   @Test
+  void aJobWaitsWhilePushesToItsQueueArePaused() {
+    bury(client, "e", "a");
+    client.configure("q", "{\"paused\":{\"pushes\":true}}");
+    var letter = client.get("/api/v1/dlq").json().at("/messages/0/id").stringValue();
+    assertEquals(409, client.post("/api/v1/dlq/" + letter + "/replay", Json.object()).status());
+    var job = start(order());
+    Await.until("the job says why it waits", () -> client.get(job).body().contains("are paused"));
+    client.configure("q", "{\"paused\":null}");
+    assertEquals("done 1 0 0", progress(ended(job)));
+  }
+
+  @Test
   void aLetterWhoseIdTheDestinationHasIsKept() {
     bury(client, "e", "a", "b");
     client.push(

@@ -28,6 +28,7 @@ final class NamedPaths {
           new Template("GET", "consumer-groups/", ""),
           new Template("GET", "resources/queues/", "/depth"),
           new Template("GET", "resources/queues/", ""),
+          new Template("DELETE", "resources/queues/", "/messages"),
           new Template("DELETE", "resources/queues/", ""),
           new Template("GET", "status/queues/", ""),
           new Template("POST", "messages/", "/", "/retry"),

@@ -54,6 +54,7 @@ public final class RouteClassifier {
       POST     /api/v1/partitions/changed                               CONSUME_OTHER
       POST     /api/v1/configure                                        CONFIGURE
       DELETE   /api/v1/resources/queues/*                               QUEUE_DELETE
+      DELETE   /api/v1/resources/queues/*/messages                      QUEUE_ADMIN_OTHER
       GET,HEAD /api/v1/resources/queues                                 READ
       GET,HEAD /api/v1/resources/queues/*                               READ
       GET,HEAD /api/v1/resources/queues/*/depth                         READ

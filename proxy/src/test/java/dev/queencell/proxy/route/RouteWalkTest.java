@@ -62,6 +62,7 @@ class RouteWalkTest {
       QUEUE_ADMIN POST   /api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}/seek
       QUEUE_ADMIN DELETE /api/v1/messages/{partitionId}/{transactionId}
       QUEUE_ADMIN POST   /api/v1/messages/{partitionId}/{transactionId}/retry
+      QUEUE_ADMIN DELETE /api/v1/resources/queues/{queue}/messages
       QUEUE_ADMIN DELETE /api/v1/dlq
       QUEUE_ADMIN POST   /api/v1/dlq/{id}/replay
       QUEUE_ADMIN POST   /api/v1/dlq/replay

@@ -1,0 +1,103 @@
+package dev.queencell.broker.browse;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.json.Utf8;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.BitSet;
+import tools.jackson.core.JacksonException;
+
+/**
+ * The search of one request for a text in payloads, within a budget of bytes and time. A payload
+ * fits when its JSON has the text as it was sent, or when one of its strings has it without the
+ * escapes. Used by one thread.
+ */
+final class PayloadSearch {
+  private static final int TEXT_BYTES_MAX = 256;
+  private static final long READ_BYTES_MAX = 64L * 1024 * 1024;
+  private static final long NANOS_MAX = 5_000_000_000L;
+
+  private final String text;
+  private final PayloadCipher cipher;
+  private final long beginNanos = System.nanoTime();
+  private long readBytes;
+
+  /** The segment that was searched last, and its messages that fit. */
+  private BrowseReader.Head searched;
+
+  private final BitSet fitting = new BitSet();
+
+  /**
+   * Begins a search.
+   *
+   * @param text null: every payload fits, and none is read
+   */
+  PayloadSearch(String text, PayloadCipher cipher) {
+    if (text != null && Utf8.encodedLength(text) > TEXT_BYTES_MAX) {
+      throw HttpProblem.badRequest(
+          "bad query: contains takes at most %d UTF-8 bytes".formatted(TEXT_BYTES_MAX));
+    }
+    this.text = text;
+    this.cipher = cipher;
+  }
+
+  /** Whether no further segment may be searched. */
+  boolean isSpent() {
+    return text != null
+        && (readBytes >= READ_BYTES_MAX || System.nanoTime() - beginNanos >= NANOS_MAX);
+  }
+
+  /** Whether a message fits; the first question about a segment reads the segment. */
+  boolean fits(Connection session, BrowseReader.Head head, long offset) throws SQLException {
+    if (text != null && !head.equals(searched)) {
+      search(session, head);
+    }
+    return text == null || fitting.get((int) (offset - head.base()));
+  }
+
+  private void search(Connection session, BrowseReader.Head head) throws SQLException {
+    searched = head;
+    fitting.clear();
+    var found =
+        new SegmentReader(session)
+            .forward(
+                SegmentReader.Source.of(head.partitionId()),
+                head.base(),
+                head.end(),
+                1,
+                Long.MAX_VALUE);
+    // Retention may have taken it since.
+    if (!found.isEmpty() && found.getFirst().base() == head.base()) {
+      readBytes += found.getFirst().frames().length;
+      var frame = new Frames.Reader(found.getFirst().frames());
+      for (int i = 0; frame.next(); i++) {
+        fitting.set(i, isIn(frame.payload()));
+      }
+    }
+  }
+
+  private boolean isIn(Slice stored) {
+    var opened = cipher.open(stored.array(), stored.offset(), stored.length());
+    var json = (opened == null ? stored : Slice.of(opened)).text();
+    return json.contains(text) || (json.indexOf('\\') >= 0 && isInAString(json));
+  }
+
+  private boolean isInAString(String json) {
+    try (var parser = Json.mapper().createParser(json)) {
+      while (parser.nextToken() != null) {
+        if (parser.getString().contains(text)) {
+          return true;
+        }
+      }
+      return false;
+    } catch (JacksonException e) {
+      // The payload is deeper or longer than the parser takes; it has been searched as it was sent.
+      return false;
+    }
+  }
+}

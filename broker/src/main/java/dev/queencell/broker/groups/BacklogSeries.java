@@ -1,0 +1,129 @@
+package dev.queencell.broker.groups;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The series of consumer groups on the Prometheus page. A scrape starts a measurement and waits a
+ * moment for it, so the page also comes while the database hangs. After a measurement the series
+ * rest for many times its duration: no rate of scrapes keeps the writer busy. Thread-safe.
+ */
+public final class BacklogSeries {
+  private static final Logger LOG = LoggerFactory.getLogger(BacklogSeries.class);
+  private static final Duration WAIT = Duration.ofMillis(100);
+  private static final long REST_FACTOR = 50;
+  private static final long REST_NANOS_MIN = 5_000_000_000L;
+  private static final long REST_NANOS_MAX = 60_000_000_000L;
+
+  private final WriterCalls calls;
+  private final Maintenance maintenance;
+  private final MultiGauge backlog;
+  private final MultiGauge age;
+  private final MultiGauge idle;
+  private final MultiGauge paused;
+  private final AtomicBoolean measuring = new AtomicBoolean();
+  private volatile long nextNanos = System.nanoTime();
+  private volatile List<Sample> samples = List.of();
+
+  /** The term that was measured last, and its first measurement; guarded by {@link #measuring}. */
+  private long epoch = -1;
+
+  private Instant watchedSince;
+
+  /** A backlog; without a group it is that of an unread queue, or of all others. */
+  private record Sample(Tags tags, long messages, GroupView group, long idleSeconds) {}
+
+  public BacklogSeries(MeterRegistry registry, WriterCalls calls, Maintenance maintenance) {
+    this.calls = calls;
+    this.maintenance = maintenance;
+    backlog = gauge(registry, "backlog.messages", "Messages that a group has not completed");
+    age = gauge(registry, "oldest.age.seconds", "How long the oldest of them has been due");
+    idle = gauge(registry, "idle.seconds", "Since a consumer waited, popped or acknowledged");
+    paused = gauge(registry, "paused", "1 while the pops of the queue or the cell are paused");
+  }
+
+  private static MultiGauge gauge(MeterRegistry registry, String name, String text) {
+    return MultiGauge.builder("queencell.group." + name).description(text).register(registry);
+  }
+
+  /** Brings the series up to date; a broker that does not own the database has none. */
+  public void refresh() {
+    var term = calls.termNow();
+    if (term == null) {
+      samples = List.of();
+    } else if (System.nanoTime() - nextNanos >= 0 && measuring.compareAndSet(false, true)) {
+      try {
+        var _ = Thread.ofVirtual().name("backlogs").start(() -> measure(term)).join(WAIT);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    var all = samples;
+    var groups = all.stream().filter(sample -> sample.group() != null).toList();
+    show(backlog, all, Sample::messages);
+    show(age, groups, sample -> sample.group().lagSeconds());
+    show(idle, groups, Sample::idleSeconds);
+    show(paused, groups, sample -> sample.group().paused() || maintenance.popPaused() ? 1 : 0);
+  }
+
+  private static void show(MultiGauge gauge, List<Sample> samples, ToLongFunction<Sample> value) {
+    gauge.register(
+        samples.stream()
+            .map(sample -> MultiGauge.Row.of(sample.tags(), value.applyAsLong(sample)))
+            .toList(),
+        true);
+  }
+
+  private void measure(Term term) {
+    long begin = System.nanoTime();
+    try {
+      if (term.epoch != epoch) {
+        epoch = term.epoch;
+        watchedSince = Instant.now();
+      }
+      var backlogs = WriterCalls.joined(term.ask(null, Backlogs::of));
+      var measured = new ArrayList<Sample>();
+      backlogs.largest().forEach(one -> measured.add(sample(one)));
+      if (backlogs.others() > 0) {
+        measured.add(new Sample(tags("other", "other", "other"), backlogs.others(), null, 0));
+      }
+      samples = measured;
+    } catch (EngineUnavailableException | IllegalStateException e) {
+      LOG.debug("backlogs can't be measured now: {}", e.getMessage());
+      samples = List.of();
+    } finally {
+      long end = System.nanoTime();
+      nextNanos = end + Math.clamp(REST_FACTOR * (end - begin), REST_NANOS_MIN, REST_NANOS_MAX);
+      measuring.set(false);
+    }
+  }
+
+  private Sample sample(Backlogs.Backlog one) {
+    var state = one.state();
+    var tags =
+        tags(
+            one.queue().tenant().toString(), one.queue().name(), state == null ? "" : state.name());
+    if (state == null) {
+      return new Sample(tags, one.messages(), null, 0);
+    }
+    var group = Groups.view(state, new Groups(calls).oldestTimes(List.of(state)));
+    return new Sample(tags, one.messages(), group, state.consumers().idleSeconds(watchedSince));
+  }
+
+  private static Tags tags(String tenant, String queue, String group) {
+    return Tags.of("tenant", tenant, "queue", queue, "group", group);
+  }
+}

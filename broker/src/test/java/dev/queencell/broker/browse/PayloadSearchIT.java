@@ -1,0 +1,94 @@
+package dev.queencell.broker.browse;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.WireClient;
+import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** {@code contains=} over HTTP. */
+@Timeout(120)
+class PayloadSearchIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+
+  private final WireNeighbour neighbour =
+      WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
+  private final WireClient client = new WireClient(api, UUID.randomUUID());
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    api.close();
+  }
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    neighbour.check(api);
+  }
+
+  @Test
+  void aSearchWorksWithPagesAndOtherFilters() {
+    client.push("q", "p", "red 1", "green", "red 2", "Red");
+    client.push("q", "p", "red 3");
+    client.pop("q", "batch=1&autoAck=true");
+    assertEquals(List.of("red 3", "red 2", "red 1"), found("red"));
+    assertEquals(List.of("red 2"), found("red&offset=1&limit=1"));
+    assertEquals(List.of("red 1"), found("red&status=completed"));
+    assertEquals(List.of(), found("neighbour"));
+  }
+
+  @Test
+  void aTextIsFoundAsItWasSentAndWithoutItsEscapes() {
+    push("escaped", "{\"city\":\"M\\u00fcnchen\",\"n\":7}");
+    push("plain", "\"München\"");
+    assertEquals(List.of("plain", "escaped"), found("M%C3%BCnchen"));
+    assertEquals(List.of("escaped"), found("%22n%22:7"));
+  }
+
+  @Test
+  void aSearchEndsAtItsBoundsAndSaysSo() {
+    client.push("q", "p", "needle");
+    for (int i = 0; i < 70; i++) {
+      push("hay " + i, "\"" + "x".repeat(1_000_000) + "\"");
+    }
+    var page = client.get("/api/v1/messages?contains=needle").json();
+    assertEquals(0, page.get("messages").size());
+    assertFalse(page.get("complete").booleanValue());
+    assertEquals(400, client.get("/api/v1/messages?contains=" + "x".repeat(257)).status());
+  }
+
+  private void push(String id, String payload) {
+    var body =
+        "{\"items\":[{\"queue\":\"q\",\"transactionId\":\"%s\",\"payload\":%s}]}"
+            .formatted(id, payload);
+    assertEquals(201, api.postAs(client.tenant(), "/api/v1/push", body).status());
+  }
+
+  private List<String> found(String query) {
+    var page = client.get("/api/v1/messages?contains=" + query).json();
+    assertTrue(page.get("complete").booleanValue());
+    return page.findValuesAsString("transactionId");
+  }
+}
