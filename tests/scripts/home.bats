@@ -10,7 +10,7 @@ setup() { open_folder; }
   run kit_shell 'cd /; resolve_home "srv/./x//y/"; echo "$QUEENCELL_HOME"; unset QUEENCELL_HOME; resolve_home; echo "$QUEENCELL_HOME"'
   exits 0
   [[ ${lines[0]} == /srv/x/y ]]
-  [[ ${lines[1]} == "$ROOT/.cell" ]]
+  [[ ${lines[1]} == "$(kit_shell default_home)" ]]
 }
 
 @test "the environment names the home and an option wins over it" {

@@ -12,7 +12,7 @@ find_account() {
     ACCOUNT=$(id -un) ACCOUNT_UID=$EUID ACCOUNT_GID=$(id -g)
     return 0
   fi
-  if ! command -v setpriv >/dev/null; then die "setpriv is missing; install util-linux"; fi
+  need_programs setpriv getent
   ACCOUNT=${QUEENCELL_USER:-$ACCOUNT_DEFAULT}
   if ! getent passwd "$ACCOUNT" >/dev/null; then make_account; fi
   entry=$(getent passwd "$ACCOUNT")

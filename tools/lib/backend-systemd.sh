@@ -58,7 +58,7 @@ systemd_usable() {
 # systemd_apply_caps: the caps of the one slice, at once, also while it is in use.
 systemd_apply_caps() {
   local quota='' memory=infinity out
-  if [[ $QUEENCELL_CELL_CPUS != 0 ]]; then quota=$(awk -v n="$QUEENCELL_CELL_CPUS" 'BEGIN {printf "%d%%", n * 100 + 0.5}'); fi
+  if [[ $QUEENCELL_CELL_CPUS != 0 ]]; then quota=$((($(thousandths "$QUEENCELL_CELL_CPUS") + 5) / 10))%; fi
   if [[ $QUEENCELL_CELL_MEM != 0 ]]; then memory=$(cell_mem_bytes); fi
   # On success systemctl may still warn, for example about drop-ins that it wrote itself.
   out=$(sd start "$(systemd_slice)" 2>&1 && sd set-property --runtime "$(systemd_slice)" \

@@ -11,13 +11,28 @@ CELL_MEM_MIN=1
 CELL_CPUS_MAX=1024
 CELL_MEM_MAX=4096
 
+# thousandths NUMBER: of a plain decimal number, since Bash computes with whole numbers.
+thousandths() {
+  local fraction=000
+  if [[ $1 == *.* ]]; then fraction=${1#*.}000; fi
+  printf '%d' "$((10#${1%.*}${fraction:0:3}))"
+}
+
 # number_in VALUE MIN MAX: whether it is 0 or a plain decimal number within the limits.
 number_in() {
-  [[ $1 =~ ^[0-9]{1,6}(\.[0-9]{1,3})?$ ]] && awk -v v="$1" -v lo="$2" -v hi="$3" 'BEGIN {exit !(v == 0 || (v >= lo && v <= hi))}'
+  local value
+  if [[ ! $1 =~ ^[0-9]{1,6}(\.[0-9]{1,3})?$ ]]; then return 1; fi
+  value=$(thousandths "$1")
+  ((value == 0 || (value >= $(thousandths "$2") && value <= $(thousandths "$3"))))
 }
 
 # plain_number VALUE: the one way to write it (1.50 and 01.5 become 1.5), so that texts compare.
-plain_number() { awk -v v="$1" 'BEGIN {s = sprintf("%.3f", v); sub(/\.?0+$/, "", s); print s}'; }
+plain_number() {
+  local text
+  printf -v text '%.3f' "$1"
+  while [[ $text == *.*0 ]]; do text=${text%0}; done
+  printf '%s\n' "${text%.}"
+}
 
 check_cell_cpus() {
   if ! number_in "$1" "$CELL_CPUS_MIN" "$CELL_CPUS_MAX"; then wrong_use "--cell-cpus is '$1'; it takes a number of CPUs from $CELL_CPUS_MIN to $CELL_CPUS_MAX, fractions allowed, or 0 for no cap"; fi
@@ -27,13 +42,22 @@ check_cell_mem() {
   if ! number_in "$1" "$CELL_MEM_MIN" "$CELL_MEM_MAX"; then wrong_use "--cell-mem is '$1'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"; fi
 }
 
-machine_mem_gib() { awk '/^MemTotal:/ {printf "%.2f", $2 / 1048576}' /proc/meminfo; }
-cell_mem_bytes() { awk -v g="$QUEENCELL_CELL_MEM" 'BEGIN {printf "%.0f", g * 1073741824}'; }
+machine_mem_gib() {
+  local kib
+  read -r _ kib _ </proc/meminfo
+  printf '%.2f' "$((kib * 1000 / 1048576))e-3"
+}
+
+cell_mem_bytes() { printf '%d' "$((($(thousandths "$QUEENCELL_CELL_MEM") * 1073741824 + 500) / 1000))"; }
 
 # default_cpus and default_mem: what a cell gets when nobody says; less on a smaller machine.
-default_cpus() { awk -v n="$(nproc)" -v d="$CELL_CPUS_DEFAULT" 'BEGIN {print n < d ? n : d}'; }
+default_cpus() { printf '%d\n' "$(($(nproc) < CELL_CPUS_DEFAULT ? $(nproc) : CELL_CPUS_DEFAULT))"; }
 default_mem() {
-  awk -v g="$(machine_mem_gib)" -v d="$CELL_MEM_DEFAULT" -v lo="$CELL_MEM_MIN" 'BEGIN {m = int(g * 1.5) / 2; if (m > d) m = d; if (m < lo) m = lo; print m}'
+  # Three quarters of the machine, in halves of a GiB.
+  local halves=$(($(thousandths "$(machine_mem_gib)") * 3 / 2000))
+  if ((halves > 2 * CELL_MEM_DEFAULT)); then halves=$((2 * CELL_MEM_DEFAULT)); fi
+  if ((halves < 2 * CELL_MEM_MIN)); then halves=$((2 * CELL_MEM_MIN)); fi
+  plain_number "$((halves * 5))e-1"
 }
 
 # offer_cap: has systemd take the cap where it can and may; else `cell.jar prepare` tries control groups.
@@ -43,7 +67,8 @@ offer_cap() {
     if systemd_usable; then
       QUEENCELL_CAP=systemd
       systemd_apply_caps
-      QUEENCELL_CGROUP=$(sd show --property=ControlGroup --value "$(systemd_slice)" | sed 's:^/::')
+      QUEENCELL_CGROUP=$(sd show --property=ControlGroup --value "$(systemd_slice)")
+      QUEENCELL_CGROUP=${QUEENCELL_CGROUP#/}
     elif [[ $QUEENCELL_CAP_WANTED == systemd ]]; then
       die "--cap systemd can't be used here: $CAP_WHY"
     fi

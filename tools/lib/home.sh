@@ -16,10 +16,35 @@
 HOME_REFUSED_CHARACTERS=$'[][:cntrl:]\'"`$%:;|&<>*?!\\{}[]'
 HOME_PATH_MAX=200
 
-# resolve_home [DIR]: sets QUEENCELL_HOME to an absolute path; DIR, else the environment, else .cell
-# beside the scripts, so that a call from any folder means the same cell.
+# default_home: .cell beside the scripts. Where no cell can live there, a folder among the system's or the
+# user's state, one for each copy of the scripts.
+default_home() {
+  local folder=${HOME:-}/.local/state/queencell name=default
+  if ((EUID == 0)); then folder=/var/lib/queencell; fi
+  if [[ $QUEENCELL_ROOT != /usr/lib/queencell ]]; then
+    name=$(cksum <<<"$QUEENCELL_ROOT") name=cell-${name%% *}
+    if [[ -e $QUEENCELL_ROOT/.cell/cell.env ]] || { [[ ! -e $folder/$name/cell.env ]] && can_hold_a_home "$QUEENCELL_ROOT"; }; then
+      folder=$QUEENCELL_ROOT name=.cell
+    fi
+  fi
+  printf '%s/%s' "$folder" "$name"
+}
+
+# can_hold_a_home DIR: a Windows drive in WSL (v9fs) keeps no file modes, which PostgreSQL insists on. Root's
+# services run as another user, who must pass every folder on the way.
+can_hold_a_home() {
+  local way=$1
+  if [[ ! -w $1 || $1 =~ $HOME_REFUSED_CHARACTERS || $(stat -f -c %T -- "$1") == v9fs ]]; then return 1; fi
+  while ((EUID == 0)) && [[ -n $way ]]; do
+    if [[ $(stat -c %A -- "$way") != *[xt] ]]; then return 1; fi
+    way=${way%/*}
+  done
+}
+
+# resolve_home [DIR]: sets QUEENCELL_HOME to an absolute path; DIR, else the environment, else the default
+# home, so that a call from any folder means the same cell.
 resolve_home() {
-  local dir=${1:-${QUEENCELL_HOME:-$QUEENCELL_ROOT/.cell}}
+  local dir=${1:-${QUEENCELL_HOME:-$(default_home)}}
   if [[ $dir != /* ]]; then dir=$PWD/$dir; fi
   while [[ $dir == *//* ]]; do dir=${dir//\/\//\/}; done
   while [[ $dir == */./* ]]; do dir=${dir//\/.\//\/}; done
@@ -34,17 +59,26 @@ resolve_home() {
   QUEENCELL_HOME=$dir
 }
 
-# Homes of older kits may have a value over several lines: what Java said on its own before an answer.
-CELL_ENV_JOINED=":line; /^QUEENCELL_[A-Z_]*='[^']*\$/ {N; s/\\n/ /; b line;}"
-# They may also have a bare apostrophe in a path.
-CELL_ENV_QUOTED="/^QUEENCELL_\\(PG_BIN\\|JDK\\)='.*'\$/ {s/'[\\]''/'/g; s/'/'\\\\''/2g; s/[\\]''\$//;}"
+# mend_cell_env < TEXT: homes of older kits may have a value over several lines (what Java said on its own
+# before an answer), and a bare apostrophe in a path.
+mend_cell_env() {
+  local line more value open="^QUEENCELL_[A-Z_]*='[^']*\$" path="^(QUEENCELL_(PG_BIN|JDK))='(.*)'\$" apostrophe="'\\''"
+  while IFS= read -r line || [[ -n $line ]]; do
+    while [[ $line =~ $open ]] && IFS= read -r more; do line+=" $more"; done
+    if [[ $line =~ $path ]]; then
+      value=${BASH_REMATCH[3]//"$apostrophe"/\'} value=${value//\'/"$apostrophe"}
+      line="${BASH_REMATCH[1]}='$value'"
+    fi
+    printf '%s\n' "$line"
+  done
+}
 
 # load_cell_env: takes what the home remembers; returns 1 when there is no cell here.
 # The file is read, not sourced: one that someone else could write never runs as code.
 load_cell_env() {
   local file=$QUEENCELL_HOME/cell.env home=$QUEENCELL_HOME i
   if [[ ! -f $file ]]; then return 1; fi
-  read_settings "$file" "$CELL_ENV_JOINED; $CELL_ENV_QUOTED"
+  read_settings "$file" mend_cell_env
   for i in "${!SETTING_NAMES[@]}"; do
     if [[ ${SETTING_NAMES[i]} =~ ^QUEENCELL_[A-Z0-9_]+$ ]]; then printf -v "${SETTING_NAMES[i]}" '%s' "${SETTING_VALUES[i]}"; fi
   done
@@ -69,7 +103,7 @@ need_running_cell() {
 running_point() {
   local pid=''
   { read -r pid _ <"$QUEENCELL_HOME/run/point.lock"; } 2>/dev/null || true
-  if [[ $pid =~ ^[0-9]+$ ]] && grep -qsF runpt.sh "/proc/$pid/cmdline"; then printf '%s' "$pid"; fi
+  if [[ $pid =~ ^[0-9]+$ && $(tr '\0' ' ' 2>/dev/null <"/proc/$pid/cmdline") == *runpt.sh* ]]; then printf '%s' "$pid"; fi
 }
 
 refuse_during_point() {
@@ -91,13 +125,18 @@ write_file() {
   fi
 }
 
-free_space_mb() { (cd -- "$1" && df -Pk .) | awk 'NR == 2 {printf "%d", $4 / 1024}'; }
+free_space_mb() {
+  local kib
+  read -r _ _ _ kib _ <<<"$(cd -- "$1" && df -Pk . | tail -n 1)"
+  printf '%d' "$((kib / 1024))"
+}
+
 free_space_text() { printf '%s MiB free there' "$(free_space_mb "$1")"; }
 
 # lock_home: one command at a time changes a cell. The lock is held on descriptor 9 until exit;
 # everything that outlives this command must be started with that descriptor closed.
 lock_home() {
-  if ! command -v flock >/dev/null; then die "flock is missing; install util-linux"; fi
+  need_programs flock
   exec 9>>"$QUEENCELL_HOME/.lock" || die "can't write in $QUEENCELL_HOME; is it yours?"
   if ! flock -n 9; then
     die "another command is changing this cell (process $(tr -d '\n' <"$QUEENCELL_HOME/.lock" || true)); wait for it or choose another --home"

@@ -14,7 +14,11 @@ CELL_JVM=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto)
 STATUS_OPTIONS=()
 if ((PATIENCE > 1)); then STATUS_OPTIONS=(--answer-seconds "$((5 * PATIENCE))"); fi
 
-jar_path() { printf '%s/%s/target/%s.jar' "$QUEENCELL_ROOT" "$1" "$1"; }
+jar_path() {
+  if is_package; then printf '%s/lib/%s.jar' "$QUEENCELL_ROOT" "$1"; else printf '%s/%s/target/%s.jar' "$QUEENCELL_ROOT" "$1" "$1"; fi
+}
+
+same_file() { [[ -f $1 && -f $2 && $(cksum <"$1") == "$(cksum <"$2")" ]]; }
 
 # cell_jar SUBCOMMAND…: the part of the kit that computes.
 cell_jar() { QUEENCELL_USER=${ACCOUNT:-${QUEENCELL_USER:-}} "$JAVA" "${CELL_JVM[@]}" -jar "$(cell_jar_path)" "$@"; }
@@ -76,6 +80,8 @@ stale_jar() {
 # need_jars: builds them where --build or their age asks for it.
 need_jars() {
   local reason
+  if is_package; then return 0; fi
+  need_programs find
   reason=$(stale_jar)
   if [[ -n ${OPT_BUILD:-} ]]; then
     build_jars
@@ -92,7 +98,7 @@ need_jars() {
 
 build_jars() {
   local log=$QUEENCELL_HOME/log/build.log modules jdk errors
-  if ! command -v mvn >/dev/null; then die "${1:+$1 and }Maven is missing; install it (package maven) or build the jars elsewhere"; fi
+  if ! command -v mvn >/dev/null; then die "${1:+$1 and }Maven is missing; install it with: $(install_command mvn)"; fi
   jdk=$(find_jdk javac && printf '%s' "$QUEENCELL_JDK")
   # Two homes may come up at once from one source tree.
   exec 8<"$QUEENCELL_ROOT/pom.xml"
@@ -101,8 +107,9 @@ build_jars() {
     STEP_NOTE='built by another command meanwhile'
   else
     modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
+    tell_progress maven_progress "$log"
     # Tests, and the checks of form and style, are for those who change the code.
-    if ! (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$jdk" mvn -B -q -T2 -Dmaven.test.skip=true -Dspotless.check.skip=true -Djavac.checks=-proc:none -pl "$modules" -am package) >"$log" 2>&1 </dev/null 8<&- 9>&-; then
+    if ! (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$jdk" mvn -B -T2 -Dmaven.test.skip=true -Dspotless.check.skip=true -Djavac.checks=-proc:none -pl "$modules" -am package) >"$log" 2>&1 </dev/null 8<&- 9>&-; then
       errors=$(awk '/^\[ERROR\] *[^ ]/ {sub(/ -> \[Help [0-9]+\]/, ""); print substr($0, 9, 800); if (++n == 5) exit}' "$log")
       if [[ -n $errors ]]; then die "the build failed:"$'\n  | '"${errors//$'\n'/$'\n  | '}" "$(quoted less "$log")"; fi
       die_with_log 'the build failed' "$log" "$(quoted mvn -f "$QUEENCELL_ROOT/pom.xml" -DskipTests package)"
@@ -117,15 +124,49 @@ build_jars() {
   exec 8<&-
 }
 
+# install_runtime: a package's runtime runs from the home, like the jars. The services' user may be unable to
+# reach the package, and the next release replaces the package while the cell runs.
+install_runtime() {
+  local to said
+  to=$(home_runtime)
+  if [[ -n ${OPT_BUILD:-} ]]; then die '--build needs the sources, and this is a package'; fi
+  if [[ ! -d $to ]]; then
+    said=$("$QUEENCELL_ROOT/runtime/bin/java" -version 2>&1) ||
+      die "$(<"$QUEENCELL_ROOT/RELEASE") needs glibc and its own kind of processor, and does not run on this $(uname -m): ${said%%$'\n'*}"
+    rm -rf -- "$to.draft"
+    cp -R --reflink=auto -- "$QUEENCELL_ROOT/runtime" "$to.draft" || die "can't copy it into $QUEENCELL_HOME/lib ($(free_space_text "$QUEENCELL_HOME"))"
+    chmod -R a+rX -- "$to.draft"
+    sync -f -- "$to.draft"
+    mv -- "$to.draft" "$to"
+  fi
+  find_jdk
+  STEP_NOTE=$(<"$QUEENCELL_ROOT/RELEASE")
+  # PostgreSQL goes there too: the user may have no folder of his own for caches.
+  if ((EUID != 0)) && [[ -z ${QUEENCELL_CACHE:-}${XDG_CACHE_HOME:-} ]]; then export QUEENCELL_CACHE=$QUEENCELL_HOME/lib; fi
+  if lacks_cxx; then export LD_LIBRARY_PATH=$to/cxx; fi
+}
+
+# lacks_cxx: whether PostgreSQL must take the C++ library from the package.
+lacks_cxx() {
+  local file
+  for file in {/usr,}/lib{,64,/"$HOSTTYPE"-linux-gnu}/libstdc++.so.6; do
+    if [[ -e $file ]]; then return 1; fi
+  done
+  [[ -d $QUEENCELL_JDK/cxx ]]
+}
+
 # install_jars: copies what differs; a running process keeps the file that it has open.
 install_jars() {
   local module from to changed=0
   for module in "${JAR_INSTALLED[@]}"; do
     from=$(jar_path "$module") to=$QUEENCELL_HOME/lib/$module.jar
-    if cmp -s -- "$from" "$to"; then continue; fi
+    if same_file "$from" "$to"; then continue; fi
     install_file "$from" "$to"
     rm -f -- "${to%.jar}.aot"
     changed=$((changed + 1))
+  done
+  for from in "$QUEENCELL_HOME"/lib/runtime-*; do
+    if [[ -d $from && $from != "$QUEENCELL_JDK" ]]; then rm -rf -- "$from" "$QUEENCELL_HOME"/lib/*.aot; fi
   done
   for module in supervise backoff; do install_file "$QUEENCELL_ROOT/tools/lib/$module.sh" "$QUEENCELL_HOME/lib/$module.sh"; done
   STEP_NOTE="$changed of ${#JAR_INSTALLED[@]} jars copied"
@@ -142,6 +183,6 @@ install_file() {
 newer_jars() {
   local module
   for module in "${JAR_INSTALLED[@]}"; do
-    if [[ -f $(jar_path "$module") ]] && ! cmp -s -- "$(jar_path "$module")" "$QUEENCELL_HOME/lib/$module.jar"; then printf '%s ' "$module"; fi
+    if [[ -f $(jar_path "$module") ]] && ! same_file "$(jar_path "$module")" "$QUEENCELL_HOME/lib/$module.jar"; then printf '%s ' "$module"; fi
   done
 }

@@ -3,6 +3,12 @@
 
 JDK_RELEASE_MIN=25
 
+# is_package: whether these scripts came with jars and a runtime instead of sources.
+is_package() { [[ -f ${QUEENCELL_ROOT:-.}/runtime/id ]]; }
+
+# home_runtime: where the home keeps its copy of this package's runtime.
+home_runtime() { printf '%s/lib/runtime-%s' "${QUEENCELL_HOME:-/nonexistent}" "$(<"$QUEENCELL_ROOT/runtime/id")"; }
+
 # jdk_release DIR: the feature release of the JDK in DIR, from its release file (no process is
 # started); nothing when there is none.
 jdk_release() {
@@ -19,6 +25,10 @@ jdk_release() {
 # jdk_places: where JDKs are, most wanted first, one a line.
 jdk_places() {
   local java
+  if is_package; then
+    printf '%s\n' "$(home_runtime)" "$QUEENCELL_ROOT/runtime"
+    return 0
+  fi
   if [[ -n ${JAVA_HOME:-} ]]; then printf '%s\n' "$JAVA_HOME"; fi
   if java=$(command -v java); then
     java=$(readlink -f -- "$java")
@@ -39,7 +49,7 @@ jdk_places() {
 # a cell a runtime is enough; who builds asks for javac.
 find_jdk() {
   local place release found='' program=${1:-java}
-  local -a places
+  local -a places missing=(javac)
   mapfile -t places < <(jdk_places)
   for place in "${places[@]}"; do
     release=$(jdk_release "$place")
@@ -51,5 +61,8 @@ find_jdk() {
     if ((release >= JDK_RELEASE_MIN)); then release="$place, a runtime without the compiler $program"; fi
     if [[ "$found," != *" $release,"* ]]; then found+="${found:+,} $release"; fi
   done
-  die "no JDK of release $JDK_RELEASE_MIN or newer${found:+ (found only$found)}; install one (package openjdk-$JDK_RELEASE_MIN-jdk-headless or temurin-$JDK_RELEASE_MIN-jdk) or set JAVA_HOME to it"
+  if ! command -v mvn >/dev/null; then missing+=(mvn); fi
+  die "no JDK of release $JDK_RELEASE_MIN or newer${found:+ (found only$found)}; install one or set JAVA_HOME to it
+  install with: $(install_command "${missing[@]}")
+  where the system has no such package (Debian 12), unpack a JDK $JDK_RELEASE_MIN from https://adoptium.net into /opt"
 }

@@ -303,6 +303,7 @@ measure() {
   local run_id=$1 tries=0
   shift
   while :; do
+    tell_progress loader_progress "$POINT_LOG"
     CHILD_IS_POINT=true
     child "$QUEENCELL_ROOT/runpt.sh" --home "$QUEENCELL_HOME" "$OUT" "$run_id" -- "$@"
     CHILD_IS_POINT=false

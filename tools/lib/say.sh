@@ -14,14 +14,24 @@ PATIENCE_MAX=100
 # The step that is running, for the failure text; empty between steps.
 SAY_STEP=''
 
+for part in needs progress; do
+  # shellcheck source=/dev/null # each is checked on its own
+  source "${BASH_SOURCE[0]%/*}/$part.sh"
+done
+
 say() { printf '%s\n' "$*"; }
-note() { printf '%s: %s\n' "$SAY_AS" "$*" >&2; }
+
+note() {
+  if [[ -t 2 && -n $SAY_STEP ]]; then printf '\r\033[K' >&2; fi
+  printf '%s: %s\n' "$SAY_AS" "$*" >&2
+}
 
 # What a subshell ends with after it has said why, so that its parent adds nothing.
 SAID_IN_SUBSHELL=99
 
 # die CAUSE [COMMAND TO LOOK FURTHER]
 die() {
+  end_progress
   if [[ -t 2 && -n $SAY_STEP ]]; then printf '\r\033[K' >&2; fi
   printf '%s: %s%s\n' "$SAY_AS" "${SAY_STEP:+$SAY_STEP: }" "$1" >&2
   if [[ -n ${2:-} ]]; then printf '  look further: %s\n' "$2" >&2; fi
@@ -64,9 +74,11 @@ step() {
   local started title=$1
   shift
   SAY_STEP=$title STEP_NOTE=''
-  started=$(now_ms)
+  started=$(now_ms) STEP_BEGAN_MS=$started
   if [[ -t 1 ]]; then printf '         … %s' "$title"; fi
+  tell_progress
   "$@"
+  end_progress
   if [[ -t 1 ]]; then printf '\r\033[K'; fi
   printf '%8s  %s%s\n' "$(seconds_text $(($(now_ms) - started)))" "$title" "${STEP_NOTE:+: $STEP_NOTE}"
   SAY_STEP=''

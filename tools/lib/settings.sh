@@ -3,8 +3,8 @@
 # `=`, quotes, comments, a byte order mark and Windows' line ends. A line that can't be read as it was
 # meant is refused by its number. Nothing in a file is ever run or expanded. Sourced after say.sh.
 
-# read_settings FILE [SED-SCRIPT]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
-# from what the script makes of the file.
+# read_settings FILE [FILTER]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
+# from what the filter makes of the file.
 read_settings() {
   local line name value number=0
   SETTING_NAMES=() SETTING_VALUES=() SETTING_LINES=()
@@ -19,7 +19,7 @@ read_settings() {
     name=${BASH_REMATCH[2]}
     read_value "${BASH_REMATCH[3]}" "$name" || die "$1 line $number: the value of $name $VALUE_PROBLEM"
     SETTING_NAMES+=("$name") SETTING_VALUES+=("$value") SETTING_LINES+=("$number")
-  done < <(tr -d '\0' <"$1" | sed -e "${2:-}")
+  done < <(tr -d '\0' <"$1" | "${2:-cat}")
 }
 
 # read_value TEXT NAME: sets value to what stands behind the `=`; returns 1 and sets VALUE_PROBLEM when

@@ -38,6 +38,7 @@ build_unit() {
   case $name in
     pg | statepg)
       UNIT_ARGV=("$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$name")
+      if lacks_cxx; then UNIT_ENV+=("LD_LIBRARY_PATH=$QUEENCELL_JDK/cxx"); fi
       # Fast shutdown, then immediate.
       UNIT_STOP_STEPS="INT:$((20 * PATIENCE)) QUIT:$((5 * PATIENCE)) KILL:5"
       # The children are the postmaster's to end.

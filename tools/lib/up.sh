@@ -19,6 +19,12 @@ CELL_ENV_KEYS=(
 )
 
 cmd_up() {
+  ensure_up
+  say ''
+  show_status
+}
+
+ensure_up() {
   check_up_options
   resolve_home "$OPT_HOME"
   make_home_folder
@@ -30,8 +36,12 @@ cmd_up() {
   exec {UP_STDERR}>&2
   trap 'exit 130' INT TERM
   trap 'undo_failed_up' EXIT
-  step 'find a JDK' find_jdk
-  step 'build the jars' need_jars
+  if is_package; then
+    step 'take the Java runtime of the package' install_runtime
+  else
+    step 'find a JDK' find_jdk
+    step 'build the jars' need_jars
+  fi
   step 'find the services'\'' user' find_account
   QUEENCELL_SERVICE_USER=$ACCOUNT
   own_home
@@ -44,8 +54,6 @@ cmd_up() {
     bring_up
   fi
   trap - EXIT INT TERM
-  say ''
-  show_status
 }
 
 check_up_options() {
@@ -69,9 +77,10 @@ refuse_foreign_home() {
   local one
   if [[ -e $QUEENCELL_HOME/cell.env || -e $QUEENCELL_HOME/.lock ]]; then return 0; fi
   for one in "${PURGED[@]}"; do
+    if is_unused "$QUEENCELL_HOME/$one"; then continue; fi
     # Settings may be there before the first `up`.
     if [[ $one == conf && -z $(find "$QUEENCELL_HOME/conf" -type f ! -name '*.local.env*' 2>/dev/null) ]]; then continue; fi
-    if ! is_unused "$QUEENCELL_HOME/$one"; then die "$QUEENCELL_HOME is no cell's home and has a '$one' already, which a cell would take for its own; choose another --home"; fi
+    die "$QUEENCELL_HOME is no cell's home and has a '$one' already, which a cell would take for its own; choose another --home"
   done
 }
 
@@ -156,7 +165,7 @@ check_room() {
     die "$free MiB are free where $QUEENCELL_HOME is; a cell needs $DISK_FREE_MIN_MB MiB" "$(quoted df -h "$QUEENCELL_HOME")"
   fi
   STEP_NOTE="$QUEENCELL_PORT_PG $QUEENCELL_PORT_STATEPG $QUEENCELL_PORT_STATE $QUEENCELL_PORT_BROKER $QUEENCELL_PORT_PROXY $QUEENCELL_PORT_PROXY_ADMIN, $((free / 1024)) GiB free"
-  if awk -v c="$QUEENCELL_CELL_MEM" -v m="$(machine_mem_gib)" 'BEGIN {exit !(c > m)}'; then
+  if (($(thousandths "$QUEENCELL_CELL_MEM") > $(thousandths "$(machine_mem_gib)"))); then
     note "--cell-mem $QUEENCELL_CELL_MEM is more than this machine's $(machine_mem_gib) GiB; that cap can't bite"
   fi
 }
@@ -265,6 +274,7 @@ undo_failed_up() {
   trap - EXIT INT TERM
   if ((status == 0)); then return 0; fi
   set +e
+  end_progress
   SAY_STEP=''
   break_off_training
   if [[ -n $PREPARE_PID ]]; then wait_until "$UNIT_READY_DEADLINE_MS" is_gone "$PREPARE_PID"; fi
