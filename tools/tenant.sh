@@ -16,6 +16,8 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   plan CLUSTER CODE                 move a cluster to another plan
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's own;
                                     --clear drops all overrides first
+  override CLUSTER FEATURE=on|off|plan …
+                                    grant or withhold kv, timers, ephemeral, streams, traces
   grace | suspend | resume SLUG     a tenant's status: no pushes, nothing, everything
   block | unblock CLUSTER           pushes of one cluster
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -29,12 +30,13 @@ public final class BrokerNamespace implements AutoCloseable {
   static final String QUEUES = "/api/v1/resources/queues";
   private static final String GROUPS = "/api/v1/consumer-groups";
 
-  /** What one call deletes of groups; the next one does the rest. */
+  /** What one call deletes of groups or ephemeral queues; the next one does the rest. */
   private static final int GROUPS_MAX = 1_000;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(20);
   private static final int OK = 200;
+  private static final int NOT_FOUND = 404;
 
   private final List<String> brokerUrls;
 
@@ -111,6 +113,42 @@ public final class BrokerNamespace implements AutoCloseable {
     return !names.isEmpty();
   }
 
+  /**
+   * Deletes some of the key-value state, timers and stream queries.
+   *
+   * @return true when nothing of them is left
+   */
+  public boolean deleteState() throws IOException, InterruptedException {
+    return ofFamily("DELETE", "/api/v1/system/state")
+        .map(answer -> answer.path("complete").asBoolean(false))
+        .orElse(true);
+  }
+
+  /**
+   * Deletes ephemeral queues with their declarations.
+   *
+   * @return false when there were none
+   */
+  public boolean deleteEphemeralQueues() throws IOException, InterruptedException {
+    var names =
+        ofFamily("GET", "/api/v1/ephemeral/queues")
+            .map(answer -> answer.findValuesAsString("queue"))
+            .orElse(List.of());
+    for (var name : names.subList(0, Math.min(names.size(), GROUPS_MAX))) {
+      delete("/api/v1/ephemeral/queue", name);
+    }
+    return !names.isEmpty();
+  }
+
+  /** Empty where an older broker lacks the family, and so keeps nothing of it. */
+  private Optional<JsonNode> ofFamily(String method, String path)
+      throws IOException, InterruptedException {
+    var answer = call(method, path, null, Integer.MAX_VALUE);
+    return answer.status() == NOT_FOUND
+        ? Optional.empty()
+        : Optional.of(Json.readObjectOrEmpty(ok(method, path, answer)));
+  }
+
   private void delete(String path, String name) throws IOException, InterruptedException {
     // Dots would be read as a way through the path.
     var encoded =
@@ -174,7 +212,10 @@ public final class BrokerNamespace implements AutoCloseable {
 
   /** The body of an answer that says 200. */
   private byte[] ok(String method, String path) throws IOException, InterruptedException {
-    var answer = call(method, path, null, Integer.MAX_VALUE);
+    return ok(method, path, call(method, path, null, Integer.MAX_VALUE));
+  }
+
+  private static byte[] ok(String method, String path, Answer answer) throws IOException {
     if (answer.status() != OK) {
       throw new IOException(
           "the broker answered %d to %s of %s"

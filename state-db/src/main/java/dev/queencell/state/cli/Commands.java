@@ -110,7 +110,8 @@ final class Commands {
             "max_partitions_per_queue",
             "max_payload_bytes",
             "max_retained_bytes",
-            "monthly_msgs_quota"));
+            "monthly_msgs_quota",
+            "features"));
   }
 
   @Command
@@ -146,12 +147,15 @@ final class Commands {
   private void put(ObjectNode overrides, String limit, String value) {
     switch (value) {
       case "plan" -> overrides.remove(limit);
+      case "on", "off" -> overrides.put(limit, value.equals("on"));
       case "unlimited", "null" -> overrides.putNull(limit);
       default -> {
         try {
           overrides.put(limit, Long.parseLong(value));
         } catch (NumberFormatException e) {
-          throw wrongUse("%s=%s takes a number, 'unlimited' or 'plan'".formatted(limit, value));
+          throw wrongUse(
+              "%s=%s takes a number, 'unlimited' or 'plan'; a feature takes 'on' or 'off'"
+                  .formatted(limit, value));
         }
       }
     }

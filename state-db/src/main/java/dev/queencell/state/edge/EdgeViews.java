@@ -5,6 +5,7 @@ import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.EffectiveStatus;
+import dev.queencell.state.policy.Features;
 import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.StorageQuota;
 import dev.queencell.state.store.Database;
@@ -99,6 +100,7 @@ public final class EdgeViews {
                 true, limits.get(Limit.MAX_RETAINED_BYTES), row.get("storage_bytes").longValue());
     var quota = limits.get(Limit.MONTHLY_MSGS_QUOTA);
     boolean monthly = quota != null && row.get("month_msgs").longValue() >= quota;
+    row.set("features", Features.effective(row.get("features"), row.get("overrides")));
     var view =
         row.retain(
             "id", "slug", "tenant_id", "broker_tenant_uuid", "plan_code", "cell", "features");

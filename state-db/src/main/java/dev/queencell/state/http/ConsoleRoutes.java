@@ -11,6 +11,7 @@ import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.edge.EdgeViews;
+import dev.queencell.state.policy.Features;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.usage.UsageReport;
 import io.javalin.config.RoutesConfig;
@@ -31,8 +32,6 @@ import tools.jackson.databind.node.ObjectNode;
 final class ConsoleRoutes {
   private static final String PREFIX = FrontRoutes.PREFIX + "/api/console";
   private static final int HOURS_DEFAULT = 24;
-  private static final List<String> FEATURES =
-      List.of("streams", "traces", "kv", "timers", "ephemeral");
 
   /** What a call found out about itself. */
   private record Visit(Sessions.Acting acting, ObjectNode cluster) {
@@ -103,7 +102,7 @@ final class ConsoleRoutes {
         .set("max_retained_bytes", limits.get("max_retained_bytes"));
     answer.set("limits", limits);
     var features = answer.putObject("features");
-    for (var feature : FEATURES) {
+    for (var feature : Features.NAMES) {
       features.put(feature, cluster.at("/features/" + feature).asBoolean(false));
     }
     return answer;

@@ -3,12 +3,15 @@ package dev.queencell.state.http;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.policy.Features;
 import dev.queencell.state.policy.Limit;
 import io.javalin.http.Context;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Limits that a caller sets for one cluster: each is known, and a whole number or null. */
+/**
+ * The overrides of one cluster: known limits as whole numbers or null, features as true or false.
+ */
 final class LimitOverrides {
   private LimitOverrides() {}
 
@@ -33,10 +36,21 @@ final class LimitOverrides {
    */
   static ObjectNode check(String prefix, ObjectNode overrides) {
     for (var entry : overrides.properties()) {
+      if (Features.NAMES.contains(entry.getKey())) {
+        if (!entry.getValue().isBoolean()) {
+          throw Refusal.invalid(
+              prefix + entry.getKey() + " is a feature; it takes true or false (on or off)");
+        }
+        continue;
+      }
       if (!Limit.columns().contains(entry.getKey())) {
         throw Refusal.invalid(
-            "%s%s is no limit; there are %s"
-                .formatted(prefix, Fields.cut(entry.getKey()), String.join(", ", Limit.columns())));
+            "%s%s is no limit; there are %s, and the features %s"
+                .formatted(
+                    prefix,
+                    Fields.cut(entry.getKey()),
+                    String.join(", ", Limit.columns()),
+                    String.join(", ", Features.NAMES)));
       }
       if (!isLimit(entry.getValue())) {
         throw Refusal.invalid(

@@ -81,11 +81,13 @@ public final class Purger {
   private void round(Job job) {
     try (var broker =
         new BrokerNamespace(job.brokerUrls(), job.cellSecret(), job.brokerTenantUuid())) {
-      var queues = broker.queues();
+      // Timers go first: one that fires makes a queue.
+boolean stateLeft = !broker.deleteState();
+var queues = broker.queues();
       var failure = delete(job, broker, queues);
       if (failure != null) {
         failed(job, failure);
-      } else if (!queues.isEmpty() || broker.deleteGroups()) {
+      } else if (stateLeft || !queues.isEmpty() || broker.deleteGroups() || broker.deleteEphemeralQueues()) {
         again(job, Duration.ZERO, null);
       } else if (!job.settled()) {
         again(job, PAUSE_TO_SETTLE, null);

@@ -1,0 +1,26 @@
+package dev.queencell.state.policy;
+
+import java.util.List;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The families of routes that a plan grants, and that an override switches for one cluster. */
+public final class Features {
+  public static final List<String> NAMES =
+      List.of("streams", "traces", "kv", "timers", "ephemeral");
+
+  private Features() {}
+
+  /** The plan's features, with the overrides that are true or false in their place. */
+  public static ObjectNode effective(JsonNode plan, JsonNode overrides) {
+    var features =
+        plan instanceof ObjectNode flags ? flags.deepCopy() : JsonNodeFactory.instance.objectNode();
+    for (var name : NAMES) {
+      if (overrides.path(name).isBoolean()) {
+        features.set(name, overrides.get(name));
+      }
+    }
+    return features;
+  }
+}
