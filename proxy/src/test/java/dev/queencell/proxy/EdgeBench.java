@@ -1,6 +1,7 @@
 package dev.queencell.proxy;
 
 import dev.queencell.http.Settings;
+import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -20,6 +21,20 @@ final class EdgeBench implements AutoCloseable {
     this.state = TenantState.start(database);
     this.broker = new RecordingBroker(0);
     state.useBroker(broker.port());
+  }
+
+  /** Starts the real broker, with tenants. */
+  static JavaProcess realBroker(TestDatabase messages) {
+    return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
+        .env("PORT", "0")
+        .env("PG_HOST", messages.host())
+        .env("PG_PORT", Integer.toString(messages.port()))
+        .env("PG_USER", messages.user())
+        .env("PG_PASSWORD", messages.password())
+        .env("PG_DB", messages.database())
+        .env("QUEEN_TENANCY_HEADER", "true")
+        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .start();
   }
 
   /** One more proxy, which enforces limits and waits only shortly for a broker. */

@@ -75,17 +75,7 @@ class IsolationIT {
 
   @BeforeAll
   static void startCell() {
-    broker =
-        JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
-            .env("PORT", "0")
-            .env("PG_HOST", MESSAGES.host())
-            .env("PG_PORT", Integer.toString(MESSAGES.port()))
-            .env("PG_USER", MESSAGES.user())
-            .env("PG_PASSWORD", MESSAGES.password())
-            .env("PG_DB", MESSAGES.database())
-            .env("QUEEN_TENANCY_HEADER", "true")
-            .env("QUEEN_KV_TRUSTED_PROXY", "true")
-            .start();
+    broker = EdgeBench.realBroker(MESSAGES);
     bench = new EdgeBench(STATE);
     bench.state.useBroker(broker.awaitReady().getPort());
     port = bench.proxy(Map.of()).port();

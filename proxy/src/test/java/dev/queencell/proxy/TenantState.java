@@ -138,6 +138,13 @@ final class TenantState implements AutoCloseable {
     call("PUT", "/api/cp/clusters/" + tenant.clusterId() + "/overrides", json);
   }
 
+  /** Begins the purge of a tenant, or looks at it; true when it is done. */
+  boolean purge(Tenant tenant) {
+    return call("POST", "/api/cp/tenants/" + tenant.slug() + "/purge", "{}")
+        .get("done")
+        .booleanValue();
+  }
+
   /** Switches enforcement for all proxies; null leaves it to them. */
   void enforce(Boolean enforce) {
     call("PUT", "/api/cp/settings", Json.object().put("enforce", enforce).toString());

@@ -1,7 +1,9 @@
 package dev.queencell.proxy.body;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -28,7 +30,13 @@ public final class PushScan {
     /** {@code {"operations": […]}} with flat and nested pushes, and acks that don't count. */
     TRANSACTION("operations"),
     /** {@code {"push_items": […]}} of a stream's cycle. */
-    CYCLE("push_items");
+    CYCLE("push_items"),
+    /** {@code {"messages": […]}} of an ephemeral push. */
+    EPHEMERAL("messages"),
+    /** Operations on keys or locks, in any list of the body or as a bare list: no messages. */
+    KV(""),
+    /** Operations on timers, likewise: each schedule is a message. */
+    TIMERS("");
 
     private final String list;
 
@@ -50,7 +58,27 @@ public final class PushScan {
    * @param pairs the lanes, each once per run of equal ones; empty when they were not asked for
    */
   public record Found(
-      long items, int largestIndex, long largestBytes, long payloadBytes, List<Pair> pairs) {}
+      long items,
+      int largestIndex,
+      long largestBytes,
+      long payloadBytes,
+      List<Pair> pairs,
+      State state) {}
+
+  /**
+   * The operations on keys and timers in a body.
+   *
+   * @param grows true unless every operation is known to leave the tenant's data as it is, or to
+   *     shrink it
+   * @param bytes of the operations that grow it
+   */
+  public record State(boolean hasKv, boolean hasTimers, boolean grows, long bytes) {
+    static final State NONE = new State(false, false, false, 0);
+  }
+
+  private static final Set<String> KV_HARMLESS =
+      Set.of("get", "getMany", "getPrefix", "check", "delete", "renew", "release");
+  private static final Set<String> TIMERS_HARMLESS = Set.of("cancel");
 
   /** Deeper nesting is refused: a parser remembers every level. */
   public static final int DEPTH_MAX = 10_000;
@@ -71,6 +99,7 @@ public final class PushScan {
 
   private final boolean wantsPairs;
   private final List<Pair> pairs = new ArrayList<>();
+  private State state = State.NONE;
   private long items;
   private int largestIndex = -1;
   private long largestBytes = -1;
@@ -93,6 +122,8 @@ public final class PushScan {
     try (var parser = FACTORY.createParser(ObjectReadContext.empty(), body)) {
       if (parser.nextToken() == JsonToken.START_OBJECT) {
         scan.object(parser, shape);
+      } else if (parser.currentToken() == JsonToken.START_ARRAY && shape.list.isEmpty()) {
+        scan.stateOperations(parser, shape == Shape.TIMERS);
       }
     } catch (StreamConstraintsException e) {
       throw new UnreadableBodyException(
@@ -101,18 +132,30 @@ public final class PushScan {
       return null;
     }
     return new Found(
-        scan.items, scan.largestIndex, scan.largestBytes, scan.payloadBytes, scan.pairs);
+        scan.items,
+        scan.largestIndex,
+        scan.largestBytes,
+        scan.payloadBytes,
+        scan.pairs,
+        scan.state);
   }
 
   private void object(JsonParser parser, Shape shape) {
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-      boolean wanted = shape.list.equals(parser.currentName());
-      if (parser.nextToken() != JsonToken.START_ARRAY || !wanted) {
+      var name = parser.currentName();
+      boolean isList = parser.nextToken() == JsonToken.START_ARRAY;
+      if (isList && shape.list.isEmpty()) {
+        stateOperations(parser, shape == Shape.TIMERS);
+      } else if (isList
+          && shape == Shape.TRANSACTION
+          && (name.equals("kv") || name.equals("timers"))) {
+        stateOperations(parser, name.equals("timers"));
+      } else if (!isList || !shape.list.equals(name)) {
         parser.skipChildren();
       } else if (shape == Shape.TRANSACTION) {
         operations(parser);
       } else {
-        items(parser, false);
+        items(parser, shape == Shape.CYCLE);
       }
     }
   }
@@ -203,6 +246,47 @@ public final class PushScan {
     }
   }
 
+  private void stateOperations(JsonParser parser, boolean timers) {
+    while (isInList(parser.nextToken())) {
+      long start = parser.currentTokenLocation().getByteOffset();
+      boolean grows =
+          parser.currentToken() != JsonToken.START_OBJECT || stateOperation(parser, timers);
+      parser.skipChildren();
+      long bytes = grows ? parser.currentLocation().getByteOffset() - start : 0;
+      state =
+          new State(
+              state.hasKv() || !timers,
+              state.hasTimers() || timers,
+              state.grows() || grows,
+              state.bytes() + bytes);
+    }
+  }
+
+  /** True when the operation may grow the tenant's data. */
+  private boolean stateOperation(JsonParser parser, boolean timers) {
+    var names = new HashSet<String>();
+    long base64Bytes = 0;
+    String queue = null;
+    String partition = null;
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
+      var name = parser.currentName();
+      parser.nextToken();
+      switch (name) {
+        case "op" -> names.add(String.valueOf(text(parser)));
+        case "payload" -> base64Bytes = Math.max(base64Bytes, measure(parser));
+        case "queue" -> queue = text(parser);
+        case "partition" -> partition = text(parser);
+        default -> parser.skipChildren();
+      }
+    }
+    boolean grows = names.isEmpty() || !(timers ? TIMERS_HARMLESS : KV_HARMLESS).containsAll(names);
+    if (timers && grows) {
+      // Without quotes and padding. The room that a timer takes is counted as state.
+      note(Math.max(0, (base64Bytes - 4) * 3 / 4), queue, partition);
+    }
+    return grows;
+  }
+
   /** The length of the current value as it stands in the body, quotes and inner blanks included. */
   private static long measure(JsonParser parser) {
     long start = parser.currentTokenLocation().getByteOffset();
@@ -222,6 +306,10 @@ public final class PushScan {
 
   private void count(long bytes, String queue, String partition) {
     payloadBytes += bytes;
+    note(bytes, queue, partition);
+  }
+
+  private void note(long bytes, String queue, String partition) {
     if (bytes > largestBytes) {
       largestBytes = bytes;
       largestIndex = (int) items;

@@ -6,6 +6,7 @@ import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.ExhaustedException;
 import dev.queencell.proxy.body.PushScan;
+import dev.queencell.proxy.route.Feature;
 import dev.queencell.proxy.route.Route;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -17,6 +18,9 @@ import java.util.function.Supplier;
  * <p>Serves one request, one step at a time.
  */
 final class Admission {
+  /** The broker's own bound; the body becomes a tree here. */
+  private static final int FETCH_BYTES_MAX = 1024 * 1024;
+
   private final BrokerRoutes.Parts parts;
   private final LimitCheck quota;
   private final HttpExchange http;
@@ -141,15 +145,22 @@ final class Admission {
   /** The body of a route that has to be looked at, which it then was; null for all others. */
   private byte[] inspected() {
     return switch (exchange.route()) {
-      case PUSH -> push(body(), PushScan.Shape.PUSH);
+      case PUSH -> push(body());
       case EPHEMERAL_PUSH -> {
         var body = body();
         quota.takeEphemeral(exchange.pass(), body);
         yield body;
       }
-      case TRANSACTION -> push(body(), PushScan.Shape.TRANSACTION);
-      case STREAMS_CYCLE -> cycle();
-      case KV_BATCH, TIMERS_BATCH -> batch();
+      case TRANSACTION -> mixed(PushScan.Shape.TRANSACTION);
+      case STREAMS_CYCLE -> mixed(PushScan.Shape.CYCLE);
+      case KV_BATCH -> mixed(PushScan.Shape.KV);
+      case TIMERS_BATCH -> mixed(PushScan.Shape.TIMERS);
+      case KV_PUT -> {
+        var body = body();
+        addState(body.length);
+        yield body;
+      }
+      case FETCH -> fetch();
       case CONFIGURE -> {
         var body = body();
         parts.management().configure(exchange.pass(), body);
@@ -171,35 +182,60 @@ final class Admission {
     };
   }
 
-  private byte[] push(byte[] body, PushScan.Shape shape) {
-    take(quota.look(exchange.pass(), body, shape), false);
+  private byte[] push(byte[] body) {
+    take(quota.look(exchange.pass(), body, PushScan.Shape.PUSH), false);
     return body;
   }
 
-  /** A cycle that pushes nothing goes through a push block. */
-  private byte[] cycle() {
+  /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
+  private byte[] mixed(PushScan.Shape shape) {
     var body = body();
+    var found = quota.look(exchange.pass(), body, shape);
     var block = parts.gatekeeper().pushBlock(exchange.cluster());
-    if (block != null && BlockedBatches.pushes(body)) {
-      throw block;
-    }
-    return push(body, PushScan.Shape.CYCLE);
-  }
-
-  /** Looked at only while pushes are blocked. */
-  private byte[] batch() {
-    var block = parts.gatekeeper().pushBlock(exchange.cluster());
-    if (block == null) {
-      return null;
-    }
-    var body = body();
-    if (BlockedBatches.grows(exchange.route(), body)) {
-      if (exchange.route() == Route.TIMERS_BATCH) {
+    if (block != null && !passesBlock(found, shape)) {
+      if (shape == PushScan.Shape.TIMERS) {
         http.answerHeader(
             "x-queen-timers-hint", "DELETE /api/v1/timers/:queue/:timerKey cancels a timer");
       }
       throw block;
     }
+    if (found == null) {
+      // The broker might find riders or schedules where this parser found no JSON.
+      throw Refusals.invalidRequest("bad body: not valid JSON");
+    }
+    var state = found.state();
+    require(state.hasKv(), Feature.KV);
+    require(state.hasTimers(), Feature.TIMERS);
+    if (found.items() > 0) {
+      take(found, false);
+    }
+    addState(state.bytes());
+    return body;
+  }
+
+  private static boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
+    return found != null
+        && found.items() == 0
+        && !found.state().grows()
+        && (shape == PushScan.Shape.CYCLE || found.state().hasKv() || found.state().hasTimers());
+  }
+
+  private void require(boolean used, Feature feature) {
+    if (used && !exchange.cluster().features().contains(feature)) {
+      throw Refusals.featureGated(feature.wireName());
+    }
+  }
+
+  private void addState(long bytes) {
+    exchange.use().storage().addState(bytes, exchange.cluster().limits().retainedBytes());
+  }
+
+  private byte[] fetch() {
+    var body = body();
+    if (body.length > FETCH_BYTES_MAX) {
+      throw tooLarge(FETCH_BYTES_MAX);
+    }
+    exchange.fetches(PopQuery.ofFetch(body));
     return body;
   }
 

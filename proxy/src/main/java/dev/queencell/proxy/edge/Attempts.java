@@ -41,11 +41,11 @@ final class Attempts {
     this.cluster = exchange.cluster();
     this.policy = policy;
     this.exchange = exchange;
-    this.query = exchange.route().mayWait() ? PopQuery.of(exchange.rawQuery()) : PopQuery.AT_ONCE;
+    this.query = exchange.waiting();
     this.leaseId = exchange.route() == Route.POP ? LeaseIds.next() : null;
   }
 
-  /** Whether it is a pop that waits for messages. */
+  /** Whether it is a pop or a fetch that waits for messages. */
   boolean waits() {
     return query.waits();
   }
@@ -75,7 +75,7 @@ final class Attempts {
     if (inDoubt && exchange.route() == Route.PUSH) {
       return exchange.rawPath() + "?again=true";
     }
-    return again && waits()
+    return again && sharesItsWait()
         ? PopQuery.withTimeout(exchange.rawPathAndQuery(), Math.max(1, leftMs(popMs())))
         : exchange.rawPathAndQuery();
   }
@@ -98,7 +98,7 @@ final class Attempts {
   /** How long the broker may take for the next try. */
   long timeoutMs() {
     if (waits()) {
-      return (again ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
+      return (again && sharesItsWait() ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
           + policy.longPollMarginMs();
     }
     long usualMs = policy.brokerTimeoutMs();
@@ -132,7 +132,7 @@ final class Attempts {
     inDoubt |= trouble == Trouble.IN_DOUBT;
     // A broker whose database is away keeps pushes on its disk.
     boolean needsOwner = exchange.route() != Route.PUSH || trouble != Trouble.UNREACHABLE;
-    long waitMs = waits() ? popMs() : policy.brokerWaitMs();
+    long waitMs = sharesItsWait() ? popMs() : policy.brokerWaitMs();
     return new WaitingRoom.Guest(
         cell(),
         exchange.cluster().id(),
@@ -142,6 +142,13 @@ final class Attempts {
         exchange.startedNs() + TimeUnit.MILLISECONDS.toNanos(waitMs),
         back,
         late);
+  }
+
+  /**
+   * All tries of a pop share one wait. The wait of a fetch is in its body, which is never changed.
+   */
+  private boolean sharesItsWait() {
+    return waits() && exchange.route().mayWait();
   }
 
   private long popMs() {

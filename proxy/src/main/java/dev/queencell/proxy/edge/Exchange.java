@@ -23,6 +23,7 @@ final class Exchange {
   private final BodyMemory.Share share;
   private final long startedNs = System.nanoTime();
   private Pass pass;
+  private PopQuery fetchWait = PopQuery.AT_ONCE;
   private long bytesIn;
   private long pushItems;
   private long pushBytes;
@@ -69,6 +70,15 @@ final class Exchange {
   void pushes(PushScan.Found found) {
     pushItems = found.items();
     pushBytes = found.payloadBytes();
+  }
+
+  void fetches(PopQuery wait) {
+    fetchWait = wait;
+  }
+
+  /** Whether the broker may park it, and for how long. */
+  PopQuery waiting() {
+    return route.mayWait() ? PopQuery.of(rawQuery()) : fetchWait;
   }
 
   long bytesIn() {

@@ -232,6 +232,11 @@ final class Forwarding implements AnswerReceiver {
 
   /** A pop that waited, and there was nothing for it. */
   private void nothing() {
+    if (exchange.route() != Route.POP) {
+      // The answers of the other families are never empty, and only the broker knows them.
+      Bill.unanswered(parts.meter(), exchange);
+      throw Refusals.brokerUnreachable();
+    }
     leave();
     finished();
     new Bill(parts.meter(), parts.notes(), exchange, NO_CONTENT).settle();

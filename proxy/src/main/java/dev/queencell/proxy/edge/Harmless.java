@@ -19,7 +19,7 @@ final class Harmless {
 
   static boolean isTwice(Exchange exchange, byte[] body) {
     return switch (exchange.route()) {
-      case POP, EPHEMERAL_POP, READ -> true;
+      case POP, EPHEMERAL_POP, FETCH, READ -> true;
       case CONSUME_OTHER -> !isAcknowledgement(exchange) || all(body, "acknowledgments");
       case PUSH -> all(body, "items");
       default -> exchange.reads();

@@ -99,12 +99,12 @@ final class LimitCheck {
 
   /** A body whose messages are kept in memory alone: it takes neither queues nor room. */
   void takeEphemeral(Pass pass, byte[] body) {
-    var found = scan(body, PushScan.Shape.PUSH, false);
+    var found = scan(body, PushScan.Shape.EPHEMERAL, false);
     if (found == null) {
       notes.unreadable(pass.cluster());
       return;
     }
-    refuseOversize(pass.cluster().limits(), found, PushScan.Shape.PUSH);
+    refuseOversize(pass.cluster().limits(), found, PushScan.Shape.EPHEMERAL);
     takeMessages(pass, found.items());
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Json;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -36,6 +37,13 @@ record PopQuery(boolean waits, long timeoutMs) {
       return AT_ONCE;
     }
     return new PopQuery(true, timeoutMs < 0 ? TIMEOUT_DEFAULT_MS : timeoutMs);
+  }
+
+  /** A fetch says the same in its body. */
+  static PopQuery ofFetch(byte[] body) {
+    var fetch = Json.readObjectOrEmpty(body);
+    long waitMs = fetch.path("minBytes").asLong(1) == 0 ? 0 : fetch.path("maxWaitMs").asLong(0);
+    return waitMs > 0 ? new PopQuery(true, Math.min(waitMs, TIMEOUT_DEFAULT_MS)) : AT_ONCE;
   }
 
   /** How long one that waits may do so. */

@@ -62,7 +62,8 @@ public final class BrokerInventory implements Inventory {
       return Optional.empty();
     }
     var partitions = new HashMap<String, Long>();
-    long retained = 0;
+    // Key-value state, timers and the state of streams.
+    long retained = document.path("stateBytes").asLong(0);
     boolean known = true;
     for (var queue : list) {
       partitions.put(queue.path("name").asString(""), queue.path("partitions").asLong(0));

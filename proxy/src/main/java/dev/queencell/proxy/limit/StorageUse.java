@@ -20,8 +20,14 @@ public final class StorageUse {
   private long inFlightBytes;
   private boolean blocked;
 
+  /**
+   * State that was written since the last measurement. Overwriting it leaves the total as it was.
+   */
+  private long stateBytes;
+
   /** What the broker keeps for the cluster, as it says. */
   public synchronized void measured(long bytes, long capBytes) {
+    stateBytes = 0;
     if (bytes != measuredBytes) {
       measuredBytes = bytes;
       inFlightBytes = 0;
@@ -37,11 +43,18 @@ public final class StorageUse {
       return true;
     }
     judge(capBytes);
-    if (blocked || Math.max(0, measuredBytes) + inFlightBytes >= capBytes) {
+    if (blocked || Math.max(0, measuredBytes) + inFlightBytes + stateBytes >= capBytes) {
       return false;
     }
     inFlightBytes += bytes;
     return true;
+  }
+
+  /** Counts values or timers that are on their way, until the next measurement. */
+  public synchronized void addState(long bytes, long capBytes) {
+    if (capBytes != ClusterLimits.UNLIMITED) {
+      stateBytes += bytes;
+    }
   }
 
   /** What was taken and then not stored. */
@@ -55,7 +68,7 @@ public final class StorageUse {
       return false;
     }
     judge(capBytes);
-    return blocked || Math.max(0, measuredBytes) + inFlightBytes >= capBytes;
+    return blocked || Math.max(0, measuredBytes) + inFlightBytes + stateBytes >= capBytes;
   }
 
   private void judge(long capBytes) {

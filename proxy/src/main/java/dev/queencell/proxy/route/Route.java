@@ -14,6 +14,7 @@ public enum Route {
   PUSH(PRODUCE),
   TRANSACTION(PRODUCE),
   POP(CONSUME),
+  FETCH(CONSUME),
   CONSUME_OTHER(CONSUME),
   CONFIGURE(QUEUE_ADMIN),
   QUEUE_DELETE(QUEUE_ADMIN),
@@ -30,7 +31,8 @@ public enum Route {
   KV_DELETE(GATED_WRITE, Feature.KV),
   KV_READ(GATED_READ, Feature.KV),
   TIMERS_BATCH(GATED_WRITE, Feature.TIMERS),
-  TIMERS_CANCEL(GATED_WRITE, Feature.TIMERS),
+  /** Needs no feature: a tenant that has lost it can still stop its timers. */
+  TIMERS_CANCEL(GATED_WRITE),
   TIMERS_READ(GATED_READ, Feature.TIMERS),
   EPHEMERAL_PUSH(GATED_WRITE, Feature.EPHEMERAL),
   EPHEMERAL_POP(GATED_WRITE, Feature.EPHEMERAL),
@@ -86,7 +88,7 @@ public enum Route {
    * blocked, their bodies say whether they pass.
    */
   public boolean mayOnlyShrink() {
-    return this == STREAMS_CYCLE || this == KV_BATCH || this == TIMERS_BATCH;
+    return this == TRANSACTION || this == STREAMS_CYCLE || this == KV_BATCH || this == TIMERS_BATCH;
   }
 
   /** True for what hands messages out and may wait for some. */

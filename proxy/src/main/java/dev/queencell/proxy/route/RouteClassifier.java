@@ -50,7 +50,7 @@ public final class RouteClassifier {
       POST     /api/v1/ack                                              CONSUME_OTHER
       POST     /api/v1/ack/batch                                        CONSUME_OTHER
       POST     /api/v1/lease/*/extend                                   CONSUME_OTHER
-      POST     /api/v1/fetch                                            CONSUME_OTHER
+      POST     /api/v1/fetch                                            FETCH
       POST     /api/v1/partitions/changed                               CONSUME_OTHER
       POST     /api/v1/configure                                        CONFIGURE
       DELETE   /api/v1/resources/queues/*                               QUEUE_DELETE

@@ -14,6 +14,16 @@ class StorageUseTest {
   private final StorageUse storage = new StorageUse();
 
   @Test
+  void stateCountsUntilTheNextMeasurementAlsoWhenTheTotalStaysTheSame() {
+    var overwritten = new StorageUse();
+    overwritten.measured(10, 100);
+    overwritten.addState(90, 100);
+    assertTrue(overwritten.isBlocked(100));
+    overwritten.measured(10, 100);
+    assertFalse(overwritten.isBlocked(100));
+  }
+
+  @Test
   void theBlockBeginsAboveTheCapAndEndsAtNineTenths() {
     storage.measured(100, 100);
     assertFalse(storage.take(1, 100), "full, though not over");

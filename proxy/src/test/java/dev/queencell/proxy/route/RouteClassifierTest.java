@@ -20,7 +20,7 @@ class RouteClassifierTest {
     "POST, /api/v1/ack, CONSUME_OTHER",
     "POST, /api/v1/ack/batch, CONSUME_OTHER",
     "POST, /api/v1/lease/0195/extend, CONSUME_OTHER",
-    "POST, /api/v1/fetch, CONSUME_OTHER",
+    "POST, /api/v1/fetch, FETCH",
     "POST, /api/v1/partitions/changed, CONSUME_OTHER",
     "POST, /api/v1/configure, CONFIGURE",
     "DELETE, /api/v1/resources/queues/orders, QUEUE_DELETE",

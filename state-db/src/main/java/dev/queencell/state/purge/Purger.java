@@ -82,12 +82,15 @@ public final class Purger {
     try (var broker =
         new BrokerNamespace(job.brokerUrls(), job.cellSecret(), job.brokerTenantUuid())) {
       // Timers go first: one that fires makes a queue.
-boolean stateLeft = !broker.deleteState();
-var queues = broker.queues();
+      boolean stateLeft = !broker.deleteState();
+      var queues = broker.queues();
       var failure = delete(job, broker, queues);
       if (failure != null) {
         failed(job, failure);
-      } else if (stateLeft || !queues.isEmpty() || broker.deleteGroups() || broker.deleteEphemeralQueues()) {
+      } else if (stateLeft
+          || !queues.isEmpty()
+          || broker.deleteGroups()
+          || broker.deleteEphemeralQueues()) {
         again(job, Duration.ZERO, null);
       } else if (!job.settled()) {
         again(job, PAUSE_TO_SETTLE, null);
