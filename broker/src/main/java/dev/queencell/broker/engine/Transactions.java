@@ -39,6 +39,8 @@ public interface Transactions {
     DUPLICATE,
     ACK_REJECTED,
     DB_ERROR,
+    /** A rider has refused, and knows why. */
+    RIDER,
     /** The dead letter that was to go with it is not there. */
     GONE
   }

@@ -24,6 +24,7 @@ import java.util.UUID;
  */
 public final class Commit {
   final List<Change> changes = new ArrayList<>();
+  public final EntryRows entries = new EntryRows();
   final List<QueueRow> queues = new ArrayList<>();
   final List<PartitionRow> partitions = new ArrayList<>();
   final List<GroupRow> groups = new ArrayList<>();
@@ -138,7 +139,11 @@ public final class Commit {
   }
 
   public boolean isEmpty() {
-    return segments.isEmpty() && newCursors.isEmpty() && changedCursors.isEmpty() && isPlain();
+    return segments.isEmpty()
+        && newCursors.isEmpty()
+        && changedCursors.isEmpty()
+        && entries.isEmpty()
+        && isPlain();
   }
 
   /** Nothing in it but rows of the hot path. */

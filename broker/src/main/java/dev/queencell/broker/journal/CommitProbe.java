@@ -17,11 +17,14 @@ public final class CommitProbe {
   private CommitProbe() {}
 
   /**
-   * True when the commit is in the database. One that wrote neither message, cursor nor trace
-   * counts as not: what it may have written can be written again.
+   * True when the commit is in the database. One that wrote neither entry, message, cursor nor
+   * trace counts as not: what it may have written can be written again.
    */
   public static boolean happened(Connection connection, Commit commit) throws SQLException {
     var tx = new Tx(connection, SQL);
+    if (!commit.entries.isEmpty()) {
+      return commit.entries.happened(tx);
+    }
     var segment = commit.anySegment();
     if (segment != null) {
       Tx.Row<Boolean> same =

@@ -15,9 +15,9 @@ import java.util.Map;
 /**
  * Writes commits through one fenced session, one at a time.
  *
- * <p>The hot path is a single round trip: segments, transaction keys and cursors go as one compound
- * statement, which PostgreSQL runs as one implicit transaction and commits at its end. Every part
- * is prepared once per number of rows. Large gatherings go by binary COPY in an explicit
+ * <p>The hot path is a single round trip: segments, entries, transaction keys and cursors go as one
+ * compound statement, which PostgreSQL runs as one implicit transaction and commits at its end.
+ * Every part is prepared once per number of rows. Large gatherings go by binary COPY in an explicit
  * transaction, as does everything rare.
  *
  * <p>{@link #write} returns after the commit. When it throws, {@link Database#sessionLost} tells
@@ -86,7 +86,8 @@ public final class Journal implements AutoCloseable {
 
   private void writeCompound(Commit commit) throws SQLException {
     int shape =
-        (commit.segments.size() << 3)
+        (commit.segments.size() << 4)
+            | (commit.entries.isEmpty() ? 0 : 8)
             | (commit.hashes.isEmpty() ? 0 : 4)
             | (commit.newCursors.isEmpty() ? 0 : 2)
             | (commit.changedCursors.isEmpty() ? 0 : 1);
@@ -94,6 +95,9 @@ public final class Journal implements AutoCloseable {
         connection.prepareStatement(compounds.computeIfAbsent(shape, this::compound))) {
       int at = 1;
       at = bindSegments(statement, commit, at);
+      if (!commit.entries.isEmpty()) {
+        at = commit.entries.bind(statement, at);
+      }
       if (!commit.hashes.isEmpty()) {
         at = arrays.bindHashes(statement, commit.hashes, at);
       }
@@ -110,10 +114,13 @@ public final class Journal implements AutoCloseable {
 
   private String compound(int shape) {
     var sql = new StringBuilder();
-    int segments = shape >> 3;
+    int segments = shape >> 4;
     if (segments > 0) {
       sql.append(SQL.named("insert_segments")).append('\n').append(SEGMENT_ROW);
       sql.repeat(", " + SEGMENT_ROW, segments - 1).append(";\n");
+    }
+    if ((shape & 8) != 0) {
+      sql.append(SQL.named("write_entries")).append(";\n");
     }
     if ((shape & 4) != 0) {
       sql.append(SQL.named("insert_hashes")).append(";\n");
@@ -172,6 +179,9 @@ public final class Journal implements AutoCloseable {
       run("delete_groups", s -> arrays.bindIds(s, commit.deletedGroups));
     }
     RareRows.write(new Tx(connection, SQL), commit);
+    if (!commit.entries.isEmpty()) {
+      run("write_entries", s -> commit.entries.bind(s, 1));
+    }
     if (!commit.partitions.isEmpty()) {
       run("insert_partitions", s -> arrays.bindPartitions(s, commit.partitions));
     }

@@ -132,6 +132,7 @@ public final class TransactionRoutes {
     return switch (reason) {
       case DUPLICATE -> "duplicate";
       case ACK_REJECTED -> "ack_rejected";
+      case RIDER -> "kv_precondition";
       case DB_ERROR, GONE -> "db_error";
     };
   }

@@ -69,6 +69,7 @@ final class TermLoader {
               partition.addDeadLetters(row.count());
             }
           });
+      term.writer.entries.load(connection);
       loader.end();
       placeMissingCursors();
       return new Ownership(term, retention, repeated);

@@ -1,5 +1,7 @@
 package dev.queencell.broker.retention;
 
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.writer.EntryRemoval;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -96,6 +98,11 @@ public final class ReclaimStore {
       all &= tx.change(name, array(partitionIds), rowsMax, rowsMax) < rowsMax;
     }
     return all;
+  }
+
+  /** Some of the streams' state of partitions that are gone. */
+  List<Entry> streamState(List<Long> partitionIds) throws SQLException {
+    return tx.list("reclaim_stream_state", Entry::of, partitionIds, EntryRemoval.ENTRIES_MAX);
   }
 
   /** Nothing of these partitions is left. */

@@ -1,9 +1,11 @@
 package dev.queencell.broker.retention;
 
+import dev.queencell.broker.writer.EntryRemoval;
 import dev.queencell.broker.writer.RetentionDue;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Deletes what queues, groups and partitions that are gone have left behind, in steps of a bounded
@@ -16,6 +18,10 @@ public final class Reclaimer {
   private static final int PARTITIONS_MAX = 1_000;
 
   private final int batchSize;
+
+  /** Runs a removal on the writer, which alone changes entries. */
+  private final Consumer<EntryRemoval> writer;
+
   private final Walk queueWalk = new Walk();
   private final Walk groupWalk = new Walk();
   private long partitionsDoneTo;
@@ -44,7 +50,8 @@ public final class Reclaimer {
     }
   }
 
-  public Reclaimer(int batchSize) {
+  public Reclaimer(int batchSize, Consumer<EntryRemoval> writer) {
+    this.writer = writer;
     this.batchSize = batchSize;
   }
 
@@ -89,6 +96,11 @@ public final class Reclaimer {
     if (ids.isEmpty()) {
       partitionsDoneTo = 0;
       return false;
+    }
+    var state = store.streamState(ids);
+    if (!state.isEmpty()) {
+      writer.accept(new EntryRemoval(state));
+      return true;
     }
     var starts =
         ids.stream().map(id -> new RetentionDue.Start(id, Long.MAX_VALUE, (short) 0)).toList();

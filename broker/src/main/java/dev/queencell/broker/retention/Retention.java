@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.RetentionDue;
 import dev.queencell.broker.writer.RetentionDue.Dead;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;
 import java.sql.Connection;
@@ -67,7 +68,10 @@ public final class Retention implements Runnable {
     this.database = database;
     this.config = config;
     this.slots = new Slots(term, clock, config.batchSize());
-    this.reclaimer = new Reclaimer(config.batchSize());
+    this.reclaimer =
+        new Reclaimer(
+            config.batchSize(),
+            removal -> WriterCalls.joined(TransactionCalls.start(term, null, removal)));
     this.pruner = new HistoryPruner(database);
   }
 
@@ -190,7 +194,7 @@ public final class Retention implements Runnable {
       var unused = onWriter(writer -> writer.retention.takeUnused(config.batchSize()));
       var ids = unused.stream().map(partition -> partition.id).toList();
       try {
-        var kept = store.withDeadLetters(ids);
+        var kept = store.stillNeeded(ids);
         int removed = onWriter(writer -> writer.retention.removeUnused(unused, kept));
         LOG.info("removed {} partitions that were empty and unused", removed);
       } catch (SQLException e) {

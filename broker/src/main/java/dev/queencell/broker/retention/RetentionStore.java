@@ -46,10 +46,10 @@ public final class RetentionStore {
         "retention_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
   }
 
-  /** Which of the partitions have dead letters. */
-  public Set<Long> withDeadLetters(List<Long> partitionIds) throws SQLException {
+  /** Which of the partitions have dead letters or a stream's state. */
+  public Set<Long> stillNeeded(List<Long> partitionIds) throws SQLException {
     var ids = partitionIds.stream().mapToLong(Long::longValue).toArray();
-    return Set.copyOf(tx.list("retention_dead_letters", row -> row.getLong(1), ids));
+    return Set.copyOf(tx.list("retention_kept", row -> row.getLong(1), ids));
   }
 
   private static long[] partitionIds(List<Start> starts) {

@@ -101,7 +101,7 @@ final class AckGroup {
 
   /** Decides and changes nothing. */
   Step prepare(Writer writer, WriterWork waiter) {
-    var partition = partition(writer);
+    var partition = writer.directory.find(tenant, partitionId);
     if (partition == null) {
       return refused(AckOutcome.NOT_OWNED);
     }
@@ -117,7 +117,7 @@ final class AckGroup {
     }
     leased = rule.limits(live);
     if (lease != null && !lease.hasKeys()) {
-      readKeys(writer, lease, waiter);
+      readKeys(writer, cursor, waiter);
       return Step.READING;
     }
     if (lookedUp != null && cursor.committed < lookedUpAt) {
@@ -152,11 +152,6 @@ final class AckGroup {
     return queue == null || !queue.key.tenant().equals(tenant) ? null : queue;
   }
 
-  private Partition partition(Writer writer) {
-    var queue = queue(writer);
-    return queue == null ? null : queue.partitionsById.get(partitionId.partition());
-  }
-
   private long[] resolve() {
     var found = new long[keys.length];
     for (int i = 0; i < keys.length; i++) {
@@ -183,7 +178,9 @@ final class AckGroup {
     return AckRules.BEYOND_LEASE;
   }
 
-  private void readKeys(Writer writer, Lease lease, WriterWork waiter) {
+  /** Reads the keys of a lease that was loaded without them. */
+  static void readKeys(Writer writer, GroupCursor cursor, WriterWork waiter) {
+    var lease = cursor.lease;
     var partition = cursor.partition;
     // A conflating lease was given for its last message alone.
     long committed = cursor.group.conflation ? lease.end - 1 : cursor.committed;

@@ -39,6 +39,11 @@ public record EngineConfig(
         Runnable::run);
   }
 
+  /** Entries kept in memory: a quarter as much as of recent segments. */
+  long entryCacheBytes() {
+    return tailCacheBytes / 4;
+  }
+
   /** The same with a cipher. */
   public EngineConfig with(PayloadCipher other) {
     return new EngineConfig(

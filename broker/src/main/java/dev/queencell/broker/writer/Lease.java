@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Frames;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +69,11 @@ public final class Lease {
         offsets[count++] = run.firstOffset() + i;
       }
     }
+  }
+
+  /** The leased offsets above {@code committed}, in order. */
+  long[] offsetsAbove(long committed) {
+    return Arrays.stream(offsets).filter(offset -> offset > committed).toArray();
   }
 
   /** The smallest leased offset above {@code committed} with this key; -1 when there is none. */

@@ -30,4 +30,9 @@ public final class MessageClock {
     last = Math.max(last + 1, baseMicros + (nanoTime - baseNanos) / 1_000);
     return last;
   }
+
+  /** The time now, which no later stamp is below; read from anywhere. */
+  long now() {
+    return baseMicros + (System.nanoTime() - baseNanos) / 1_000;
+  }
 }

@@ -121,7 +121,7 @@ final class PushWork extends WriterWork {
   private boolean isDecided(Writer writer) {
     for (int i = 0; i < keys.length; i++) {
       seen[i] = DedupWindow.ABSENT;
-      var partition = keys[i] == null ? null : deduplicating(writer, items.get(i));
+      var partition = keys[i] == null ? null : writer.directory.deduplicating(tenant, items.get(i));
       if (partition != null) {
         seen[i] = writer.dedup.find(partition, keys[i]);
         if (seen[i] == DedupWindow.UNREAD) {
@@ -133,18 +133,10 @@ final class PushWork extends WriterWork {
     return true;
   }
 
-  /** The partition of an item, if it exists and has a window. */
-  private Partition deduplicating(Writer writer, PushItem item) {
-    var queue = writer.directory.find(tenant, item.queue());
-    return queue == null || queue.options.dedupWindowSeconds() <= 0
-        ? null
-        : queue.partitions.get(item.partition());
-  }
-
   private List<TransactionKey> keysFor(Writer writer, Partition partition, int from) {
     var wanted = new ArrayList<TransactionKey>();
     for (int i = from; i < keys.length; i++) {
-      if (keys[i] != null && deduplicating(writer, items.get(i)) == partition) {
+      if (keys[i] != null && writer.directory.deduplicating(tenant, items.get(i)) == partition) {
         wanted.add(keys[i]);
       }
     }

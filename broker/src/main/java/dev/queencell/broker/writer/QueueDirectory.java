@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
@@ -69,6 +71,22 @@ public final class QueueDirectory {
   /** A queue, or null. */
   public Queue find(UUID tenant, String name) {
     return queues.get(new Queue.Key(tenant, name));
+  }
+
+  /** A tenant's partition by its id; null when the tenant has no such partition. */
+  public Partition find(UUID tenant, PartitionId id) {
+    var queue = all.find(id.queue());
+    return queue == null || !queue.key.tenant().equals(tenant)
+        ? null
+        : queue.partitionsById.get(id.partition());
+  }
+
+  /** The partition of an item, if it exists and has a deduplication window. */
+  Partition deduplicating(UUID tenant, PushItem item) {
+    var queue = find(tenant, item.queue());
+    return queue == null || queue.options.dedupWindowSeconds() <= 0
+        ? null
+        : queue.partitions.get(item.partition());
   }
 
   /** A queue; one that a push names comes into being with the implicit lease time. */

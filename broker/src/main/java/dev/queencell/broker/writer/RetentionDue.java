@@ -365,8 +365,11 @@ public final class RetentionDue {
     return taken;
   }
 
-  /** Removes those of the partitions that are still unused and have no dead letters. */
-  public int removeUnused(List<Partition> partitions, Set<Long> withDeadLetters) {
+  /**
+   * Removes those of the partitions that are still unused and have neither dead letters nor a
+   * stream's state.
+   */
+  public int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
     long now = commit.createdAtMicros();
     int removed = 0;
     for (var partition : partitions) {
@@ -374,7 +377,7 @@ public final class RetentionDue {
           directory.isThere(partition)
               && partition.isIdle()
               && usedMicros(partition) + cleanupMicros <= now
-              && !withDeadLetters.contains(partition.id);
+              && !stillNeeded.contains(partition.id);
       if (unusedStill) {
         remove(partition);
         removed++;

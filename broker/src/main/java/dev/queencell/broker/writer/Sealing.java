@@ -73,6 +73,11 @@ public final class Sealing {
     return plain == null ? payload : Slice.of(plain);
   }
 
+  /** A value that belongs to no queue, as it is stored: sealed whenever this broker has a key. */
+  public byte[] sealedIfPossible(Slice value) {
+    return (cipher.loaded() ? sealed(value) : value).toBytes();
+  }
+
   private Slice sealed(Slice payload) {
     return Slice.of(cipher.seal(payload.array(), payload.offset(), payload.length()));
   }

@@ -2,8 +2,10 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.writer.AckGroup.LeaseRule;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Brings transactions to the writer, each as one {@link TransactionWork}, and decides which lease
@@ -31,7 +34,12 @@ public final class TransactionCalls implements Transactions {
 
   @Override
   public Outcome execute(Request request) {
-    return calls.inOneTerm(term -> execute(request, null, term));
+    return execute(request, List.of());
+  }
+
+  /** The same, with riders. */
+  public Outcome execute(Request request, List<Rider> riders) {
+    return calls.inOneTerm(term -> execute(request, null, riders, term));
   }
 
   /**
@@ -40,10 +48,15 @@ public final class TransactionCalls implements Transactions {
    * @param removal of a dead letter, to happen with it; null for none
    */
   public Outcome execute(Request request, DeadLetterRemoval removal, Term term) {
-    if (request.operations().isEmpty()) {
+    return execute(request, removal, List.of(), term);
+  }
+
+  private static Outcome execute(
+      Request request, DeadLetterRemoval removal, List<Rider> riders, Term term) {
+    if (request.operations().isEmpty() && riders.isEmpty()) {
       return NOTHING_TO_DO;
     }
-    var work = new TransactionWork(request, removal);
+    var work = new TransactionWork(request, removal, riders);
     var refusal = addOperations(request, term, work);
     if (refusal != null) {
       return refusal;
@@ -52,6 +65,29 @@ public final class TransactionCalls implements Transactions {
     var outcome = WriterCalls.joined(work.future);
     count(request, outcome, term.counters);
     return outcome;
+  }
+
+  /** Runs a rider as a transaction of its own; false when the rider has refused. */
+  public boolean ride(UUID tenant, Rider rider) {
+    return calls.inOneTerm(term -> WriterCalls.joined(start(term, tenant, rider)));
+  }
+
+  /**
+   * Starts the same in a term.
+   *
+   * @param tenant whose turn it takes; null: the broker's own
+   */
+  public static CompletableFuture<Boolean> start(Term term, UUID tenant, Rider rider) {
+    var request = new Request(tenant == null ? WriterTask.HOUSE : tenant, List.of(), List.of());
+    var work = new TransactionWork(request, null, List.of(rider));
+    term.post(work);
+    return work.future.thenApply(
+        outcome -> {
+          if (outcome.reason() == Reason.DB_ERROR) {
+            throw new EngineUnavailableException(outcome.error(), null);
+          }
+          return outcome.reason() == null;
+        });
   }
 
   private static void count(Request request, Outcome outcome, EngineCounters counters) {

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.Transactions;
@@ -16,6 +15,7 @@ import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.AckGroup.LeaseRule;
 import dev.queencell.broker.writer.AckGroup.Step;
@@ -30,8 +30,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A transaction on the writer. {@link #prepare} decides everything and changes nothing; it runs
- * again after each read that it asks for. {@link #apply} then does all of it, pushes first, so that
- * one commit carries the whole.
+ * again after each read that it asks for. {@link #apply} then does all of it, riders first, then
+ * pushes, so that one commit carries the whole.
  */
 final class TransactionWork extends WriterWork {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
@@ -51,6 +51,9 @@ final class TransactionWork extends WriterWork {
   /** A dead letter that goes with the transaction; null for none. */
   private final DeadLetterRemoval removal;
 
+  private final List<Rider> riders;
+  private final List<EntryKey> entryKeys;
+
   private Outcome outcome;
 
   /** A key in a partition, by names: the partition may not exist yet. */
@@ -58,8 +61,10 @@ final class TransactionWork extends WriterWork {
 
   private record AckIndices(AckGroup group, List<Integer> indices) {}
 
-  TransactionWork(Request request, DeadLetterRemoval removal) {
+  TransactionWork(Request request, DeadLetterRemoval removal, List<Rider> riders) {
     super(request.tenant());
+    this.riders = riders;
+    this.entryKeys = riders.stream().flatMap(rider -> rider.keys().stream()).toList();
     this.removal = removal;
     this.operations = request.operations().size();
   }
@@ -88,7 +93,12 @@ final class TransactionWork extends WriterWork {
 
   @Override
   WorkKind kind() {
-    return WorkKind.PUSH;
+    return operations == 0 ? WorkKind.MAINT : WorkKind.PUSH;
+  }
+
+  @Override
+  long bytes() {
+    return riders.stream().mapToLong(Rider::bytes).sum();
   }
 
   @Override
@@ -115,11 +125,31 @@ final class TransactionWork extends WriterWork {
       outcome = Outcome.refused(Reason.GONE, "the dead letter is gone");
       return Step.REFUSED;
     }
-    var step = preparePushes(writer);
+    var step = prepareRiders(writer);
+    if (step == Step.READY) {
+      step = preparePushes(writer);
+    }
     for (int i = 0; i < acks.size() && step == Step.READY; i++) {
       step = prepare(acks.get(i), writer);
     }
     return step;
+  }
+
+  private Step prepareRiders(Writer writer) {
+    if (!writer.entries.cache.knows(entryKeys, () -> writer.resume(this))) {
+      writer.hold(this);
+      return Step.READING;
+    }
+    for (var rider : riders) {
+      if (!rider.isReady(writer, this)) {
+        return Step.READING;
+      }
+      if (!rider.decide(writer)) {
+        outcome = Outcome.refused(Reason.RIDER, null);
+        return Step.REFUSED;
+      }
+    }
+    return Step.READY;
   }
 
   private Step preparePushes(Writer writer) {
@@ -136,7 +166,7 @@ final class TransactionWork extends WriterWork {
     }
     for (var entry : keys.entrySet()) {
       var item = pushes.get(entry.getKey()).item();
-      var partition = deduplicating(writer, item);
+      var partition = writer.directory.deduplicating(tenant, item);
       long seen = DedupWindow.ABSENT;
       if (partition != null) {
         seen = writer.dedup.find(partition, entry.getValue());
@@ -164,18 +194,11 @@ final class TransactionWork extends WriterWork {
     var wanted = new ArrayList<TransactionKey>();
     keys.forEach(
         (index, key) -> {
-          if (deduplicating(writer, pushes.get(index).item()) == partition) {
+          if (writer.directory.deduplicating(tenant, pushes.get(index).item()) == partition) {
             wanted.add(key);
           }
         });
     return wanted;
-  }
-
-  private Partition deduplicating(Writer writer, PushItem item) {
-    var queue = writer.directory.find(tenant, item.queue());
-    return queue == null || queue.options.dedupWindowSeconds() <= 0
-        ? null
-        : queue.partitions.get(item.partition());
   }
 
   private Step prepare(AckIndices ack, Writer writer) {
@@ -222,6 +245,7 @@ final class TransactionWork extends WriterWork {
 
   /** Does what was decided, with nothing between. */
   private List<Result> apply(Writer writer) {
+    riders.forEach(rider -> rider.apply(writer));
     var results = new Result[operations];
     Set<Queue> touched = new HashSet<>();
     pushes.forEach(

@@ -46,6 +46,7 @@ public final class Writer {
   public final PopMatch delivery;
   public final RetentionDue retention;
   public final TableSlots slots = new TableSlots();
+  public final Entries entries;
   final DedupWindows dedup;
 
   private final Journal journal;
@@ -83,6 +84,8 @@ public final class Writer {
     this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
     this.delivery = new PopMatch(commit, timers, reader, directory, history, counters);
     this.dedup = new DedupWindows(commit, reader, config.dedupBytes());
+    this.entries =
+        new Entries(term.epoch, commit, clock, new EntryCache(reader, config.entryCacheBytes()));
     this.retention =
         new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
   }
@@ -172,6 +175,7 @@ public final class Writer {
     }
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
+    entries.committed();
     reader.start();
     // An answer may add work for the next pass, never for this list.
     if (!commit.answers().isEmpty()) {

@@ -18,7 +18,7 @@ public final class WriterTask<T> extends WriterWork {
   }
 
   /** The writer's own tasks take turns as a tenant of their own. */
-  private static final UUID HOUSE = new UUID(0, 0);
+  static final UUID HOUSE = new UUID(0, 0);
 
   final CompletableFuture<T> future = new CompletableFuture<>();
   private final Body<T> body;

@@ -6,6 +6,7 @@ import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.retention.Reclaimer;
@@ -315,7 +316,7 @@ class RetentionIT {
     long queueId = 1_000_000;
     leaveBehind(queueId + 1);
     try (var connection = DATABASE.connect()) {
-      var reclaimer = new Reclaimer(1_000);
+      var reclaimer = new Reclaimer(1_000, removal -> fail("no stream has state here"));
       assertTrue(reclaimer.step(connection));
       leaveBehind(queueId);
       while (reclaimer.step(connection)) {

@@ -1,0 +1,134 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Values by key, changed in memory and in the open commit at once: key-value state, timers, and the
+ * queries and state of streams. A {@link Rider} names its keys beforehand, and finds them here.
+ * Used by the writer's thread, but for what says otherwise.
+ */
+public final class Entries {
+  private static final Statements SQL = Statements.beside(Entries.class);
+
+  /** Read from anywhere. */
+  public final EntrySums sums = new EntrySums();
+
+  final EntryCache cache;
+  private final long epoch;
+  private final OpenCommit commit;
+  private final MessageClock clock;
+  private final Map<EntryKey.Kind, NextDue> nextDue = new EnumMap<>(EntryKey.Kind.class);
+  private final Map<EntryKey.Kind, Long> dueInCommit = new EnumMap<>(EntryKey.Kind.class);
+  private long version;
+
+  record StoredSum(UUID tenant, String kind, long entries, long bytes) {}
+
+  Entries(long epoch, OpenCommit commit, MessageClock clock, EntryCache cache) {
+    this.epoch = epoch;
+    this.commit = commit;
+    this.clock = clock;
+    this.cache = cache;
+    for (var kind : EntryKey.Kind.values()) {
+      nextDue.put(kind, new NextDue(clock));
+    }
+  }
+
+  /** Reads the sums and the last version, before the writer starts. Reads no entry. */
+  public void load(Connection session) throws SQLException {
+    var tx = new Tx(session, SQL);
+    version = tx.number("entries/last_version");
+    for (var row : tx.list("entries/sums", StoredSum.class)) {
+      sums.add(
+          row.tenant(),
+          EntryKey.Kind.of(row.kind()),
+          new EntrySums.Sum(row.entries(), row.bytes()));
+    }
+  }
+
+  /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
+  public Entry get(EntryKey key) {
+    return cache.get(key);
+  }
+
+  /** Whether an entry that was read beside the writer is unchanged since. */
+  public boolean isCurrent(Entry read) {
+    var now = get(read.key());
+    return now != null && now.version() == read.version();
+  }
+
+  /** Makes or replaces an entry. */
+  public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
+    var before = get(key);
+    long now = commit.createdAtMicros();
+    int bytes = Slice.utf8(key.key() + attributes).length() + value.length;
+    var entry =
+        new Entry(
+            key,
+            nextVersion(),
+            before == null ? now : before.createdAtMicros(),
+            now,
+            dueAtMicros,
+            bytes,
+            attributes,
+            value);
+    write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
+    cache.put(key, entry);
+    dueInCommit.merge(key.kind(), dueAtMicros, Math::min);
+    return entry;
+  }
+
+  /** Removes the entry of a key, if it has one. */
+  public void remove(EntryKey key) {
+    var before = get(key);
+    if (before != null) {
+      nextVersion();
+      write(before.withoutValue(), -1, -before.bytes());
+      cache.put(key, null);
+    }
+  }
+
+  /** Versions follow the time, so that they also rise after a restore and in another cell. */
+  private long nextVersion() {
+    version = Math.max(version + 1, commit.createdAtMicros());
+    commit.rows().entries.mark(epoch, version);
+    return version;
+  }
+
+  private void write(Entry entry, int moreEntries, int moreBytes) {
+    commit.rows().entries.add(entry, moreEntries, moreBytes);
+    sums.add(entry.key().tenant(), entry.key().kind(), new EntrySums.Sum(moreEntries, moreBytes));
+  }
+
+  /** All changes are durable. */
+  void committed() {
+    if (!dueInCommit.isEmpty()) {
+      dueInCommit.forEach((kind, micros) -> nextDue(kind).notAfter(micros));
+      dueInCommit.clear();
+    }
+    cache.committed();
+  }
+
+  /** Read from anywhere. */
+  public NextDue nextDue(EntryKey.Kind kind) {
+    return nextDue.get(kind);
+  }
+
+  /** The time by which entries are due; read from anywhere. */
+  public long nowMicros() {
+    return clock.now();
+  }
+
+  /** Read from anywhere. */
+  public long cacheBytes() {
+    return cache.bytes();
+  }
+}

@@ -1,0 +1,142 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The entries that the writer knows, and the keys that it knows to be absent, under one byte
+ * budget. The rows are the truth.
+ *
+ * <p>A work may look at or change only keys that are known here. Unknown keys are read beside the
+ * writer, for many works at once; nobody can change such a key meanwhile, so a read never brings an
+ * outdated row. Keys leave only between commits. Used by the writer's thread.
+ */
+final class EntryCache {
+  private static final Statements SQL = Statements.beside(EntryCache.class);
+
+  /** A read takes no further work once it has so many keys. */
+  private static final int READ_KEYS = 256;
+
+  /** Heap of a key's objects beside its texts and its value. */
+  private static final int OVERHEAD_BYTES = 320;
+
+  private final ColdReader reader;
+  private final long budgetBytes;
+
+  /** Least recently used first; null for an absent key. */
+  private final Map<EntryKey, Entry> known = new LinkedHashMap<>(16, 0.75f, true);
+
+  private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+
+  /** All keys of the works whose read is under way. */
+  private final Set<EntryKey> pinned = new HashSet<>();
+
+  private long bytes;
+  private volatile long bytesAtCommit;
+
+  private record Waiter(List<EntryKey> keys, Runnable then) {}
+
+  EntryCache(ColdReader reader, long budgetBytes) {
+    this.reader = reader;
+    this.budgetBytes = budgetBytes;
+  }
+
+  /** Whether all keys are known; if not, they are when {@code then} runs. */
+  boolean knows(List<EntryKey> keys, Runnable then) {
+    boolean all = known.keySet().containsAll(keys);
+    if (!all) {
+      waiting.add(new Waiter(keys, then));
+    }
+    return all;
+  }
+
+  /** The entry of a known key; null when it has none. */
+  Entry get(EntryKey key) {
+    var entry = known.get(key);
+    if (entry == null && !known.containsKey(key)) {
+      throw new IllegalStateException("an entry is used that was not asked for");
+    }
+    return entry;
+  }
+
+  /** Remembers the entry of a key; null for none. */
+  void put(EntryKey key, Entry entry) {
+    var kept = entry == null || key.kind() == EntryKey.Kind.KV ? entry : entry.withoutValue();
+    bytes += weight(key, kept) - (known.containsKey(key) ? weight(key, known.get(key)) : 0);
+    known.put(key, kept);
+  }
+
+  private static long weight(EntryKey key, Entry entry) {
+    long chars =
+        key.space().length()
+            + key.key().length()
+            + (entry == null ? 0L : entry.attributes().length());
+    return OVERHEAD_BYTES
+        + 2 * chars
+        + (entry == null || entry.value() == null ? 0 : entry.value().length);
+  }
+
+  /** All changes are durable: starts the next read, and comes back under the budget. */
+  void committed() {
+    if (pinned.isEmpty() && !waiting.isEmpty()) {
+      startRead();
+    }
+    if (bytes > budgetBytes) {
+      trim();
+    }
+    bytesAtCommit = bytes;
+  }
+
+  private void trim() {
+    var oldest = known.entrySet().iterator();
+    while (bytes > budgetBytes && oldest.hasNext()) {
+      var next = oldest.next();
+      if (!pinned.contains(next.getKey())) {
+        bytes -= weight(next.getKey(), next.getValue());
+        oldest.remove();
+      }
+    }
+  }
+
+  private void startRead() {
+    var served = new ArrayList<Waiter>();
+    while (!waiting.isEmpty() && pinned.size() < READ_KEYS) {
+      served.add(waiting.remove());
+      pinned.addAll(served.getLast().keys());
+    }
+    var unknown = pinned.stream().filter(key -> !known.containsKey(key)).toList();
+    reader.ask(
+        session -> read(new Tx(session, SQL), unknown),
+        found -> {
+          unknown.forEach(key -> put(key, null));
+          found.forEach(entry -> put(entry.key(), entry));
+          served.forEach(waiter -> waiter.then().run());
+          pinned.clear();
+        });
+  }
+
+  private static List<Entry> read(Tx tx, List<EntryKey> keys) throws SQLException {
+    return tx.list(
+        "entries/read",
+        Entry::of,
+        keys.stream().map(EntryKey::tenant).toList(),
+        keys.stream().map(key -> key.kind().word()).toList(),
+        keys.stream().map(EntryKey::space).toList(),
+        keys.stream().map(EntryKey::key).toList());
+  }
+
+  /** As of the last commit; read from anywhere. */
+  long bytes() {
+    return bytesAtCommit;
+  }
+}

@@ -1,0 +1,34 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.store.EntryKey;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** How many entries each tenant has of each kind, and their stored bytes. Thread-safe. */
+public final class EntrySums {
+  private static final Sum NONE = new Sum(0, 0);
+
+  private final Map<Holder, Sum> sums = new ConcurrentHashMap<>();
+
+  /** Entries and their stored bytes. */
+  public record Sum(long entries, long bytes) {}
+
+  /** A tenant's entries of a kind; without a tenant, everybody's. */
+  private record Holder(UUID tenant, EntryKey.Kind kind) {}
+
+  void add(UUID tenant, EntryKey.Kind kind, Sum more) {
+    sums.merge(new Holder(tenant, kind), more, EntrySums::plus);
+    sums.merge(new Holder(null, kind), more, EntrySums::plus);
+  }
+
+  private static Sum plus(Sum sum, Sum more) {
+    long entries = sum.entries() + more.entries();
+    return entries == 0 ? null : new Sum(entries, sum.bytes() + more.bytes());
+  }
+
+  /** The sum of one tenant; of all tenants for null. */
+  public Sum of(UUID tenant, EntryKey.Kind kind) {
+    return sums.getOrDefault(new Holder(tenant, kind), NONE);
+  }
+}

@@ -1,0 +1,32 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.store.EntryKey;
+import java.util.List;
+
+/**
+ * A change of {@link Entries} that happens with a transaction or not at all. The writer's thread
+ * calls the methods in their order here, from the start again after each read and after a commit
+ * that did not happen. A rider keeps its results for whoever made it.
+ */
+public interface Rider {
+  /** Every key that the rider looks at or changes. */
+  List<EntryKey> keys();
+
+  /** The bytes that the rider adds to a commit, roughly. */
+  default long bytes() {
+    return 0;
+  }
+
+  /** False when the rider has asked for another read, for which the work waits. */
+  default boolean isReady(Writer writer, WriterWork waiter) {
+    return true;
+  }
+
+  /** Decides and changes nothing; false undoes the whole transaction. */
+  default boolean decide(Writer writer) {
+    return true;
+  }
+
+  /** Does what was decided. */
+  void apply(Writer writer);
+}

@@ -1,0 +1,101 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Appends the messages of a {@link Rider}: fired timers, and the output of a stream's cycle. Used
+ * by the writer's thread.
+ */
+public record RiderMessages(Writer writer, UUID tenant) {
+  /** Whether deduplication knows all keys; if not, the work waits for a read. */
+  public boolean areKnown(List<PushItem> items, WriterWork waiter) {
+    for (var item : items) {
+      var partition = deduplicating(item);
+      if (partition == null) {
+        continue;
+      }
+      writer.dedup.pin(partition, waiter);
+      if (originalOffset(item) == DedupWindow.UNREAD) {
+        var keys =
+            items.stream()
+                .filter(other -> deduplicating(other) == partition)
+                .map(RiderMessages::key)
+                .toList();
+        writer.readKeys(partition, keys, waiter);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The offset of the message that has the item's transaction id; negative when there is none. */
+  public long originalOffset(PushItem item) {
+    var partition = deduplicating(item);
+    return partition == null ? DedupWindow.ABSENT : writer.dedup.find(partition, key(item));
+  }
+
+  private Partition deduplicating(PushItem item) {
+    return item.transactionId() == null ? null : writer.directory.deduplicating(tenant, item);
+  }
+
+  private static TransactionKey key(PushItem item) {
+    return TransactionKey.of(item.transactionId());
+  }
+
+  /** Why a queue takes no message; null when it does. */
+  public String refusal(String queueName) {
+    var queue = writer.directory.find(tenant, queueName);
+    return queue == null ? null : writer.commit.sealing.refusal(queue.options);
+  }
+
+  /** Appends a message, also a duplicate; returns its offset. */
+  public long append(PushItem item) {
+    var partition = partition(item);
+    long offset = partition.nextOffset;
+    boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
+    writer.append(
+        partition,
+        item.id() == null ? writer.commit.mint() : item.id(),
+        item,
+        null,
+        newKey ? key(item) : null);
+    writer.history.pushed(partition.queue, 1);
+    writer.commit.messagesAppended++;
+    return offset;
+  }
+
+  /** Files a message that never had an offset as a dead letter of its queue. */
+  public void deadLetter(PushItem item, String group, String cause, int failures) {
+    var partition = partition(item);
+    var commit = writer.commit;
+    var payload = commit.sealing.moved(item.payload(), partition.queue.options);
+    commit
+        .rows()
+        .deadLetter(
+            new DeadLetterRow(
+                commit.mint(),
+                partition.queue.id,
+                partition.id,
+                group,
+                -1,
+                item.id(),
+                item.transactionId().toBytes(),
+                payload.toBytes(),
+                cause,
+                failures,
+                commit.createdAtMicros(),
+                null,
+                item.producer() == null ? null : item.producer().toBytes()));
+    partition.addDeadLetters(1);
+    writer.history.deadLettered(partition.queue);
+  }
+
+  private Partition partition(PushItem item) {
+    return writer.directory.partition(tenant, item.queue(), item.partition(), null);
+  }
+}

@@ -1,0 +1,17 @@
+-- name: read
+-- One step of the primary key for each address. Only the key-value state needs its values to decide.
+SELECT e.* FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) AS n (tenant, kind, space, key), LATERAL (
+  SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+         CASE WHEN kind = 'kv' THEN value END AS value
+  FROM queen.entries
+  WHERE (tenant, kind, space, key) = (n.tenant, n.kind, n.space, n.key)
+  LIMIT 1) e
+
+-- name: sums
+-- Reads all spaces, once in a term.
+SELECT tenant, kind, sum(entries)::bigint AS entries, sum(bytes)::bigint AS bytes
+FROM queen.entry_spaces
+GROUP BY tenant, kind
+
+-- name: last_version
+SELECT coalesce(max(version), 0) FROM queen.entry_marks
