@@ -15,6 +15,11 @@ import java.util.Set;
  * those that only waited go on waiting. Pops see to themselves. Thread-safe.
  */
 final class RepeatedWorks {
+  /**
+   * A work that waits for a read is never alone in its commit; it fails after so many refused ones.
+   */
+  private static final int STRIKES_MAX = 3;
+
   private final Set<Work> repeated = new LinkedHashSet<>();
   private final Set<Work> waiting = new LinkedHashSet<>();
 
@@ -31,7 +36,7 @@ final class RepeatedWorks {
     } else {
       for (var work : inCommit) {
         work.strikes++;
-        if (work.again()) {
+        if (work.strikes < STRIKES_MAX && work.again()) {
           repeated.add(work);
         } else {
           work.fail();
