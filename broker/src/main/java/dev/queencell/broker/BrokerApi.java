@@ -31,7 +31,6 @@ import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.PopRoutes;
 import dev.queencell.broker.message.Pops;
-import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.system.ApiDocument;
@@ -61,15 +60,13 @@ import java.util.List;
  */
 public final class BrokerApi implements AutoCloseable {
   private final HttpServer server;
-  private final Pops pops;
-  private final EphemeralRoutes ephemeral;
-  private final ReplayRunner replays;
 
-  private BrokerApi(HttpServer server, Pops pops, EphemeralRoutes ephemeral, ReplayRunner replays) {
+  /** Ends the parts that have threads or waiting requests of their own. */
+  private final List<Runnable> closers;
+
+  private BrokerApi(HttpServer server, Runnable... closers) {
     this.server = server;
-    this.pops = pops;
-    this.ephemeral = ephemeral;
-    this.replays = replays;
+    this.closers = List.of(closers);
   }
 
   /**
@@ -88,6 +85,7 @@ public final class BrokerApi implements AutoCloseable {
     var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax());
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
+    var state = new StateApi(engine, calls, gates);
     var replays = new ReplayRunner(calls, gates.maintenance());
     var metrics =
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
@@ -114,10 +112,11 @@ public final class BrokerApi implements AutoCloseable {
               // Routes are tried in this order: the busiest stand first.
               new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
               new PopRoutes(engine, pops, tenancy).register(routes);
-              new TransactionRoutes(engine, tenancy, bodies).register(routes);
+              state.register(routes, tenancy, bodies, metrics);
               metrics.measured(ephemeral).register(routes);
               new ConfigureRoute(engine, tenancy, bodies).register(routes);
-              new QueueRoutes(engine, new QueuePurge(calls), tenancy).register(routes);
+              new QueueRoutes(engine, new QueuePurge(calls), tenancy, state.store::bytesOf)
+                  .register(routes);
               new DeadLetterRoutes(
                       new DeadLetters(calls), tenancy, bodies, gates.maintenance(), gates.cipher())
                   .register(routes);
@@ -142,7 +141,7 @@ public final class BrokerApi implements AutoCloseable {
             },
             new HttpServer.Async(async, async, null));
     replays.start();
-    return new BrokerApi(server, pops, ephemeral, replays);
+    return new BrokerApi(server, pops::close, ephemeral::close, replays::close, state::close);
   }
 
   /** The port that is listened on. */
@@ -163,9 +162,7 @@ public final class BrokerApi implements AutoCloseable {
   @Override
   public void close() {
     server.close();
-    pops.close();
-    ephemeral.close();
-    replays.close();
+    closers.forEach(Runnable::run);
   }
 
   /** The console stands in front of the access gate: its page is where a token is asked for. */

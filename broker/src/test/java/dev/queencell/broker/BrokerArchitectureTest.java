@@ -18,6 +18,9 @@ import org.junit.jupiter.api.Test;
 class BrokerArchitectureTest {
   private static final String ROOT = "dev.queencell.broker";
 
+  private static final List<String> ON_ENTRIES =
+      List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");
+
   /** Each package with those that it may use; the root puts all of them together. */
   private static final Map<String, List<String>> MAY_USE =
       new TreeMap<>(
@@ -26,7 +29,24 @@ class BrokerArchitectureTest {
               Map.entry("json", List.of("store")),
               Map.entry(
                   "message",
-                  List.of("http", "json", "spool", "maintenance", "engine", "crypto", "store")),
+                  List.of(
+                      "http",
+                      "json",
+                      "spool",
+                      "maintenance",
+                      "kv",
+                      "timers",
+                      "entries",
+                      "writer",
+                      "engine",
+                      "crypto",
+                      "store")),
+              Map.entry(
+                  "entries",
+                  List.of("http", "json", "maintenance", "writer", "engine", "crypto", "store")),
+              Map.entry("kv", ON_ENTRIES),
+              Map.entry("timers", ON_ENTRIES),
+              Map.entry("streams", ON_ENTRIES),
               Map.entry("spool", List.of("engine", "crypto", "store")),
               Map.entry("maintenance", List.of("store")),
               Map.entry("engine", List.of("store")),

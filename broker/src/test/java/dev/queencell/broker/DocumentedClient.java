@@ -28,13 +28,19 @@ record DocumentedClient(ApiFixture api, OpenApi openApi, URI broker, UUID tenant
   }
 
   ApiFixture.Answer send(String method, String path, String body) {
-    var uri = broker.resolve("/api/v1/" + path);
+    var uri = broker.resolve(path.startsWith("/") ? path : "/api/v1/" + path);
     var answer =
         api.send(
             HttpRequest.newBuilder(uri)
                 .header("x-queen-tenant", tenant.toString())
                 .method(method, BodyPublishers.ofString(body.replace('\'', '"'))));
-    var route = uri.getRawPath().replaceFirst("(/queues?)/[^/]+", "$1/{queue}");
+    var route =
+        uri.getRawPath()
+            .replaceFirst("(/queues?)/[^/]+", "$1/{queue}")
+            .replaceFirst("v1/kv/.+", "v1/kv/{ns}/{key}")
+            .replaceFirst("/timers/[^/]+", "/timers/{queue}")
+            .replaceFirst("(/timers/[^/]+)/.+", "$1/{timerKey}")
+            .replaceFirst("/queries/.+", "/queries/{name}");
     assertEquals(List.of(), openApi.problems(method.toLowerCase(Locale.ROOT), route, answer), path);
     return answer;
   }

@@ -13,7 +13,6 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
 import java.time.Instant;
@@ -141,14 +140,6 @@ public final class FixtureEngine implements Engine {
         items.stream()
             .map(i -> new AckOutcome(true, null, items.size() > 1, false, items.size() == 1))
             .toList());
-  }
-
-  @Override
-  public Transactions transactions() {
-    return request -> {
-      ask(request.tenant(), "transaction", request);
-      return new Transactions.Outcome(Transactions.Reason.DB_ERROR, "no store", -1, List.of());
-    };
   }
 
   @Override

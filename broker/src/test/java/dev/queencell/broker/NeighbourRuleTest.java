@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,7 @@ class NeighbourRuleTest {
           "HotStatementsIT", "explains statements on rows of partitions; nobody has them",
           "SilentClientIT", "parks pops at an engine without messages; nobody could see another's");
 
-  private static final String FIXTURE = "EngineFixture";
+  private static final Set<String> FIXTURES = Set.of("EngineFixture", "StateFixture");
 
   private static final JavaClasses TESTS =
       new ClassFileImporter()
@@ -45,7 +46,7 @@ class NeighbourRuleTest {
 
   private static boolean hasNeighbour(JavaClass test) {
     return test.getConstructorCallsFromSelf().stream()
-            .anyMatch(call -> call.getTargetOwner().getSimpleName().equals(FIXTURE))
+            .anyMatch(call -> FIXTURES.contains(call.getTargetOwner().getSimpleName()))
         || test.getFieldAccessesFromSelf().stream()
             .anyMatch(
                 access ->

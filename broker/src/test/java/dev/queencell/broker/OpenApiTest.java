@@ -29,7 +29,10 @@ class OpenApiTest {
   @Test
   void theDocumentListsWhatIsRegisteredAndNothingElse() {
     var registered = new TreeSet<String>();
-    api.routes().forEach(route -> registered.add(route.method() + " " + route.path()));
+    api.routes()
+        .forEach(
+            route ->
+                registered.add(route.method() + " " + route.path().replaceAll("<(.*)>", "{$1}")));
     assertEquals(String.join("\n", registered), String.join("\n", openApi.routes()));
     assertEquals("3.1.0", openApi.document().get("openapi").stringValue());
   }
@@ -80,26 +83,12 @@ class OpenApiTest {
   }
 
   @Test
-  void unknownRoutesAndTheFamiliesThatAreNotThereAnswerNoSuchRoute() {
+  void unknownRoutesAnswerNoSuchRoute() {
     for (var call :
         List.of(
             "GET /api/v1/queues",
             "GET /api/v1/messages/one",
             "GET /api/v2/push",
-            "POST /api/v1/kv",
-            "PUT /api/v1/kv/ns/key",
-            "GET /api/v1/kv/ns/a/b",
-            "DELETE /api/v1/kv/ns/key",
-            "GET /api/v1/resources/kv/namespaces",
-            "POST /api/v1/resources/kv/list",
-            "POST /api/v1/timers",
-            "GET /api/v1/timers/q",
-            "GET /api/v1/timers/q/key",
-            "DELETE /api/v1/timers/q/key",
-            "POST /streams/v1/queries",
-            "POST /streams/v1/state/get",
-            "POST /streams/v1/cycle",
-            "GET /api/v1/system/kv-timers",
             "GET /auth/me",
             "GET /auth/login",
             "POST /auth/logout")) {

@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.DeadLetterRemoval;
+import dev.queencell.broker.writer.RiderMessages;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.Writer;
@@ -209,6 +210,10 @@ public final class DeadLetters {
 
   private Optional<Replay> move(
       UUID tenant, DeadLetter row, String queue, String partition, Term term) {
+    if (row.group().equals(RiderMessages.TIMER_GROUP)) {
+      throw HttpProblem.badRequest(
+          "a timer that could not fire can't be replayed; schedule it anew");
+    }
     if (partition == null) {
       throw new NotMovedException("its partition is gone; name a destination");
     }

@@ -73,9 +73,6 @@ public interface Engine extends AutoCloseable {
   /** Starts to acknowledge; for the answer see {@link #startPush}. */
   CompletableFuture<List<AckOutcome>> startAck(UUID tenant, String group, List<AckItem> items);
 
-  /** What happens together or not at all. */
-  Transactions transactions();
-
   /** Extends every live lease that {@code leaseId} holds for this tenant. */
   ExtendOutcome extend(UUID tenant, String leaseId, int seconds);
 

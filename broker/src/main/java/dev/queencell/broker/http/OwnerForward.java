@@ -53,6 +53,7 @@ public final class OwnerForward {
           "Cache-Control",
           "Retry-After",
           "WWW-Authenticate",
+          "ETag",
           HttpProblem.DONE_HEADER);
 
   /** A little before published clients stop waiting. */

@@ -7,6 +7,7 @@ import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 
 /** Points in time on the wire: ISO-8601, UTC, six digits of a second. */
 public final class Times {
@@ -19,6 +20,10 @@ public final class Times {
 
   public static String text(Instant instant) {
     return MICROS.format(instant);
+  }
+
+  public static String text(long epochMicros) {
+    return text(Instant.EPOCH.plus(epochMicros, ChronoUnit.MICROS));
   }
 
   /**

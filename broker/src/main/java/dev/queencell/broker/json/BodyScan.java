@@ -48,6 +48,21 @@ public final class BodyScan {
     this.at = grammar.space(startsWithMark(body) ? MARK.length : 0);
   }
 
+  /** Stands before a value that {@link #raw} has checked. */
+  public BodyScan(Slice value) {
+    this.body = value.array();
+    this.grammar = new JsonGrammar(body);
+    this.at = value.offset();
+  }
+
+  /** The one JSON value that some bytes are, without white space around it. */
+  public static Slice whole(byte[] body) {
+    var scan = new BodyScan(body);
+    var value = scan.raw();
+    scan.end();
+    return value;
+  }
+
   private static boolean startsWithMark(byte[] body) {
     return body.length >= MARK.length && Arrays.equals(body, 0, MARK.length, MARK, 0, MARK.length);
   }
@@ -101,6 +116,16 @@ public final class BodyScan {
       }
     }
     return UNKNOWN;
+  }
+
+  /** Moves to the next field, whatever its name; null at the end of the object. */
+  public String nextName() {
+    if (!nextMember('}')) {
+      return null;
+    }
+    var name = text(null);
+    at = grammar.space(grammar.symbol(grammar.space(at), ':'));
+    return name;
   }
 
   /** A place to come back to: in front of a value. */

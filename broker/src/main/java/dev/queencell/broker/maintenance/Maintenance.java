@@ -1,6 +1,7 @@
 package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.maintenance.Switches.Kind;
+import dev.queencell.http.HttpProblem;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -103,13 +104,20 @@ public final class Maintenance implements AutoCloseable {
   /**
    * Changes a switch for all brokers.
    *
-   * @throws SQLException when the database does not take it; nothing has changed then
+   * @throws HttpProblem 503 when the database does not take it; nothing has changed then
    */
-  public void set(Kind kind, boolean enabled) throws SQLException {
+  public void set(Kind kind, boolean enabled) {
     session.lock();
     try {
       switches.write(kind, enabled);
       become(switches.read());
+    } catch (SQLException e) {
+      LOG.warn("a switch can't be stored: {}", e.getMessage());
+      throw new HttpProblem(
+          503,
+          "the switch can't be stored: the database does not answer",
+          "database_unavailable",
+          1);
     } finally {
       session.unlock();
     }

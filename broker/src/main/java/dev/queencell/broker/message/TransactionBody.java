@@ -2,9 +2,12 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Transactions.Operation;
+import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
+import dev.queencell.broker.kv.KvBatch;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.timers.TimerBatch;
 import dev.queencell.http.HttpProblem;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +16,8 @@ import java.util.List;
  * The body of a transaction, its nested pushes spread out. Everything is checked before anything is
  * returned; payloads and ids are slices of the body.
  */
-record TransactionBody(List<Operation> operations, List<String> requiredLeases) {
+record TransactionBody(
+    List<Operation> operations, List<String> requiredLeases, List<Fields> kv, List<Fields> timers) {
   private static final int REQUIRED_LEASES_MAX = Limits.TRANSACTION_OPERATIONS_MAX;
 
   /**
@@ -42,6 +46,8 @@ record TransactionBody(List<Operation> operations, List<String> requiredLeases) 
     TransactionBody read() {
       scan.open();
       List<List<Operation>> operations = null;
+      List<Fields> kv = List.of();
+      List<Fields> timers = List.of();
       for (var field = nextField(); field != null; field = nextField()) {
         switch (field) {
           case "operations" -> {
@@ -49,7 +55,10 @@ record TransactionBody(List<Operation> operations, List<String> requiredLeases) 
             operations = reader.list(field, Integer.MAX_VALUE, this::readOperation);
           }
           case "requiredLeases" -> readLeases();
-          case "kv", "timers" -> refuseRider(field);
+          case "kv" ->
+              kv = Fields.of(field, scan.raw()).objects(field, KvBatch.RIDER_OPERATIONS_MAX);
+          case "timers" ->
+              timers = Fields.of(field, scan.raw()).objects(field, TimerBatch.OPERATIONS_MAX);
           default -> scan.skip();
         }
       }
@@ -57,27 +66,15 @@ record TransactionBody(List<Operation> operations, List<String> requiredLeases) 
       if (operations == null) {
         throw BodyScan.bad("operations is missing");
       }
-      if (operations.isEmpty()) {
+      if (operations.isEmpty() && kv.isEmpty() && timers.isEmpty()) {
         throw BodyScan.bad("operations is empty");
       }
-      return new TransactionBody(operations.stream().flatMap(List::stream).toList(), leases);
+      return new TransactionBody(
+          operations.stream().flatMap(List::stream).toList(), leases, kv, timers);
     }
 
     private String nextField() {
       return scan.nextField("operations", "requiredLeases", "kv", "timers");
-    }
-
-    /** These families are not served: a transaction that counts on them must not happen. */
-    private void refuseRider(String field) {
-      if (scan.kind() == Kind.ARRAY) {
-        scan.open();
-        if (!scan.nextElement()) {
-          return;
-        }
-      } else if (scan.skipNull()) {
-        return;
-      }
-      throw BodyScan.bad(field + " is not supported by this broker");
     }
 
     private void readLeases() {

@@ -1,6 +1,5 @@
 package dev.queencell.broker.message;
 
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Operation;
@@ -8,32 +7,50 @@ import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Result;
+import dev.queencell.broker.entries.EntryStore;
+import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.util.List;
 import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code POST /api/v1/transaction}: messages and acknowledgements, all or nothing. What was
- * processed is 200, also when it was rolled back; what can't be read is 400, in the same envelope.
+ * {@code POST /api/v1/transaction}: messages, acknowledgements, keys and timers, all or nothing.
+ * What was processed is 200, also when it was rolled back; what can't be read is 400, in the same
+ * envelope.
  */
 public final class TransactionRoutes {
   private static final int BAD_REQUEST = 400;
   private static final int RESULT_BYTES = 224;
 
-  private final Engine engine;
+  private final TransactionCalls transactions;
+  private final EntryStore store;
+  private final Maintenance maintenance;
   private final Tenancy tenancy;
   private final BodyBudget bodies;
 
-  public TransactionRoutes(Engine engine, Tenancy tenancy, BodyBudget bodies) {
-    this.engine = engine;
+  public TransactionRoutes(
+      WriterCalls calls,
+      EntryStore store,
+      Tenancy tenancy,
+      BodyBudget bodies,
+      Maintenance maintenance) {
+    this.transactions = new TransactionCalls(calls);
+    this.store = store;
+    this.maintenance = maintenance;
     this.tenancy = tenancy;
     this.bodies = bodies;
   }
@@ -44,57 +61,70 @@ public final class TransactionRoutes {
 
   private void execute(Context ctx) throws IOException {
     var tenant = tenancy.of(ctx);
+    var producer = AccessGate.subject(ctx);
     try (var body = bodies.read(ctx)) {
-      TransactionBody parsed;
-      try {
-        parsed = TransactionBody.parse(body.bytes(), AccessGate.subject(ctx));
-      } catch (HttpProblem e) {
-        if (e.status() != BAD_REQUEST) {
-          throw e;
-        }
-        Answer.send(ctx, BAD_REQUEST, failure("bad_request", e.getMessage(), -1));
-        return;
+      var parsed = TransactionBody.parse(body.bytes(), producer);
+      var riders = new Riders(store, maintenance, tenant, producer, parsed);
+      var request = new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases());
+      var outcome = transactions.execute(request, riders.all());
+      if (outcome.reason() == null) {
+        Answer.send(ctx, 200, document(parsed, outcome, riders.results()));
+      } else {
+        Answer.send(ctx, 200, undone(outcome, riders));
       }
-      var outcome =
-          engine
-              .transactions()
-              .execute(
-                  new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases()));
-      Answer.send(ctx, 200, document(parsed, outcome));
+    } catch (Refusal e) {
+      var code = e.problem.code();
+      var answer =
+          failure(
+              e.problem.status() == BAD_REQUEST ? "bad_request" : code,
+              code + ": " + e.getMessage());
+      e.problem.headers(ctx.res()::setHeader);
+      Answer.send(ctx, e.problem.status(), answer.put("code", code));
+    } catch (HttpProblem e) {
+      if (e.status() != BAD_REQUEST) {
+        throw e;
+      }
+      Answer.send(ctx, BAD_REQUEST, failure("bad_request", e.getMessage()));
     }
   }
 
-  private static JsonOut document(TransactionBody body, Outcome outcome) {
-    if (outcome.reason() != null) {
-      return failure(word(outcome.reason()), outcome.error(), outcome.failedIndex());
-    }
+  private static JsonOut document(TransactionBody body, Outcome outcome, List<ObjectNode> riders) {
     var out = new JsonOut(body.operations().size() * RESULT_BYTES + RESULT_BYTES);
-    head(out, true).raw(JsonOut.ascii(",\"results\":["));
+    // The call's own id; it names nothing else.
+    out.raw(JsonOut.ascii("{\"transactionId\":")).uuid(UUID.randomUUID());
+    out.raw(JsonOut.ascii(",\"success\":true,\"results\":["));
     for (int i = 0; i < body.operations().size(); i++) {
       if (i > 0) {
         out.raw(',');
       }
       result(out, i, body.operations().get(i), outcome.results().get(i));
     }
+    for (int i = 0; i < riders.size(); i++) {
+      if (i + body.operations().size() > 0) {
+        out.raw(',');
+      }
+      out.raw(Json.bytes(riders.get(i)));
+    }
     return out.raw(']').raw('}');
   }
 
-  private static JsonOut failure(String reason, String error, int failedIndex) {
-    var out = new JsonOut(RESULT_BYTES);
-    head(out, false).raw(JsonOut.ascii(",\"reason\":")).string(reason);
-    out.raw(JsonOut.ascii(",\"error\":")).string(error);
-    if (failedIndex >= 0) {
-      out.raw(JsonOut.ascii(",\"failedIndex\":")).number(failedIndex);
+  private static ObjectNode undone(Outcome outcome, Riders riders) {
+    var answer = failure(word(outcome.reason()), outcome.error());
+    if (outcome.reason() == Reason.RIDER) {
+      return answer.put("error", "kv_precondition_failed").setAll(riders.lost());
     }
-    return out.raw(JsonOut.ascii(",\"results\":[]}"));
+    return outcome.failedIndex() < 0 ? answer : answer.put("failedIndex", outcome.failedIndex());
   }
 
-  private static JsonOut head(JsonOut out, boolean success) {
-    // The call's own id; it names nothing else.
-    return out.raw(JsonOut.ascii("{\"transactionId\":"))
-        .uuid(UUID.randomUUID())
-        .raw(JsonOut.ascii(",\"success\":"))
-        .bool(success);
+  private static ObjectNode failure(String reason, String error) {
+    var answer =
+        Json.object()
+            .put("transactionId", UUID.randomUUID().toString())
+            .put("success", false)
+            .put("reason", reason)
+            .put("error", error);
+    answer.putArray("results");
+    return answer;
   }
 
   private static void result(JsonOut out, int index, Operation operation, Result result) {

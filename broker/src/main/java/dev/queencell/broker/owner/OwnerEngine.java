@@ -12,7 +12,6 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.AckCalls;
@@ -22,7 +21,6 @@ import dev.queencell.broker.writer.PopCalls;
 import dev.queencell.broker.writer.PushCalls;
 import dev.queencell.broker.writer.QueueTasks;
 import dev.queencell.broker.writer.Terms;
-import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.sql.SQLException;
 import java.util.Comparator;
@@ -53,7 +51,6 @@ public final class OwnerEngine implements Engine {
   private final PushCalls pushes = new PushCalls(counters);
   private final AckCalls acks;
   private final Metering metering;
-  private final TransactionCalls transactions;
 
   private OwnerEngine(EngineConfig config) {
     database = config.database();
@@ -61,7 +58,7 @@ public final class OwnerEngine implements Engine {
     calls = new WriterCalls(terms, reads);
     pops = new PopCalls(terms, calls, counters);
     acks = new AckCalls(calls, counters);
-    transactions = new TransactionCalls(calls);
+
     loop = new OwnerLoop(terms, counters, config);
     metering = new OwnerMetering(terms::now, counters, calls, reads);
     loopThread = Thread.ofPlatform().name("owner").unstarted(loop);
@@ -127,11 +124,6 @@ public final class OwnerEngine implements Engine {
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, String group, List<AckItem> items) {
     return acks.start(tenant, group, items);
-  }
-
-  @Override
-  public Transactions transactions() {
-    return transactions;
   }
 
   @Override

@@ -13,6 +13,8 @@ import dev.queencell.http.Json;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
 
 /** {@code /api/v1/resources/queues}: what there is, how much waits in it, and its deletion. */
 public final class QueueRoutes {
@@ -22,7 +24,12 @@ public final class QueueRoutes {
   private final QueuePurge purge;
   private final Tenancy tenancy;
 
-  public QueueRoutes(Engine engine, QueuePurge purge, Tenancy tenancy) {
+  /** The stored bytes of a tenant's keys, timers and streams. */
+  private final ToLongFunction<UUID> stateBytes;
+
+  public QueueRoutes(
+      Engine engine, QueuePurge purge, Tenancy tenancy, ToLongFunction<UUID> stateBytes) {
+    this.stateBytes = stateBytes;
     this.engine = engine;
     this.purge = purge;
     this.tenancy = tenancy;
@@ -39,7 +46,9 @@ public final class QueueRoutes {
   }
 
   private void list(Context ctx) throws IOException {
-    Answer.send(ctx, 200, QueueDocuments.list(engine.queues(tenancy.of(ctx))));
+    var tenant = tenancy.of(ctx);
+    var queues = QueueDocuments.list(engine.queues(tenant));
+    Answer.send(ctx, 200, queues.put("stateBytes", stateBytes.applyAsLong(tenant)));
   }
 
   private void detail(Context ctx) throws IOException {

@@ -79,7 +79,7 @@ public final class SystemRoutes {
     routes.post(
         "/api/v1/system/" + family,
         ctx -> {
-          set(kind, !enabled(ctx));
+          maintenance.set(kind, !enabled(ctx));
           show.handle(ctx);
         });
   }
@@ -117,7 +117,7 @@ public final class SystemRoutes {
 
   private void switchPush(Context ctx) throws IOException {
     boolean enabled = enabled(ctx);
-    set(Switches.Kind.PUSH, enabled);
+    maintenance.set(Switches.Kind.PUSH, enabled);
     var status = pushes.status();
     Answer.send(
         ctx,
@@ -136,7 +136,7 @@ public final class SystemRoutes {
 
   private void switchPop(Context ctx) throws IOException {
     boolean enabled = enabled(ctx);
-    set(Switches.Kind.POP, enabled);
+    maintenance.set(Switches.Kind.POP, enabled);
     answerPop(ctx, enabled, enabled ? POP_ON : POP_OFF);
   }
 
@@ -150,19 +150,6 @@ public final class SystemRoutes {
       throw HttpProblem.badRequest("enabled (boolean) is required");
     }
     return enabled.booleanValue();
-  }
-
-  private void set(Switches.Kind kind, boolean enabled) {
-    try {
-      maintenance.set(kind, enabled);
-    } catch (SQLException e) {
-      LOG.warn("a switch can't be stored: {}", e.getMessage());
-      throw new HttpProblem(
-          503,
-          "the switch can't be stored: the database does not answer",
-          "database_unavailable",
-          1);
-    }
   }
 
   private void sharedState(Context ctx) throws IOException {

@@ -12,6 +12,9 @@ import java.util.UUID;
  * by the writer's thread.
  */
 public record RiderMessages(Writer writer, UUID tenant) {
+  /** The group of the dead letters of timers that could not fire; they can not be replayed. */
+  public static final String TIMER_GROUP = "__timer__";
+
   /** Whether deduplication knows all keys; if not, the work waits for a read. */
   public boolean areKnown(List<PushItem> items, WriterWork waiter) {
     for (var item : items) {
@@ -53,6 +56,12 @@ public record RiderMessages(Writer writer, UUID tenant) {
     return queue == null ? null : writer.commit.sealing.refusal(queue.options);
   }
 
+  /** Whether a queue takes only messages that were promised before. */
+  public boolean isPaused(String queueName) {
+    var queue = writer.directory.find(tenant, queueName);
+    return queue != null && queue.options.paused().pushes();
+  }
+
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
     var partition = partition(item);
@@ -69,8 +78,8 @@ public record RiderMessages(Writer writer, UUID tenant) {
     return offset;
   }
 
-  /** Files a message that never had an offset as a dead letter of its queue. */
-  public void deadLetter(PushItem item, String group, String cause, int failures) {
+  /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
+  public void deadLetter(PushItem item, String cause, int failures) {
     var partition = partition(item);
     var commit = writer.commit;
     var payload = commit.sealing.moved(item.payload(), partition.queue.options);
@@ -81,7 +90,7 @@ public record RiderMessages(Writer writer, UUID tenant) {
                 commit.mint(),
                 partition.queue.id,
                 partition.id,
-                group,
+                TIMER_GROUP,
                 -1,
                 item.id(),
                 item.transactionId().toBytes(),

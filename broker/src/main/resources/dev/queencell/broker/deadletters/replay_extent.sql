@@ -4,6 +4,7 @@ FROM (
   SELECT failed_at, id
   FROM queen.dead_letters
   WHERE queue_id = ? AND (?::text IS NULL OR group_name = ?) AND (?::text IS NULL OR signature = ?)
+    AND group_name <> '__timer__'
     AND failed_at < coalesce(?::timestamptz, 'infinity')
   ORDER BY failed_at, id
   LIMIT ?

@@ -7,6 +7,7 @@ FROM (
     SELECT id, failed_at, partition_id, payload, trace_id, producer
     FROM queen.dead_letters
     WHERE queue_id = ? AND (?::text IS NULL OR group_name = ?) AND (?::text IS NULL OR signature = ?)
+      AND group_name <> '__timer__'
       AND (failed_at, id) > (?, ?) AND (failed_at, id) <= (?, ?)
     ORDER BY failed_at, id
     LIMIT ?

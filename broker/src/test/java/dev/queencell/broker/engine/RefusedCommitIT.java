@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
@@ -127,8 +128,7 @@ class RefusedCommitIT {
 
   private static Transactions.Outcome transact(String queue) {
     var item = new PushItem(queue, "p", null, null, Slice.utf8("\"t\""));
-    return cell.engine
-        .transactions()
+    return new TransactionCalls(cell.engine.calls())
         .execute(new Transactions.Request(TENANT, List.of(new Push(item, null)), List.of()));
   }
 

@@ -1,0 +1,32 @@
+package dev.queencell.broker.entries;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.http.Json;
+import java.util.List;
+import java.util.function.Function;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The first entries of a {@link Range}, from one snapshot.
+ *
+ * @param rest entries behind the page, without values; empty when the range ends with the page
+ * @param bytes that the page has taken of its budget
+ */
+public record EntryPage(List<Entry> entries, List<Entry> rest, long bytes) {
+  public static final int ROWS_DEFAULT = 100;
+  public static final int ROWS_MAX = 1_000;
+  public static final long BYTES_MAX = 4L * 1024 * 1024;
+
+  public boolean truncated() {
+    return !rest.isEmpty();
+  }
+
+  /** The fields {@code rows}, {@code truncated} and {@code nextAfter}. */
+  public ObjectNode document(Function<Entry, ObjectNode> documentOf) {
+    var document = Json.object();
+    document.putArray("rows").addAll(entries.stream().map(documentOf).toList());
+    return document
+        .put("truncated", truncated())
+        .put("nextAfter", truncated() && !entries.isEmpty() ? entries.getLast().key().key() : null);
+  }
+}

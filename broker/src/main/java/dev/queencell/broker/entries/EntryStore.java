@@ -1,0 +1,163 @@
+package dev.queencell.broker.entries;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.EntryRemoval;
+import dev.queencell.broker.writer.EntrySums;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.Statements;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import tools.jackson.databind.util.RawValue;
+
+/**
+ * The way of a request to the entries: changes go through the writer, ranges are read beside it.
+ * Thread-safe.
+ */
+public final class EntryStore {
+  static final Statements SQL = Statements.beside(EntryStore.class);
+
+  private static final int SPACES_MAX = 100_000;
+
+  private final WriterCalls calls;
+  private final TransactionCalls transactions;
+  private final PayloadCipher cipher;
+
+  /** A space and the number of its entries. */
+  public record Space(String space, long entries) {}
+
+  private record Counted(Entry entry, long spentBytes) {}
+
+  public EntryStore(WriterCalls calls, PayloadCipher cipher) {
+    this.calls = calls;
+    this.transactions = new TransactionCalls(calls);
+    this.cipher = cipher;
+  }
+
+  /** Runs a rider and returns once its changes are durable; false when the rider has refused. */
+  public boolean ride(UUID tenant, Rider rider) {
+    return transactions.ride(tenant, rider);
+  }
+
+  /** The time by which entries are due. */
+  public long nowMicros() {
+    return calls.term().writer.entries.nowMicros();
+  }
+
+  /** The stored bytes of all of a tenant's entries; 0 between terms. */
+  public long bytesOf(UUID tenant) {
+    return Stream.of(EntryKey.Kind.values()).mapToLong(kind -> sum(tenant, kind).bytes()).sum();
+  }
+
+  EntrySums.Sum sum(UUID tenant, EntryKey.Kind kind) {
+    return Optional.ofNullable(calls.termNow())
+        .map(term -> term.writer.entries.sums.of(tenant, kind))
+        .orElse(new EntrySums.Sum(0, 0));
+  }
+
+  long cacheBytes() {
+    return Optional.ofNullable(calls.termNow())
+        .map(term -> term.writer.entries.cacheBytes())
+        .orElse(0L);
+  }
+
+  /** An entry's JSON value as its client sent it, to be put into an answer. */
+  public RawValue value(Entry entry) {
+    var plain = cipher.open(entry.value(), 0, entry.value().length);
+    return new RawValue(Slice.of(plain == null ? entry.value() : plain).text());
+  }
+
+  /** Reads the beginning of a range. */
+  public EntryPage page(Range range, int rowsMax, boolean withValues, long bytesMax) {
+    var at = range.prefix();
+    var found =
+        calls.read(
+            SQL,
+            tx ->
+                tx.list(
+                    "entries/page",
+                    row -> new Counted(Entry.of(row), row.getLong("spent")),
+                    bytesMax,
+                    withValues,
+                    at.tenant(),
+                    at.kind().word(),
+                    at.space(),
+                    at.key(),
+                    at.key(),
+                    range.after(),
+                    range.keys(),
+                    range.keys(),
+                    range.dueFromMicros(),
+                    range.dueToMicros(),
+                    rowsMax + 1));
+    int fit =
+        (int) found.stream().limit(rowsMax).filter(row -> row.spentBytes() <= bytesMax).count();
+    var entries = found.stream().map(Counted::entry).toList();
+    return new EntryPage(
+        entries.subList(0, fit),
+        entries.subList(fit, entries.size()),
+        fit == 0 ? 0 : found.get(fit - 1).spentBytes());
+  }
+
+  /** Counts the entries of a space whose keys begin with a text. */
+  public long count(EntryKey prefix) {
+    return calls.read(
+        SQL,
+        tx ->
+            tx.number(
+                "entries/count",
+                prefix.tenant(),
+                prefix.kind().word(),
+                prefix.space(),
+                prefix.key()));
+  }
+
+  /** A tenant's spaces of a kind, in byte order. */
+  public List<Space> spaces(UUID tenant, EntryKey.Kind kind) {
+    return calls.read(
+        SQL, tx -> tx.list("entries/spaces", Space.class, tenant, kind.word(), SPACES_MAX));
+  }
+
+  /**
+   * Removes a tenant's entries of a kind, in many small commits; returns how many.
+   *
+   * @param prefix of their keys, in whichever space
+   * @param belowVersion younger entries stay
+   * @param enough no further commit is begun after so many entries
+   */
+  public long removeAll(
+      UUID tenant, EntryKey.Kind kind, String prefix, long belowVersion, long enough) {
+    long removed = 0;
+    var last = new EntryKey(tenant, kind, "", "");
+    while (removed < enough) {
+      var after = last;
+      var some =
+          calls.read(
+              SQL,
+              tx ->
+                  tx.list(
+                      "entries/to_remove",
+                      Entry::of,
+                      tenant,
+                      kind.word(),
+                      after.space(),
+                      after.key(),
+                      prefix,
+                      belowVersion,
+                      EntryRemoval.ENTRIES_MAX));
+      if (some.isEmpty()) {
+        break;
+      }
+      ride(tenant, new EntryRemoval(some));
+      removed += some.size();
+      last = some.getLast().key();
+    }
+    return removed;
+  }
+}

@@ -1,0 +1,228 @@
+package dev.queencell.broker.entries;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.http.Names;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.BodyScan.Kind;
+import dev.queencell.broker.json.Utf8;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/**
+ * The fields of one JSON object in a request. Values stay slices of the body, so that they are
+ * stored byte for byte. A refusal is a 400 that names the place: {@code operations[3].key is
+ * missing}. A field that is {@code null} counts as absent, but for {@link #raw}.
+ */
+public final class Fields {
+  private static final int FIELDS_MAX = 64;
+
+  /** Digits of a number before and behind its point: room for every double. */
+  private static final int DIGITS_MAX = 350;
+
+  private final Map<String, Slice> values = new LinkedHashMap<>();
+  private final String prefix;
+
+  private Fields(Slice object, String place) {
+    this.prefix = place.isEmpty() ? "" : place + ".";
+    var what = place.isEmpty() ? "the body" : place;
+    var scan = new BodyScan(object);
+    if (scan.kind() != Kind.OBJECT) {
+      throw HttpProblem.badRequest(what + " must be an object");
+    }
+    scan.open();
+    for (var name = scan.nextName(); name != null; name = scan.nextName()) {
+      values.put(name, scan.raw());
+      if (values.size() > FIELDS_MAX) {
+        throw HttpProblem.badRequest(what + " has more than " + FIELDS_MAX + " fields");
+      }
+    }
+  }
+
+  /** Reads a body that is one object; an empty body has no fields. */
+  public static Fields of(byte[] body) {
+    return new Fields(body.length == 0 ? Slice.utf8("{}") : BodyScan.whole(body), "");
+  }
+
+  /** Reads a body with the field {@code operations}, for which a bare array may stand. */
+  public static Fields ofBatch(byte[] body) {
+    var whole = BodyScan.whole(body);
+    if (new BodyScan(whole).kind() != Kind.ARRAY) {
+      return new Fields(whole, "");
+    }
+    return of("operations", whole);
+  }
+
+  /** An object of one field. */
+  public static Fields of(String name, Slice value) {
+    var fields = of(new byte[0]);
+    fields.values.put(name, value);
+    return fields;
+  }
+
+  /** Adds a text that the path or the query gave; null is absent. */
+  public Fields with(String name, String text) {
+    values.put(name, Slice.of(Json.bytes(text)));
+    return this;
+  }
+
+  public Set<String> names() {
+    return values.keySet();
+  }
+
+  /** Whether a field names a tenant, which only the request's identity may do. */
+  public boolean namesTenant() {
+    return Stream.of("tenant", "tenantId", "tenant_id", "_tenant").anyMatch(values::containsKey);
+  }
+
+  public boolean has(String name) {
+    return raw(name) != null && new BodyScan(raw(name)).kind() != Kind.NULL;
+  }
+
+  /** Refuses a body without this field. */
+  public Fields require(String name) {
+    if (!has(name)) {
+      throw wrong(name, "is missing");
+    }
+    return this;
+  }
+
+  /** The JSON text of a field; null when there is no such field. */
+  public Slice raw(String name) {
+    return values.get(name);
+  }
+
+  /** A text that must be there and not be empty. */
+  public String text(String name, int bytesMax) {
+    var text = require(name).textOr("", name, bytesMax);
+    if (text.isEmpty()) {
+      throw wrong(name, "is empty");
+    }
+    return text;
+  }
+
+  /** A text that PostgreSQL can store. */
+  public String textOr(String absent, String name, int bytesMax) {
+    return has(name) ? asText(raw(name), name, bytesMax) : absent;
+  }
+
+  /** The name of a queue or a partition that may come into being. */
+  public String name(String name) {
+    return Names.checked(text(name, Limits.NAME_BYTES_MAX), place(name));
+  }
+
+  /** The transaction id of a message that may come into being. */
+  public Slice transactionId(String name, int bytesMax) {
+    var id = Slice.utf8(text(name, bytesMax));
+    var problem = Names.problemOf(id);
+    if (problem != null) {
+      throw wrong(name, problem);
+    }
+    return id;
+  }
+
+  private String asText(Slice value, String name, int bytesMax) {
+    var text = scan(value, name, Kind.STRING, "a string").text(null);
+    int bytes = Utf8.encodedLength(text);
+    if (bytes < 0 || text.indexOf('\0') >= 0) {
+      throw wrong(name, "holds U+0000 or a lone surrogate");
+    }
+    if (bytes > bytesMax) {
+      throw wrong(name, "is %d UTF-8 bytes long; at most %d".formatted(bytes, bytesMax));
+    }
+    return text;
+  }
+
+  public boolean flagOr(boolean absent, String name) {
+    return has(name)
+        ? scan(raw(name), name, Kind.BOOLEAN, "true or false").raw().text().equals("true")
+        : absent;
+  }
+
+  /** A number; null when the field is absent. */
+  public BigDecimal number(String name) {
+    var number = has(name) ? numberOf(raw(name)) : null;
+    if (number == null && has(name)) {
+      throw wrong(name, "must be a number of at most " + DIGITS_MAX + " digits");
+    }
+    return number;
+  }
+
+  /** A number, cut to a whole one and clamped. */
+  public long clampedOr(long absent, String name, long min, long max) {
+    return has(name) ? Math.clamp((long) number(name).doubleValue(), min, max) : absent;
+  }
+
+  /** The number that a JSON text is; null for another value, or a number too long to count with. */
+  public static BigDecimal numberOf(Slice json) {
+    try {
+      var number = json.length() > 2 * DIGITS_MAX + 2 ? null : new BigDecimal(json.text());
+      return number != null && isCountable(number) ? number : null;
+    } catch (NumberFormatException e) {
+      return null;
+    }
+  }
+
+  public static boolean isCountable(BigDecimal number) {
+    return number.scale() <= DIGITS_MAX && (long) number.precision() - number.scale() <= DIGITS_MAX;
+  }
+
+  /** An object; null when the field is absent. */
+  public Fields object(String name) {
+    return has(name) ? new Fields(raw(name), place(name)) : null;
+  }
+
+  /** An array of objects; empty when the field is absent. */
+  public List<Fields> objects(String name, int countMax) {
+    return list(name, countMax, (value, element) -> new Fields(value, place(element)));
+  }
+
+  /** An array of texts; empty when the field is absent. */
+  public List<String> texts(String name, int countMax, int bytesMax) {
+    return list(name, countMax, (value, element) -> asText(value, element, bytesMax));
+  }
+
+  private <T> List<T> list(String name, int countMax, BiFunction<Slice, String, T> element) {
+    var elements = new ArrayList<T>();
+    if (has(name)) {
+      var scan = scan(raw(name), name, Kind.ARRAY, "an array");
+      scan.open();
+      while (scan.nextElement()) {
+        if (elements.size() == countMax) {
+          throw wrong(name, "holds more than " + countMax);
+        }
+        elements.add(element.apply(scan.raw(), name + "[" + elements.size() + "]"));
+      }
+    }
+    return elements;
+  }
+
+  private BodyScan scan(Slice value, String name, Kind kind, String inWords) {
+    var scan = new BodyScan(value);
+    if (scan.kind() != kind) {
+      throw wrong(name, "must be " + inWords);
+    }
+    return scan;
+  }
+
+  public String place(String name) {
+    return prefix + name;
+  }
+
+  public HttpProblem wrong(String name, String problem) {
+    return HttpProblem.badRequest(place(name) + " " + problem);
+  }
+
+  /** The same with a code of its own. */
+  public Refusal wrong(String code, String name, String problem) {
+    return new Refusal(400, code, place(name) + " " + problem);
+  }
+}

@@ -1,0 +1,31 @@
+package dev.queencell.broker.entries;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import java.util.List;
+
+/**
+ * Some entries of one space, in the byte order of their keys.
+ *
+ * @param prefix the space, with the text by which the keys begin
+ * @param after a key that the range begins behind; empty for none
+ * @param keys only these; null for all
+ */
+public record Range(
+    EntryKey prefix, String after, List<String> keys, long dueFromMicros, long dueToMicros) {
+  public static Range of(EntryKey prefix, String after) {
+    return new Range(prefix, after, null, Long.MIN_VALUE, Entry.NEVER);
+  }
+
+  public Range only(List<String> some) {
+    return new Range(prefix, after, some, dueFromMicros, dueToMicros);
+  }
+
+  public Range dueAfter(long micros) {
+    return new Range(prefix, after, keys, micros + 1, dueToMicros);
+  }
+
+  public Range dueBy(long micros) {
+    return new Range(prefix, after, keys, dueFromMicros, micros);
+  }
+}

@@ -1,0 +1,188 @@
+package dev.queencell.broker.kv;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.entries.EntryPage;
+import dev.queencell.broker.entries.EntryStore;
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.kv.KvOperation.Delete;
+import dev.queencell.broker.kv.KvOperation.Get;
+import dev.queencell.broker.kv.KvOperation.Incr;
+import dev.queencell.broker.kv.KvOperation.OnKey;
+import dev.queencell.broker.kv.KvOperation.Put;
+import dev.queencell.broker.kv.KvOperation.Scan;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The key-value operations of one call or transaction, from their fields to their results. One
+ * instant decides what has expired.
+ */
+public final class KvBatch implements Rider {
+  public static final int OPERATIONS_MAX = 256;
+  public static final int RIDER_OPERATIONS_MAX = 64;
+
+  private final EntryStore store;
+  private final List<KvOperation> operations;
+  private final KvRules.Verdict[] verdicts;
+
+  /** For each operation on a key: the live entry, then the written one; null for none. */
+  private final Entry[] entries;
+
+  private long nowMicros;
+  private int failedIndex;
+
+  /** Reads and checks all operations. */
+  public KvBatch(EntryStore store, UUID tenant, List<Fields> operations, boolean inTransaction) {
+    this.store = store;
+    this.operations = operations.stream().map(new KvReader(tenant, inTransaction)::read).toList();
+    this.verdicts = new KvRules.Verdict[operations.size()];
+    this.entries = new Entry[operations.size()];
+  }
+
+  @Override
+  public List<EntryKey> keys() {
+    return operations.stream()
+        .filter(OnKey.class::isInstance)
+        .map(one -> ((OnKey) one).key())
+        .toList();
+  }
+
+  @Override
+  public long bytes() {
+    return operations.stream()
+        .mapToLong(one -> one instanceof Put put ? put.value().length() : 0)
+        .sum();
+  }
+
+  @Override
+  public boolean decide(Writer writer) {
+    nowMicros = writer.commit.createdAtMicros();
+    for (int i = 0; i < entries.length; i++) {
+      if (operations.get(i) instanceof OnKey operation) {
+        var stored = writer.entries.get(operation.key());
+        entries[i] = stored == null || stored.isDue(nowMicros) ? null : stored;
+        verdicts[i] =
+            KvRules.decide(operation, entries[i], nowMicros, writer.commit.sealing::opened);
+        if (verdicts[i].reason() != null && operation.required()) {
+          failedIndex = i;
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void apply(Writer writer) {
+    for (int i = 0; i < entries.length; i++) {
+      var verdict = verdicts[i];
+      if (operations.get(i) instanceof OnKey operation && verdict.reason() == null) {
+        if (operation instanceof Delete) {
+          writer.entries.remove(operation.key());
+        } else if (verdict.value() != null) {
+          entries[i] =
+              writer.entries.put(
+                  operation.key(),
+                  verdict.expiresAtMicros(),
+                  "",
+                  writer.commit.sealing.sealedIfPossible(verdict.value()));
+        }
+      }
+    }
+  }
+
+  /**
+   * The answer after a {@code required} operation has lost.
+   *
+   * @param firstIndex of this batch among all results of the call
+   */
+  public ObjectNode lostPrecondition(int firstIndex) {
+    return current(
+        failedIndex,
+        Json.object()
+            .put("ok", false)
+            .put("reason", "kv_precondition")
+            .put("failedIndex", firstIndex + failedIndex)
+            .put("kvReason", verdicts[failedIndex].reason()));
+  }
+
+  /** One result for each operation, after the batch was applied. Reads the ranges. */
+  public List<ObjectNode> results() {
+    var results = new ArrayList<ObjectNode>();
+    long bytesLeft = EntryPage.BYTES_MAX;
+    for (int i = 0; i < entries.length; i++) {
+      var result = Json.object().put("index", i).put("op", operations.get(i).word());
+      var entry = entries[i];
+      switch (operations.get(i)) {
+        case Get get when entry == null -> result.put("found", false).put("key", get.key().key());
+        case Get _ -> result.put("found", true).setAll(row(store, entry));
+        case OnKey write -> {
+          var reason = verdicts[i].reason();
+          current(i, result.put("applied", reason == null).put("key", write.key().key()));
+          if (reason != null) {
+            result.put("reason", reason);
+          }
+        }
+        case Scan scan -> bytesLeft -= read(scan, bytesLeft, result);
+      }
+      results.add(result);
+    }
+    return results;
+  }
+
+  private ObjectNode current(int index, ObjectNode into) {
+    var entry = entries[index];
+    if (entry != null) {
+      return into.putRawValue("value", store.value(entry)).put("version", entry.version());
+    }
+    return (operations.get(index) instanceof Incr ? into.put("value", 0) : into.putNull("value"))
+        .put("version", 0);
+  }
+
+  /** Reads a range into a result; returns the bytes that it took. */
+  private long read(Scan scan, long bytesLeft, ObjectNode result) {
+    EntryPage page;
+    try {
+      page =
+          store.page(scan.range().dueAfter(nowMicros), scan.limit(), !scan.keysOnly(), bytesLeft);
+    } catch (EngineUnavailableException e) {
+      // The call's writes are durable: nobody may repeat it as not done.
+      throw new Refusal(
+          HttpProblem.unavailable(e.getMessage(), "kv_unavailable", HttpProblem.Done.UNKNOWN));
+    }
+    result.setAll(page.document(entry -> row(store, entry)));
+    if (scan.range().keys() != null) {
+      var missing = new LinkedHashSet<>(scan.range().keys());
+      Stream.concat(page.entries().stream(), page.rest().stream())
+          .forEach(entry -> missing.remove(entry.key().key()));
+      result.remove("nextAfter");
+      missing.forEach(result.putArray("missing")::add);
+    }
+    return page.bytes();
+  }
+
+  /** A key as reads show it. */
+  static ObjectNode row(EntryStore store, Entry entry) {
+    var row = Json.object().put("key", entry.key().key());
+    if (entry.value() != null) {
+      row.putRawValue("value", store.value(entry));
+    }
+    return row.put("version", entry.version())
+        .put(
+            "expiresAt",
+            entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros()))
+        .put("updatedAt", Times.text(entry.updatedAtMicros()));
+  }
+}

@@ -1,0 +1,190 @@
+package dev.queencell.broker.kv;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.entries.EntryPage;
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Range;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.json.Utf8;
+import dev.queencell.broker.kv.KvOperation.Check;
+import dev.queencell.broker.kv.KvOperation.Delete;
+import dev.queencell.broker.kv.KvOperation.Get;
+import dev.queencell.broker.kv.KvOperation.Incr;
+import dev.queencell.broker.kv.KvOperation.Put;
+import dev.queencell.broker.kv.KvOperation.Scan;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.HttpProblem;
+import java.math.BigDecimal;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/** Reads and checks the operations of one call. */
+final class KvReader {
+  static final int KEY_BYTES_MAX = 512;
+  private static final int VALUE_BYTES_MAX = 64 * 1024;
+  private static final int KEYS_MAX = 1_024;
+  private static final int RIDER_KEYS_MAX = 256;
+  private static final long TTL_SECONDS_MAX = 1_000L * 365 * 86_400;
+  private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
+
+  private final UUID tenant;
+  private final boolean inTransaction;
+  private final Set<EntryKey> named = new HashSet<>();
+  private int keyCount;
+
+  KvReader(UUID tenant, boolean inTransaction) {
+    this.tenant = tenant;
+    this.inTransaction = inTransaction;
+  }
+
+  KvOperation read(Fields fields) {
+    refuseTenant(fields);
+    var op = fields.textOr("", "op", Limits.NAME_BYTES_MAX);
+    boolean required = fields.flagOr(false, "required");
+    return switch (op) {
+      case "get" -> new Get(key(fields));
+      case "getMany" -> getMany(fields);
+      case "getPrefix" -> getPrefix(fields);
+      case "put" ->
+          new Put(key(fields), value(fields), ttlMicros(fields), expect(fields), required);
+      case "putIfAbsent" -> {
+        if (Objects.requireNonNullElse(expect(fields), 0L) != 0) {
+          throw fields.wrong("kv_bad_expect", "expect", "must be 0 or absent in putIfAbsent");
+        }
+        yield new Put(key(fields), value(fields), ttlMicros(fields), 0L, required);
+      }
+      case "delete" -> new Delete(key(fields), expect(fields), required);
+      case "check" -> new Check(key(fields), expect(fields.require("expect")), required);
+      case "incr" -> {
+        if (fields.raw("expect") != null) {
+          throw fields.wrong("kv_bad_expect", "expect", "has no place in incr; use min and max");
+        }
+        yield new Incr(
+            key(fields),
+            fields.require("delta").number("delta"),
+            fields.number("min"),
+            fields.number("max"),
+            ttlMicros(fields),
+            required);
+      }
+      default ->
+          throw fields.wrong(
+              "kv_unknown_op",
+              "op",
+              "is '%s'; it is get, getMany, getPrefix, put, putIfAbsent, delete, incr or check"
+                  .formatted(op));
+    };
+  }
+
+  static void refuseTenant(Fields fields) {
+    if (fields.namesTenant()) {
+      throw fields.wrong("kv_tenant_not_an_input", "tenant", "comes from the request's identity");
+    }
+  }
+
+  /**
+   * The page of a namespace that the fields {@code prefix}, {@code after}, {@code limit} and {@code
+   * keysOnly} ask for.
+   */
+  Scan page(Fields fields, String namespaceField) {
+    var prefix = address(fields, namespaceField, fields.textOr("", "prefix", KEY_BYTES_MAX));
+    return new Scan(
+        Range.of(prefix, fields.textOr("", "after", KEY_BYTES_MAX)),
+        (int) fields.clampedOr(EntryPage.ROWS_DEFAULT, "limit", 1, EntryPage.ROWS_MAX),
+        fields.flagOr(false, "keysOnly"));
+  }
+
+  private Scan getPrefix(Fields fields) {
+    if (inTransaction) {
+      throw fields.wrong(
+          "kv_get_prefix_not_allowed_in_transaction", "op", "can't be getPrefix in a transaction");
+    }
+    var scan = page(fields, "ns");
+    if (scan.range().prefix().key().isEmpty()) {
+      throw fields.wrong("kv_prefix_required", "prefix", "is missing or empty");
+    }
+    return scan;
+  }
+
+  private Scan getMany(Fields fields) {
+    var keys = fields.require("keys").texts("keys", KEYS_MAX, KEY_BYTES_MAX);
+    count(keys.size());
+    return new Scan(Range.of(address(fields, "ns", ""), "").only(keys), keys.size(), false);
+  }
+
+  private EntryKey key(Fields fields) {
+    var text = fields.text("key", Integer.MAX_VALUE);
+    int bytes = Utf8.encodedLength(text);
+    if (bytes > KEY_BYTES_MAX) {
+      throw Refusal.tooLarge(fields.place("key"), bytes, KEY_BYTES_MAX);
+    }
+    var key = address(fields, "ns", text);
+    if (!named.add(key)) {
+      throw fields.wrong("key", "is named a second time; a call names a key once");
+    }
+    count(1);
+    return key;
+  }
+
+  private void count(int keys) {
+    keyCount += keys;
+    int keysMax = inTransaction ? RIDER_KEYS_MAX : KEYS_MAX;
+    if (keyCount > keysMax) {
+      throw HttpProblem.badRequest("the call names more than " + keysMax + " keys");
+    }
+  }
+
+  private EntryKey address(Fields fields, String namespaceField, String key) {
+    var namespace = fields.text(namespaceField, Limits.NAME_BYTES_MAX);
+    if (!NAMESPACE.matcher(namespace).matches()) {
+      throw fields.wrong(namespaceField, "must match " + NAMESPACE);
+    }
+    return new EntryKey(tenant, EntryKey.Kind.KV, namespace, key);
+  }
+
+  private static Slice value(Fields fields) {
+    var value = fields.raw("value");
+    if (value == null) {
+      throw fields.wrong("value", "is missing");
+    }
+    if (value.length() > VALUE_BYTES_MAX) {
+      throw Refusal.tooLarge(fields.place("value"), value.length(), VALUE_BYTES_MAX);
+    }
+    return value;
+  }
+
+  private static Long ttlMicros(Fields fields) {
+    boolean forever = fields.flagOr(false, "forever");
+    if (forever == fields.has("ttlSeconds")) {
+      throw fields.wrong(
+          "kv_expiry_not_specified",
+          "ttlSeconds",
+          "or forever:true must be given, and only one of them");
+    }
+    return forever
+        ? null
+        : 1_000_000 * whole(fields, "ttlSeconds", 1, TTL_SECONDS_MAX, "kv_bad_ttl");
+  }
+
+  private static Long expect(Fields fields) {
+    return fields.raw("expect") == null
+        ? null
+        : whole(fields, "expect", 0, Long.MAX_VALUE, "kv_bad_expect");
+  }
+
+  private static long whole(Fields fields, String name, long min, long max, String code) {
+    var number = Fields.numberOf(fields.raw(name));
+    long whole = number == null ? 0 : number.longValue();
+    if (number == null
+        || BigDecimal.valueOf(whole).compareTo(number) != 0
+        || whole < min
+        || whole > max) {
+      throw fields.wrong(code, name, "must be a whole number from %d to %d".formatted(min, max));
+    }
+    return whole;
+  }
+}

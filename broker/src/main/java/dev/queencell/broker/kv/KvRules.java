@@ -1,0 +1,86 @@
+package dev.queencell.broker.kv;
+
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.kv.KvOperation.Check;
+import dev.queencell.broker.kv.KvOperation.Delete;
+import dev.queencell.broker.kv.KvOperation.Get;
+import dev.queencell.broker.kv.KvOperation.Incr;
+import dev.queencell.broker.kv.KvOperation.OnKey;
+import dev.queencell.broker.kv.KvOperation.Put;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.Slice;
+import java.math.BigDecimal;
+import java.util.function.UnaryOperator;
+
+/** Decides an operation on one key, given the key's live entry. An expired key is absent. Pure. */
+final class KvRules {
+  private static final Verdict HOLDS = new Verdict(null, null, 0);
+
+  /**
+   * A decision.
+   *
+   * @param reason why the operation has lost; null when it applies
+   * @param value to be written; null for none
+   */
+  record Verdict(String reason, Slice value, long expiresAtMicros) {
+    private static Verdict lost(String reason) {
+      return new Verdict(reason, null, 0);
+    }
+  }
+
+  private KvRules() {}
+
+  /**
+   * Decides.
+   *
+   * @param live null when the key is absent
+   * @param open gives a stored value as its client sent it
+   */
+  static Verdict decide(OnKey operation, Entry live, long nowMicros, UnaryOperator<Slice> open) {
+    return switch (operation) {
+      case Get _ -> HOLDS;
+      case Check check -> ifExpected(check.expect(), live, HOLDS);
+      case Put put ->
+          ifExpected(
+              put.expect(),
+              live,
+              new Verdict(null, put.value(), expiry(put.ttlMicros(), nowMicros)));
+      case Delete delete ->
+          live == null && delete.expect() == null
+              ? Verdict.lost("absent")
+              : ifExpected(delete.expect(), live, HOLDS);
+      case Incr incr ->
+          live == null
+              ? add(incr, BigDecimal.ZERO, expiry(incr.ttlMicros(), nowMicros))
+              : add(incr, Fields.numberOf(open.apply(Slice.of(live.value()))), live.dueAtMicros());
+    };
+  }
+
+  private static Verdict ifExpected(Long expect, Entry live, Verdict then) {
+    if (expect == null || expect == (live == null ? 0 : live.version())) {
+      return then;
+    }
+    if (live == null) {
+      return Verdict.lost("absent");
+    }
+    return Verdict.lost(expect == 0 ? "exists" : "version");
+  }
+
+  private static Verdict add(Incr incr, BigDecimal current, long expiresAtMicros) {
+    if (current == null) {
+      return Verdict.lost("type");
+    }
+    var sum = current.add(incr.delta());
+    boolean within =
+        Fields.isCountable(sum)
+            && (incr.min() == null || sum.compareTo(incr.min()) >= 0)
+            && (incr.max() == null || sum.compareTo(incr.max()) <= 0);
+    return within
+        ? new Verdict(null, Slice.utf8(sum.stripTrailingZeros().toPlainString()), expiresAtMicros)
+        : Verdict.lost("limit");
+  }
+
+  private static long expiry(Long ttlMicros, long nowMicros) {
+    return ttlMicros == null ? Entry.NEVER : nowMicros + ttlMicros;
+  }
+}

@@ -1,0 +1,77 @@
+package dev.queencell.broker.message;
+
+import dev.queencell.broker.entries.EntryStore;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.kv.KvBatch;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.timers.TimerBatch;
+import dev.queencell.broker.writer.Rider;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The arrays {@code kv} and {@code timers} of a transaction. Their results stand behind those of
+ * the pushes and acknowledgements.
+ */
+final class Riders {
+  private final KvBatch kv;
+  private final TimerBatch timers;
+  private final int firstIndex;
+
+  /** Reads and checks both arrays. */
+  Riders(
+      EntryStore store,
+      Maintenance maintenance,
+      UUID tenant,
+      Slice producer,
+      TransactionBody body) {
+    kv = new KvBatch(store, tenant, body.kv(), true);
+    timers = new TimerBatch(tenant, producer, body.timers());
+    firstIndex = body.operations().size();
+    if (!body.kv().isEmpty() && maintenance.paused(Switches.Kind.KV)) {
+      throw paused("kv");
+    }
+    if (timers.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
+      throw paused("timers");
+    }
+  }
+
+  /** A 403, since a consumer that tries again and again would only lose its lease. */
+  private static Refusal paused(String family) {
+    var problem = Refusal.paused(family).problem;
+    return new Refusal(403, problem.code(), problem.getMessage());
+  }
+
+  List<Rider> all() {
+    return List.of(kv, timers);
+  }
+
+  /**
+   * The fields of a transaction that a {@code required} operation has undone. Throws the refusal of
+   * a timer.
+   */
+  ObjectNode lost() {
+    if (timers.refusal() != null) {
+      throw timers.refusal();
+    }
+    return kv.lostPrecondition(firstIndex);
+  }
+
+  List<ObjectNode> results() {
+    var results = new ArrayList<ObjectNode>();
+    add(results, "kv", kv.results());
+    add(results, "timer", timers.results());
+    return results;
+  }
+
+  private void add(List<ObjectNode> results, String type, List<ObjectNode> own) {
+    for (int i = 0; i < own.size(); i++) {
+      results.add(
+          own.get(i).put("index", firstIndex + results.size()).put("type", type).put("opIndex", i));
+    }
+  }
+}

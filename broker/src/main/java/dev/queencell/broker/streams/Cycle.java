@@ -1,0 +1,157 @@
+package dev.queencell.broker.streams;
+
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.AckByCount;
+import dev.queencell.broker.writer.Partition;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.RiderMessages;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterWork;
+import dev.queencell.http.Json;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * One step of a stream: state, output and acknowledgement in one commit. Without the live lease
+ * nothing happens, so that each message counts exactly once.
+ */
+final class Cycle implements Rider {
+  private final CycleBody body;
+  private final StateAddress address;
+  private final EntryKey queryKey;
+
+  private Partition partition;
+  private String error;
+  private AckByCount.Done acked;
+
+  /** The first offset of the output for each partition and status. */
+  private final Map<Sink, Long> sinks = new LinkedHashMap<>();
+
+  private record Sink(String queue, String partition, String status) {}
+
+  Cycle(CycleBody body) {
+    this.body = body;
+    this.address = body.address();
+    this.queryKey = StreamQuery.keyOf(address.tenant(), address.queryId());
+  }
+
+  @Override
+  public List<EntryKey> keys() {
+    return Stream.concat(Stream.of(queryKey), body.changes().stream().map(CycleBody.Change::key))
+        .toList();
+  }
+
+  @Override
+  public long bytes() {
+    return Stream.concat(
+            body.changes().stream().map(CycleBody.Change::value),
+            body.pushes().stream().map(PushItem::payload))
+        .filter(Objects::nonNull)
+        .mapToLong(Slice::length)
+        .sum();
+  }
+
+  @Override
+  public boolean isReady(Writer writer, WriterWork waiter) {
+    partition = address.partition(writer);
+    return partition == null
+        || (messages(writer).areKnown(body.pushes(), waiter)
+            && (body.ack() == null || body.ack().isReady(writer, partition, waiter)));
+  }
+
+  @Override
+  public boolean decide(Writer writer) {
+    error = body.problem() == null ? refusal(writer) : body.problem();
+    return error == null;
+  }
+
+  private String refusal(Writer writer) {
+    if (partition == null) {
+      return "partition not found";
+    }
+    var query = writer.entries.get(queryKey);
+    if (query == null || StreamQuery.of(query).configHash() == null) {
+      return "query not found; register it first";
+    }
+    if (body.pushes().stream().map(PushItem::queue).anyMatch(messages(writer)::isPaused)) {
+      return PushOutcome.QUEUE_PAUSED;
+    }
+    var queues =
+        Stream.concat(
+            Stream.of(partition.queue.key.name()), body.pushes().stream().map(PushItem::queue));
+    return queues
+        .map(messages(writer)::refusal)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElseGet(() -> body.ack() == null ? null : body.ack().refusal(partition));
+  }
+
+  @Override
+  public void apply(Writer writer) {
+    boolean seals = partition.queue.options.encryptionEnabled();
+    for (var change : body.changes()) {
+      if (change.value() == null) {
+        writer.entries.remove(change.key());
+      } else {
+        var value =
+            seals
+                ? writer.commit.sealing.sealedIfPossible(change.value())
+                : change.value().toBytes();
+        writer.entries.put(change.key(), change.ripeAtMicros(), "", value);
+      }
+    }
+    sinks.clear();
+    var messages = messages(writer);
+    for (var item : body.pushes()) {
+      long original = messages.originalOffset(item);
+      long offset = original < 0 ? messages.append(item) : original;
+      sinks.putIfAbsent(
+          new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate"), offset);
+    }
+    acked = body.ack() == null ? null : body.ack().apply(writer, partition);
+  }
+
+  private RiderMessages messages(Writer writer) {
+    return new RiderMessages(writer, address.tenant());
+  }
+
+  /** The answer, after the cycle was applied or refused. */
+  ObjectNode document() {
+    var document =
+        Json.object()
+            .put("success", error == null)
+            .put("query_id", address.queryId().toString())
+            .put("partition_id", address.partitionUuid().toString())
+            .put("queueName", partition == null ? null : partition.queue.key.name())
+            .put("state_ops_applied", error == null ? body.changes().size() : 0)
+            .putNull("ack_result");
+    var pushed = document.putArray("push_results");
+    if (error != null) {
+      return document.put("error", error);
+    }
+    sinks.forEach(
+        (sink, offset) ->
+            pushed
+                .addObject()
+                .put("queue", sink.queue())
+                .put("partition", sink.partition())
+                .put("status", sink.status())
+                .put("baseOffset", offset));
+    if (acked != null) {
+      document
+          .putObject("ack_result")
+          .put("success", true)
+          .put("count", acked.count())
+          .put("lease_released", acked.leaseReleased())
+          .put("dlq", false);
+    }
+    return document;
+  }
+}

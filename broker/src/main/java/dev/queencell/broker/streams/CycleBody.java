@@ -1,0 +1,128 @@
+package dev.queencell.broker.streams;
+
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Names;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.AckByCount;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * The body of a cycle.
+ *
+ * @param ack null moves no cursor
+ * @param problem why the cycle fails whatever is stored; or null
+ */
+record CycleBody(
+    StateAddress address,
+    List<Change> changes,
+    List<PushItem> pushes,
+    AckByCount ack,
+    String problem) {
+  private static final int VALUE_BYTES_MAX = 1024 * 1024;
+  private static final Slice EMPTY = Slice.utf8("{}");
+
+  /**
+   * A change of state.
+   *
+   * @param value null removes the key
+   */
+  record Change(EntryKey key, Slice value, long ripeAtMicros) {}
+
+  static CycleBody read(UUID tenant, Slice producer, Fields fields) {
+    var address = StateAddress.read(tenant, fields);
+    var changes = new ArrayList<Change>();
+    String problem = null;
+    for (var op : fields.objects("state_ops", Limits.TRANSACTION_OPERATIONS_MAX)) {
+      switch (op.textOr("", "type", Limits.NAME_BYTES_MAX)) {
+        case "upsert" -> {
+          var value = json(op, "value", VALUE_BYTES_MAX);
+          changes.add(new Change(key(address, op), value, ripeAtMicros(value)));
+        }
+        case "delete" -> changes.add(new Change(key(address, op), null, Entry.NEVER));
+        default -> problem = op.place("type") + " must be upsert or delete";
+      }
+    }
+    var pushes =
+        fields.objects("push_items", Limits.TRANSACTION_OPERATIONS_MAX).stream()
+            .filter(item -> isGiven(item, "queue"))
+            .map(item -> push(item, producer))
+            .toList();
+    return new CycleBody(address, changes, pushes, fields.has("ack") ? ack(fields) : null, problem);
+  }
+
+  private static EntryKey key(StateAddress address, Fields op) {
+    return address.entryKey(op.require("key").textOr("", "key", StateAddress.KEY_BYTES_MAX));
+  }
+
+  /**
+   * A value is ripe at its {@code windowEnd}, which is read here since the stored value may be
+   * sealed.
+   */
+  private static long ripeAtMicros(Slice value) {
+    var scan = new BodyScan(value);
+    BigDecimal end = null;
+    if (scan.kind() == BodyScan.Kind.OBJECT) {
+      scan.open();
+      for (var field = scan.nextField("windowEnd");
+          field != null;
+          field = scan.nextField("windowEnd")) {
+        var raw = scan.raw();
+        end = field.equals("windowEnd") ? Fields.numberOf(raw) : end;
+      }
+    }
+    return end == null ? Entry.NEVER : StateAddress.micros(end);
+  }
+
+  private static PushItem push(Fields item, Slice producer) {
+    return new PushItem(
+        item.name("queue"),
+        isGiven(item, "partition") ? item.name("partition") : Names.DEFAULT_PARTITION,
+        transactionId(item),
+        producer,
+        json(item, item.raw("payload") == null ? "data" : "payload", Limits.MESSAGE_BYTES_MAX),
+        isGiven(item, "messageId") ? StateAddress.uuid(item, "messageId") : null);
+  }
+
+  private static Slice transactionId(Fields item) {
+    return isGiven(item, "transactionId")
+        ? item.transactionId("transactionId", Limits.TRANSACTION_ID_BYTES_MAX)
+        : null;
+  }
+
+  private static AckByCount ack(Fields cycle) {
+    var ack = cycle.object("ack");
+    int all = Integer.MAX_VALUE;
+    return new AckByCount(
+        isGiven(cycle, "consumer_group")
+            ? cycle.text("consumer_group", Limits.NAME_BYTES_MAX)
+            : PopRequest.QUEUE_MODE,
+        ack.textOr("", "leaseId", Limits.NAME_BYTES_MAX),
+        transactionId(ack),
+        AckStatus.of(ack.textOr(null, "status", Limits.NAME_BYTES_MAX)) == AckStatus.COMPLETED,
+        cycle.flagOr(true, "release_lease") ? all : (int) ack.clampedOr(1, "count", 0, all));
+  }
+
+  private static Slice json(Fields fields, String name, int bytesMax) {
+    var value = Objects.requireNonNullElse(fields.raw(name), EMPTY);
+    if (value.length() > bytesMax) {
+      throw Refusal.tooLarge(fields.place(name), value.length(), bytesMax).problem;
+    }
+    return value;
+  }
+
+  private static boolean isGiven(Fields fields, String name) {
+    return !fields.textOr("", name, Integer.MAX_VALUE).isEmpty();
+  }
+}

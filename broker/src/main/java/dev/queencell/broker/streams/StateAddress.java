@@ -1,0 +1,52 @@
+package dev.queencell.broker.streams;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Partition;
+import dev.queencell.broker.writer.Writer;
+import java.math.BigDecimal;
+import java.util.UUID;
+
+/** The state of one query on one partition. */
+record StateAddress(UUID tenant, UUID queryId, UUID partitionUuid) {
+  /** With the query's id, a key must fit into a row of PostgreSQL's index. */
+  static final int KEY_BYTES_MAX = 2_048;
+
+  static StateAddress read(UUID tenant, Fields fields) {
+    return new StateAddress(tenant, uuid(fields, "query_id"), uuid(fields, "partition_id"));
+  }
+
+  static UUID uuid(Fields fields, String name) {
+    var id = Uuids.parse(fields.text(name, Limits.NAME_BYTES_MAX));
+    if (id == null) {
+      throw fields.wrong(name, "must be a UUID");
+    }
+    return id;
+  }
+
+  /** The partition; null when the tenant has no such partition. */
+  Partition partition(Writer writer) {
+    return writer.directory.find(tenant, PartitionId.of(partitionUuid));
+  }
+
+  EntryKey entryKey(String stateKey) {
+    return new EntryKey(
+        tenant,
+        EntryKey.Kind.STREAM,
+        Long.toString(PartitionId.of(partitionUuid).partition()),
+        queryId + stateKey);
+  }
+
+  String stateKey(Entry entry) {
+    return entry.key().key().substring(queryId.toString().length());
+  }
+
+  /** The instant of a window's end, from its number of milliseconds. */
+  static long micros(BigDecimal millis) {
+    return Math.min((long) millis.movePointRight(3).doubleValue(), Entry.NEVER - 1);
+  }
+}

@@ -1,0 +1,129 @@
+package dev.queencell.broker.streams;
+
+import dev.queencell.broker.entries.EntryStore;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.Writer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * Registers, resets and deletes queries. Thread-safe.
+ *
+ * <p>A query's state may be too large for one commit. So a reset first closes the query, then
+ * removes the state in steps, then opens the query with its new hash. After a crash in between, the
+ * next registration finishes the work.
+ */
+final class StreamQueries {
+  static final int QUERIES_MAX = 10_000;
+
+  private final EntryStore store;
+
+  /** What a registration has done. */
+  enum Outcome {
+    FRESH,
+    KEPT,
+    RESET,
+    MISMATCH,
+    DENIED
+  }
+
+  StreamQueries(EntryStore store) {
+    this.store = store;
+  }
+
+  Outcome register(UUID tenant, StreamQuery wanted, boolean reset) {
+    var key = StreamQuery.keyOf(tenant, StreamQuery.idOf(tenant, wanted.name()));
+    var first = onQuery(key, (writer, stored) -> begin(writer, key, stored, wanted, reset));
+    if (first.closed() == null) {
+      return first.outcome();
+    }
+    return finish(first.closed(), writer -> wanted.put(writer, key))
+        ? Outcome.RESET
+        : register(tenant, wanted, false);
+  }
+
+  /**
+   * The first step of a registration.
+   *
+   * @param closed the query whose state is to go; null when all is done
+   */
+  private record Begun(Outcome outcome, Entry closed) {}
+
+  private static Begun begin(
+      Writer writer, EntryKey key, Entry stored, StreamQuery wanted, boolean reset) {
+    if (stored == null) {
+      if (writer.entries.sums.of(key.tenant(), key.kind()).entries() >= QUERIES_MAX) {
+        return new Begun(Outcome.DENIED, null);
+      }
+      wanted.put(writer, key);
+      return new Begun(Outcome.FRESH, null);
+    }
+    var known = StreamQuery.of(stored);
+    if (wanted.configHash().equals(known.configHash())) {
+      if (!wanted.equals(known)) {
+        wanted.put(writer, key);
+      }
+      return new Begun(Outcome.KEPT, null);
+    }
+    return reset || known.configHash() == null
+        ? new Begun(Outcome.RESET, close(writer, stored))
+        : new Begun(Outcome.MISMATCH, null);
+  }
+
+  /** Deletes a query with its state; false when there was none. */
+  boolean delete(UUID tenant, String name) {
+    var key = StreamQuery.keyOf(tenant, StreamQuery.idOf(tenant, name));
+    var closed = onQuery(key, (writer, stored) -> stored == null ? null : close(writer, stored));
+    if (closed != null) {
+      finish(closed, writer -> writer.entries.remove(key));
+    }
+    return closed != null;
+  }
+
+  private static Entry close(Writer writer, Entry stored) {
+    var known = StreamQuery.of(stored);
+    return known.configHash() == null ? stored : known.closed().put(writer, stored.key());
+  }
+
+  /**
+   * Removes a closed query's state and takes the last step; false when another caller was first.
+   */
+  private boolean finish(Entry closed, Consumer<Writer> lastStep) {
+    var key = closed.key();
+    store.removeAll(
+        key.tenant(), EntryKey.Kind.STREAM, key.key(), closed.version(), Long.MAX_VALUE);
+    return onQuery(
+        key,
+        (writer, stored) -> {
+          boolean first = writer.entries.isCurrent(closed);
+          if (first) {
+            lastStep.accept(writer);
+          }
+          return first;
+        });
+  }
+
+  /** Runs a function on the writer with a query's entry, or with null. */
+  private <T> T onQuery(EntryKey key, BiFunction<Writer, Entry, T> step) {
+    var value = new AtomicReference<T>();
+    store.ride(
+        key.tenant(),
+        new Rider() {
+          @Override
+          public List<EntryKey> keys() {
+            return List.of(key);
+          }
+
+          @Override
+          public void apply(Writer writer) {
+            value.set(step.apply(writer, writer.entries.get(key)));
+          }
+        });
+    return value.get();
+  }
+}

@@ -1,0 +1,38 @@
+package dev.queencell.broker.streams;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.http.Json;
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
+
+/**
+ * The attributes of a query's entry, stored as the JSON of this record. A query's id follows from
+ * tenant and name, so that one key finds it by both.
+ *
+ * @param sinkQueue null for none
+ * @param configHash null while the query's state is being removed; no cycle runs then
+ */
+record StreamQuery(String name, String sourceQueue, String sinkQueue, String configHash) {
+  static UUID idOf(UUID tenant, String name) {
+    return UUID.nameUUIDFromBytes((tenant + name).getBytes(StandardCharsets.UTF_8));
+  }
+
+  static EntryKey keyOf(UUID tenant, UUID id) {
+    return new EntryKey(tenant, EntryKey.Kind.QUERY, "", id.toString());
+  }
+
+  static StreamQuery of(Entry entry) {
+    return Json.snakeCase().readValue(entry.attributes(), StreamQuery.class);
+  }
+
+  Entry put(Writer writer, EntryKey key) {
+    return writer.entries.put(
+        key, Entry.NEVER, Json.snakeCase().writeValueAsString(this), new byte[0]);
+  }
+
+  StreamQuery closed() {
+    return new StreamQuery(name, sourceQueue, sinkQueue, null);
+  }
+}

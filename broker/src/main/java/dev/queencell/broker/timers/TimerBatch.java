@@ -1,0 +1,160 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.timers.TimerOperation.Cancel;
+import dev.queencell.broker.timers.TimerOperation.Schedule;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.RiderMessages;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.http.Json;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The timer operations of one call or transaction, from their fields to their results. */
+public final class TimerBatch implements Rider {
+  public static final int OPERATIONS_MAX = 256;
+
+  private final UUID tenant;
+  private final String producer;
+  private final List<TimerOperation> operations = new ArrayList<>();
+
+  /** For each operation: the timer that was pending before; null for none. */
+  private final Entry[] before;
+
+  private final PendingTimer[] scheduled;
+  private Refusal refusal;
+
+  /**
+   * Reads and checks all operations.
+   *
+   * @param producer who schedules; null for nobody
+   */
+  public TimerBatch(UUID tenant, Slice producer, List<Fields> asked) {
+    this.tenant = tenant;
+    this.producer = producer == null ? null : producer.text();
+    var named = new HashSet<EntryKey>();
+    for (var fields : asked) {
+      operations.add(TimerOperation.read(tenant, fields));
+      if (!named.add(operations.getLast().key())) {
+        throw fields.wrong("timerKey", "is named a second time; a call names a timer once");
+      }
+    }
+    before = new Entry[asked.size()];
+    scheduled = new PendingTimer[asked.size()];
+  }
+
+  /** Whether any operation is no cancel. */
+  public boolean schedules() {
+    return operations.stream().anyMatch(Schedule.class::isInstance);
+  }
+
+  @Override
+  public List<EntryKey> keys() {
+    return operations.stream().map(TimerOperation::key).toList();
+  }
+
+  @Override
+  public long bytes() {
+    return operations.stream()
+        .mapToLong(one -> one instanceof Schedule schedule ? schedule.payload().length : 0)
+        .sum();
+  }
+
+  @Override
+  public boolean decide(Writer writer) {
+    for (var operation : operations) {
+      if (operation instanceof Schedule schedule && isEncrypted(writer, schedule)) {
+        var problem =
+            schedule.encrypted()
+                ? "encrypted can't be true: the broker encrypts this queue itself"
+                : new RiderMessages(writer, tenant).refusal(schedule.key().space());
+        if (problem != null) {
+          refusal = new Refusal(400, "timers_bad_request", problem);
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private boolean isEncrypted(Writer writer, Schedule schedule) {
+    var queue = writer.directory.find(tenant, schedule.key().space());
+    return queue != null && queue.options.encryptionEnabled();
+  }
+
+  /** Why the batch has undone its transaction; null when it has not. */
+  public Refusal refusal() {
+    return refusal;
+  }
+
+  @Override
+  public void apply(Writer writer) {
+    for (int i = 0; i < before.length; i++) {
+      before[i] = writer.entries.get(operations.get(i).key());
+      switch (operations.get(i)) {
+        case Cancel cancel -> writer.entries.remove(cancel.key());
+        // A microsecond apart, so that timers of one call and one delay fire in their order.
+        case Schedule schedule ->
+            scheduled[i] = put(writer, schedule, writer.commit.createdAtMicros() + i);
+      }
+    }
+  }
+
+  private PendingTimer put(Writer writer, Schedule schedule, long nowMicros) {
+    boolean seals = isEncrypted(writer, schedule);
+    var timer =
+        new PendingTimer(
+            schedule.partition(),
+            schedule.txn(),
+            writer.commit.mint(),
+            nowMicros + schedule.delayMs() * 1_000,
+            schedule.payloadZstd(),
+            schedule.encrypted(),
+            seals,
+            producer,
+            0,
+            null);
+    var payload =
+        seals
+            ? writer.commit.sealing.sealedIfPossible(Slice.of(schedule.payload()))
+            : schedule.payload();
+    writer.entries.put(schedule.key(), timer.deliverAtMicros(), timer.attributes(), payload);
+    return timer;
+  }
+
+  /** One result for each operation, after the batch was applied. */
+  public List<ObjectNode> results() {
+    return IntStream.range(0, before.length).mapToObj(this::result).toList();
+  }
+
+  private ObjectNode result(int index) {
+    var operation = operations.get(index);
+    boolean wasPending = before[index] != null;
+    var result =
+        Json.object().put("queue", operation.key().space()).put("timerKey", operation.key().key());
+    return switch (operation) {
+      case Cancel cancel when !wasPending ->
+          result.put("ok", false).put("status", "absent").put("txn", cancel.txn());
+      case Cancel _ -> done(result, "cancelled", PendingTimer.of(before[index]));
+      case Schedule _ -> done(result, wasPending ? "rescheduled" : "scheduled", scheduled[index]);
+    };
+  }
+
+  private static ObjectNode done(ObjectNode result, String status, PendingTimer timer) {
+    return result
+        .put("ok", true)
+        .put("status", status)
+        .put("txn", timer.txn())
+        .put("messageId", timer.messageId().toString())
+        .put("deliverAt", Times.text(timer.deliverAtMicros()));
+  }
+}

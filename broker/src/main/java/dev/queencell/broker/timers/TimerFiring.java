@@ -1,0 +1,190 @@
+package dev.queencell.broker.timers;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.entries.DueEntries;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.RiderMessages;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterWork;
+import dev.queencell.http.HttpProblem;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Fires due timers: one commit removes a timer and appends its message, so that a crash neither
+ * loses nor doubles it. A timer that was cancelled or replaced since it was read stays as it is.
+ *
+ * <p>A timer whose payload can't be opened or unpacked is tried again later, and becomes a dead
+ * letter in the end.
+ */
+public final class TimerFiring implements MeterBinder, AutoCloseable {
+  private static final int ATTEMPTS_MAX = 5;
+
+  /** Doubles with each attempt. */
+  private static final long RETRY_MICROS = 500_000;
+
+  /** Unpacked payloads of one tenant in one commit; the other timers stay due. */
+  private static final long BATCH_BYTES = 2L * 1024 * 1024;
+
+  private final PayloadCipher cipher;
+  private final LongAdder fired = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final DueEntries due;
+
+  /**
+   * A due timer with its message.
+   *
+   * @param problem why it can't fire, and the message holds the payload as it is stored; or null
+   */
+  private record Shot(Entry entry, PendingTimer timer, PushItem message, String problem) {}
+
+  /** Starts to fire. */
+  public TimerFiring(WriterCalls calls, PayloadCipher cipher, Maintenance maintenance) {
+    this.cipher = cipher;
+    due =
+        new DueEntries(
+            calls,
+            EntryKey.Kind.TIMER,
+            () -> !maintenance.known() || maintenance.paused(Switches.Kind.TIMERS_FIRE),
+            Firing::new);
+  }
+
+  private Shot prepare(Entry entry) {
+    var timer = PendingTimer.of(entry);
+    var stored = entry.value();
+    var opened = timer.sealed() ? cipher.open(stored, 0, stored.length) : stored;
+    var plain =
+        opened != null && timer.payloadZstd() && !timer.encrypted() ? unpacked(opened) : opened;
+    String problem = null;
+    if (plain == null) {
+      problem =
+          opened == null
+              ? "no key of this broker opens the payload"
+              : "the payload is no zstd frame of at most "
+                  + PendingTimer.PAYLOAD_BYTES_MAX
+                  + " bytes";
+    }
+    return new Shot(
+        entry,
+        timer,
+        timer.message(entry.key().space(), asJson(plain == null ? stored : plain)),
+        problem);
+  }
+
+  private static byte[] unpacked(byte[] packed) {
+    try (var decompressor = new ZstdDecompressCtx()) {
+      long size = packed.length == 0 ? 0 : Zstd.getFrameContentSize(packed);
+      int max = PendingTimer.PAYLOAD_BYTES_MAX;
+      return size > max ? null : decompressor.decompress(packed, size > 0 ? (int) size : max);
+    } catch (ZstdException e) {
+      return null;
+    }
+  }
+
+  /** A message holds JSON: other bytes become a string in base64. */
+  private static Slice asJson(byte[] payload) {
+    try {
+      return BodyScan.whole(payload);
+    } catch (HttpProblem e) {
+      return Slice.utf8('"' + Base64.getEncoder().encodeToString(payload) + '"');
+    }
+  }
+
+  /** Due timers of one tenant, in the order of their times. */
+  private final class Firing implements Rider {
+    private final UUID tenant;
+    private final List<Shot> shots = new ArrayList<>();
+    private long bytes;
+
+    Firing(List<Entry> entries) {
+      tenant = entries.getFirst().key().tenant();
+      for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
+        shots.add(prepare(entries.get(i)));
+        bytes += shots.getLast().message().payload().length();
+      }
+    }
+
+    @Override
+    public List<EntryKey> keys() {
+      return shots.stream().map(shot -> shot.entry().key()).toList();
+    }
+
+    @Override
+    public long bytes() {
+      return bytes;
+    }
+
+    @Override
+    public boolean isReady(Writer writer, WriterWork waiter) {
+      return new RiderMessages(writer, tenant)
+          .areKnown(shots.stream().map(Shot::message).toList(), waiter);
+    }
+
+    @Override
+    public void apply(Writer writer) {
+      var messages = new RiderMessages(writer, tenant);
+      for (var shot : shots) {
+        if (!writer.entries.isCurrent(shot.entry())) {
+          continue;
+        }
+        var problem =
+            shot.problem() == null ? messages.refusal(shot.message().queue()) : shot.problem();
+        if (problem == null) {
+          writer.entries.remove(shot.entry().key());
+          messages.append(shot.message());
+          fired.increment();
+        } else {
+          fail(writer, shot, problem);
+        }
+      }
+    }
+
+    private void fail(Writer writer, Shot shot, String problem) {
+      var timer = shot.timer().failed(problem);
+      failed.increment();
+      if (timer.attempts() < ATTEMPTS_MAX) {
+        long retryAt = writer.commit.createdAtMicros() + (RETRY_MICROS << shot.timer().attempts());
+        writer.entries.put(shot.entry().key(), retryAt, timer.attributes(), shot.entry().value());
+      } else {
+        writer.entries.remove(shot.entry().key());
+        new RiderMessages(writer, tenant).deadLetter(shot.message(), problem, timer.attempts());
+      }
+    }
+  }
+
+  @Override
+  public void bindTo(MeterRegistry registry) {
+    FunctionCounter.builder("queencell.timers.fired", fired, LongAdder::sum)
+        .description("Timers that became messages")
+        .register(registry);
+    FunctionCounter.builder("queencell.timers.failed", failed, LongAdder::sum)
+        .description("Tries to fire that failed")
+        .register(registry);
+    Gauge.builder("queencell.timers.lag.seconds", due::lagSeconds)
+        .description("How long the oldest due timer has waited")
+        .register(registry);
+  }
+
+  @Override
+  public void close() {
+    due.close();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Names;
+import dev.queencell.broker.json.Utf8;
+import dev.queencell.broker.store.EntryKey;
+import java.util.Base64;
+import java.util.Set;
+import java.util.UUID;
+
+/** One operation of a call to the timers. */
+sealed interface TimerOperation {
+  int KEY_BYTES_MAX = 512;
+  int TXN_BYTES_MAX = 1_024;
+  long HORIZON_MS = 90L * 24 * 3_600_000;
+
+  /** Fields that the broker decides, and spellings that a client must not believe to work. */
+  Set<String> REFUSED =
+      Set.of(
+          "producerSub",
+          "producer_sub",
+          "messageId",
+          "message_id",
+          "deliverAt",
+          "deliver_at",
+          "delaySeconds",
+          "attempts",
+          "claimed",
+          "claimToken",
+          "claimedUntil");
+
+  EntryKey key();
+
+  /**
+   * Takes a pending timer away.
+   *
+   * @param txn is echoed when there is no such timer; null for none
+   */
+  record Cancel(EntryKey key, String txn) implements TimerOperation {}
+
+  /** Makes a timer, or replaces the pending one of its key. */
+  record Schedule(
+      EntryKey key,
+      String partition,
+      long delayMs,
+      String txn,
+      byte[] payload,
+      boolean payloadZstd,
+      boolean encrypted)
+      implements TimerOperation {}
+
+  /** Reads and checks an operation. */
+  static TimerOperation read(UUID tenant, Fields fields) {
+    refuseOwnFields(fields);
+    var op = fields.text("op", Limits.NAME_BYTES_MAX);
+    return switch (op) {
+      case "cancel" -> new Cancel(keyOf(tenant, fields), fields.textOr(null, "txn", TXN_BYTES_MAX));
+      case "schedule", "reschedule" ->
+          new Schedule(
+              keyOf(tenant, fields),
+              fields.has("partition") ? fields.name("partition") : Names.DEFAULT_PARTITION,
+              delayMs(fields),
+              fields.transactionId("txn", TXN_BYTES_MAX).text(),
+              payload(fields),
+              fields.flagOr(false, "payloadZstd"),
+              fields.flagOr(false, "encrypted"));
+      default ->
+          throw fields.wrong("op", "is '%s'; it is schedule, reschedule or cancel".formatted(op));
+    };
+  }
+
+  static void refuseOwnFields(Fields fields) {
+    if (fields.namesTenant()) {
+      throw fields.wrong("tenant", "comes from the request's identity");
+    }
+    for (var name : fields.names()) {
+      if (name.startsWith("_") || REFUSED.contains(name)) {
+        throw fields.wrong(
+            Utf8.storable(name, Limits.NAME_BYTES_MAX),
+            "is no input; a timer has op, queue, timerKey, delayMs, txn and a payload in base64");
+      }
+    }
+  }
+
+  static EntryKey keyOf(UUID tenant, Fields fields) {
+    return new EntryKey(
+        tenant, EntryKey.Kind.TIMER, fields.name("queue"), fields.text("timerKey", KEY_BYTES_MAX));
+  }
+
+  private static long delayMs(Fields fields) {
+    long delayMs = fields.require("delayMs").clampedOr(0, "delayMs", -HORIZON_MS, Long.MAX_VALUE);
+    if (delayMs > HORIZON_MS) {
+      throw new Refusal(
+          403,
+          "timer_horizon_exceeded",
+          "%s is %d; at most %d (90 days)".formatted(fields.place("delayMs"), delayMs, HORIZON_MS));
+    }
+    return delayMs;
+  }
+
+  private static byte[] payload(Fields fields) {
+    byte[] payload;
+    try {
+      payload =
+          Base64.getDecoder()
+              .decode(fields.require("payload").textOr("", "payload", Integer.MAX_VALUE));
+    } catch (IllegalArgumentException e) {
+      throw fields.wrong("payload", "must be standard base64");
+    }
+    if (payload.length > PendingTimer.PAYLOAD_BYTES_MAX) {
+      throw Refusal.tooLarge(
+          fields.place("payload"), payload.length, PendingTimer.PAYLOAD_BYTES_MAX);
+    }
+    return payload;
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * Timers: messages that enter their queue at a later time, and can be moved or cancelled by key
+ * until then. Keeps nothing itself; pending timers are entries of the writer.
+ */
+package dev.queencell.broker.timers;

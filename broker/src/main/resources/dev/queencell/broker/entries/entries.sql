@@ -1,0 +1,52 @@
+-- name: page
+-- A range of the primary key, or some of its keys. The values beyond the budget are not fetched.
+SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+       spent, CASE WHEN with_values AND spent <= ? THEN value END AS value
+FROM (
+  SELECT *, sum(128 + CASE WHEN with_values THEN bytes ELSE bytes - octet_length(value) END) OVER (ORDER BY key) AS spent
+  FROM (
+    SELECT *, ?::boolean AS with_values FROM queen.entries
+    WHERE tenant = ? AND kind = ? AND space = ? AND key >= ? AND starts_with(key, ?) AND key > ?
+      AND (?::text[] IS NULL OR key = ANY (?::text[]))
+      AND coalesce(due_at_micros, 9223372036854775807) BETWEEN ? AND ?
+    ORDER BY key
+    LIMIT ?) found) counted
+ORDER BY key
+
+-- name: count
+-- A range of the primary key.
+SELECT count(*) FROM queen.entries WHERE tenant = ? AND kind = ? AND space = ? AND starts_with(key, ?)
+
+-- name: spaces
+-- A range of the primary key.
+SELECT space, entries FROM queen.entry_spaces WHERE tenant = ? AND kind = ? ORDER BY space LIMIT ?
+
+-- name: to_remove
+-- Walks the primary key of a tenant's entries of one kind.
+SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+       NULL::bytea AS value
+FROM queen.entries
+WHERE tenant = ? AND kind = ? AND (space, key) > (?, ?) AND starts_with(key, ?) AND version < ?
+ORDER BY space, key
+LIMIT ?
+
+-- name: due
+-- The head of entries_due, up to 4 MiB. A timer needs its value to fire.
+SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+       CASE WHEN kind = 'timer' THEN value END AS value
+FROM (
+  SELECT *, sum(bytes) OVER (ORDER BY due_at_micros, version) - bytes AS before
+  FROM (
+    SELECT * FROM queen.entries
+    WHERE kind = ? AND kind IN ('kv', 'timer') AND due_at_micros <= ? AND tenant <> ALL (?::uuid[])
+    ORDER BY due_at_micros
+    LIMIT ?) found) counted
+WHERE before < 4194304
+ORDER BY due_at_micros, version
+
+-- name: next_due
+-- One step of entries_due.
+SELECT due_at_micros FROM queen.entries
+WHERE kind = ? AND kind IN ('kv', 'timer') AND due_at_micros IS NOT NULL AND tenant <> ALL (?::uuid[])
+ORDER BY due_at_micros
+LIMIT 1

@@ -1,0 +1,138 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.auth.AuthConfig;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.util.Base64;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * A broker with an encryption key for tests of keys, timers and streams. Its cache holds only a few
+ * entries, so that most are read back. A neighbour has a key and a timer of the names that the
+ * tests use, and finds them untouched in the end.
+ */
+final class StateFixture implements AutoCloseable {
+  private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
+
+  final OwnerEngine engine;
+  final ApiFixture api;
+  private final TestDatabase database;
+  private final DocumentedClient neighbour;
+
+  StateFixture(TestDatabase database) {
+    this.database = database;
+    engine =
+        OwnerEngine.open(
+            new EngineConfig(
+                    new Database(database.jdbcUrl(), database.user(), database.password()),
+                    ApiFixture.OWN_URL,
+                    8_000,
+                    1 << 20)
+                .with(CIPHER)
+                .with(new RetentionConfig(100, 1_000, 30)));
+    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
+    api =
+        new ApiFixture(
+            engine,
+            new GatesFixture(engine, null, GatesFixture.switches(), AuthConfig.OPEN, CIPHER));
+    neighbour = new DocumentedClient(api);
+    neighbour.post("kv", "[" + put("k", "'theirs'", "") + "]");
+    neighbour.post("timers", "[" + schedule("t", 3_600_000, "theirs") + "]");
+  }
+
+  /** The client of a new tenant. */
+  DocumentedClient tenant() {
+    return new DocumentedClient(api, neighbour.openApi(), neighbour.broker(), UUID.randomUUID());
+  }
+
+  /** A put for ever into the namespace {@code n}; later fields replace earlier ones. */
+  static String put(String key, String value, String more) {
+    return "{'op':'put','ns':'n','key':'%s','value':%s,'forever':true%s}"
+        .formatted(key, value, more);
+  }
+
+  /** A timer of the queue {@code q}, whose payload and transaction id are one text. */
+  static String schedule(String key, long delayMs, String text) {
+    return schedule(key, delayMs, text, Json.bytes(text), "");
+  }
+
+  static String schedule(String key, long delayMs, String txn, byte[] payload, String more) {
+    return "{'op':'schedule','queue':'q','timerKey':'%s','delayMs':%d,'txn':'%s','payload':'%s'%s}"
+        .formatted(key, delayMs, txn, Base64.getEncoder().encodeToString(payload), more);
+  }
+
+  /** Some fields of an object, joined by blanks. */
+  static String fields(JsonNode object, String... names) {
+    return Stream.of(names)
+        .map(
+            name ->
+                object.path(name).isString()
+                    ? object.get(name).stringValue()
+                    : object.path(name).toString())
+        .collect(Collectors.joining(" "))
+        .strip();
+  }
+
+  /** Status and {@code error} of an answer. */
+  static String error(ApiFixture.Answer answer) {
+    return answer.status() + " " + fields(answer.json(), "error");
+  }
+
+  /** Cuts all sessions, so that the engine forgets its memory. */
+  void reload() {
+    long takeovers = engine.stats().takeovers();
+    count(
+        "pg_stat_activity WHERE CASE WHEN datname = current_database() AND pid <> pg_backend_pid() THEN pg_terminate_backend(pid) END");
+    Await.until(
+        "the engine owns its database again",
+        () -> engine.stats().takeovers() > takeovers && engine.role() == Engine.Role.OWNER);
+  }
+
+  /** The rows of a tenant's entries for which a condition holds. */
+  long rows(DocumentedClient client, String condition) {
+    return count("queen.entries WHERE tenant = '%s' AND %s".formatted(client.tenant(), condition));
+  }
+
+  long count(String from) {
+    try (var connection = database.connect();
+        var statement = connection.createStatement();
+        var row = statement.executeQuery("SELECT count(*) FROM " + from)) {
+      row.next();
+      return row.getLong(1);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try (api;
+        engine) {
+      assertEquals("theirs", fields(neighbour.get("kv/n/k"), "value"));
+      assertEquals("theirs", DocumentedClient.each(neighbour.get("timers/q").get("rows"), "txn"));
+      assertEquals(
+          0,
+          count(
+              """
+          (SELECT tenant, kind, space, count(*) n, sum(bytes) b FROM queen.entries GROUP BY 1, 2, 3) e
+          FULL JOIN queen.entry_spaces s USING (tenant, kind, space)
+          WHERE (n, b) IS DISTINCT FROM (entries, bytes)
+          """),
+          "spaces whose sums are wrong");
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.DocumentedClient.each;
+import static dev.queencell.broker.StateFixture.error;
+import static dev.queencell.broker.StateFixture.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** Queries, state and cycles of streams over HTTP. */
+@Timeout(180)
+class StreamsIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static StateFixture cell;
+
+  private final DocumentedClient client = cell.tenant();
+  private final WireClient wire = new WireClient(cell.api, client.tenant());
+
+  @BeforeAll
+  static void open() {
+    cell = new StateFixture(DATABASE);
+  }
+
+  @AfterAll
+  static void close() {
+    cell.close();
+  }
+
+  private String queryId;
+  private WireClient.Message first;
+
+  @BeforeEach
+  void leaseThree() {
+    wire.configure("in", "{\"encryptionEnabled\":true,\"retryLimit\":0}");
+    wire.push("in", "p", "a", "b", "c");
+    first = wire.pop("in", "batch=3").getFirst();
+    queryId = fields(register("'config_hash':'1'").json(), "query_id");
+  }
+
+  private ApiFixture.Answer register(String more) {
+    return client.send(
+        "POST", "/streams/v1/queries", "{'name':'sum','source_queue':'in'," + more + "}");
+  }
+
+  private String body(String more) {
+    return "{'query_id':'%s','partition_id':'%s',%s}".formatted(queryId, first.partitionId(), more);
+  }
+
+  private JsonNode cycle(String more) {
+    return client.post("/streams/v1/cycle", body(more));
+  }
+
+  private JsonNode state(String more) {
+    return client.post("/streams/v1/state/get", body("'keys':[]" + more)).get("rows");
+  }
+
+  private static String upsert(String key, String value) {
+    return "{'type':'upsert','key':'%s','value':%s}".formatted(key, value);
+  }
+
+  /** A cycle that keeps a text as its state and pushes it. */
+  private JsonNode step(String text, String ack, boolean release) {
+    return cycle(
+        "'state_ops':[%s],'push_items':[{'queue':'out','data':'%s'},{'queue':''}],'ack':{'leaseId':'%s',%s},'release_lease':%b"
+            .formatted(upsert("k", "'" + text + "'"), text, first.leaseId(), ack, release));
+  }
+
+  @Test
+  void aCycleHappensOnceAlsoWhenItIsSentAgainAfterAReload() {
+    var two = "'transactionId':'b','count':2";
+    assertEquals(
+        "2 false", fields(step("ab", two, false).get("ack_result"), "count", "lease_released"));
+    assertEquals("false", fields(step("again", two, false), "success"));
+    cell.reload();
+    assertEquals("false", fields(step("again", two, false), "success"));
+    var rest = step("secret", "'count':9", true);
+    assertEquals("1 true", fields(rest.get("ack_result"), "count", "lease_released"));
+    assertEquals(
+        "out Default queued 1",
+        fields(rest.get("push_results").get(0), "queue", "partition", "status", "baseOffset"));
+    assertEquals(
+        "false invalid or expired lease",
+        fields(step("again", "'count':9", true), "success", "error"));
+    assertEquals("secret", each(state(""), "value"));
+    assertEquals(0, cell.rows(client, "position('secret' IN value) > 0"));
+    assertEquals(List.of("ab", "secret"), WireClient.texts(wire.pop("out", "batch=9")));
+    assertEquals(List.of(), wire.pop("in", ""));
+  }
+
+  @Test
+  void aFailedBatchComesAgainAndCostsNoRetry() {
+    assertEquals(
+        "0 true",
+        fields(
+            step("x", "'status':'failed','count':3", true).get("ack_result"),
+            "count",
+            "lease_released"));
+    assertEquals(List.of("a", "b", "c"), WireClient.texts(wire.pop("in", "batch=9")));
+  }
+
+  @Test
+  void aPausedSinkUndoesTheCycle() {
+    wire.configure("out", "{\"paused\":{\"pushes\":true}}");
+    assertEquals("false", fields(step("x", "'count':3", true), "success"));
+    assertEquals(0, state("").size());
+  }
+
+  @Test
+  void outputWithAKnownTransactionIdIsLeftOut() {
+    var push = "'push_items':[{'queue':'out','payload':'x','transactionId':'t'}]";
+    cycle(push);
+    cell.reload();
+    assertEquals("duplicate", each(cycle(push).get("push_results"), "status"));
+    assertEquals(1, wire.pop("out", "batch=9").size());
+  }
+
+  @Test
+  void stateIsChangedInOrderAndReadByAllConditionsTogether() {
+    cycle(
+        "'state_ops':[%s,%s,%s,%s,%s,{'type':'delete','key':'gone'}]"
+            .formatted(
+                upsert("w1", "{'windowEnd':1000}"),
+                upsert("w2", "{'windowEnd':1000.5}"),
+                upsert("w3", "{'windowEnd':'1'}"),
+                upsert("x", "{'windowEnd':0}"),
+                upsert("gone", "1")));
+    assertEquals(
+        "false",
+        fields(cycle("'state_ops':[{'type':'delete','key':'x'},{'type':'add'}]"), "success"));
+    assertEquals("w1 w2 w3 x", each(state(""), "key"));
+    assertEquals("w1", each(state(",'key_prefix':'w','ripe_at_or_before':1000"), "key"));
+    assertEquals("w2 x", each(state(",'keys':['x','none','w2']"), "key"));
+  }
+
+  @Test
+  void anotherHashNeedsAResetWhichRemovesAllState() {
+    cycle(
+        IntStream.range(0, 600)
+            .mapToObj(i -> upsert("k" + i, "1"))
+            .collect(Collectors.joining(",", "'state_ops':[", "]")));
+    assertEquals(
+        "false false", fields(register("'config_hash':'1','reset':true").json(), "fresh", "reset"));
+    assertTrue(error(register("'config_hash':'2'")).startsWith("409 config_hash mismatch"));
+    assertEquals(400, register("'reset':true").status());
+    assertEquals(600, state("").size());
+    assertEquals(
+        queryId + " true",
+        fields(register("'config_hash':'2','reset':true").json(), "query_id", "reset"));
+    assertEquals(0, state("").size());
+    assertEquals("2", each(client.get("resources/streams").get("queries"), "config_hash"));
+  }
+
+  @Test
+  void stateGoesWithItsQuery() {
+    step("x", "'count':1", false);
+    assertEquals("true", fields(client.delete("/streams/v1/queries/sum"), "deleted"));
+    assertEquals("false", fields(step("x", "'count':1", false), "success"));
+    assertEquals(0, cell.rows(client, "true"));
+  }
+
+  @Test
+  void stateGoesWithItsQueue() {
+    assertEquals("true", fields(step("x", "'count':1", true), "success"));
+    client.delete("resources/queues/in");
+    Await.until("the state is gone", () -> cell.rows(client, "kind = 'stream'") == 0);
+  }
+
+  @Test
+  void anotherTenantReachesNeitherStateNorLease() {
+    var other = cell.tenant();
+    var theirs =
+        other.post("/streams/v1/queries", "{'name':'sum','source_queue':'in','config_hash':'9'}");
+    var stolen =
+        body(
+            "'query_id':%s,'ack':{'leaseId':'%s'}"
+                .formatted(theirs.get("query_id"), first.leaseId()));
+    assertEquals("true", fields(theirs, "fresh"));
+    assertEquals("404", other.refusal("/streams/v1/state/get", body("'keys':[]")));
+    assertEquals(
+        "false null", fields(other.post("/streams/v1/cycle", stolen), "success", "queueName"));
+    assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
+  }
+}

@@ -1,0 +1,183 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.DocumentedClient.each;
+import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static dev.queencell.broker.StateFixture.error;
+import static dev.queencell.broker.StateFixture.fields;
+import static dev.queencell.broker.StateFixture.schedule;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.github.luben.zstd.Zstd;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** Timers over HTTP. */
+@Timeout(180)
+class TimersIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static StateFixture cell;
+
+  private final DocumentedClient client = cell.tenant();
+  private final WireClient wire = new WireClient(cell.api, client.tenant());
+
+  @BeforeAll
+  static void open() {
+    cell = new StateFixture(DATABASE);
+  }
+
+  @AfterAll
+  static void close() {
+    cell.close();
+  }
+
+  private JsonNode timers(String... operations) {
+    return client
+        .post("timers", "{'operations':[" + String.join(",", operations) + "]}")
+        .get("results");
+  }
+
+  private List<WireClient.Message> take(int count) {
+    var taken = new ArrayList<WireClient.Message>();
+    Await.until(
+        count + " timers have fired",
+        () -> {
+          taken.addAll(wire.pop("q", "autoAck=true&batch=1000&wait=true&timeout=500"));
+          return taken.size() >= count;
+        });
+    return taken;
+  }
+
+  @Test
+  void aTimerWakesAWaitingPopWithWhatWasPromisedAndNotBeforeItsTime() {
+    var waiting = meanwhile(() -> wire.pop("q", "wait=true&timeout=600000"));
+    client.awaitMetric("queen_parked_long_polls", 1);
+    assertEquals("scheduled", each(timers(schedule("t", 600_000, "old")), "status"));
+    var promise = timers(schedule("t", 300, "new")).get(0);
+    var message = waiting.join().getFirst().json();
+    assertEquals("rescheduled", fields(promise, "status"));
+    assertEquals(
+        "new new " + fields(promise, "messageId"), fields(message, "data", "transactionId", "id"));
+    assertFalse(
+        Instant.parse(fields(message, "createdAt"))
+            .isBefore(Instant.parse(fields(promise, "deliverAt"))));
+    assertEquals(
+        "false absent new", fields(client.delete("timers/q/t?txn=new"), "ok", "status", "txn"));
+    assertEquals("duplicate", each(wire.push("q", "Default", "new"), "status"));
+  }
+
+  @Test
+  void aPauseDelaysTimersWhichThenFireByTheirTimes() {
+    wire.push("q", "Default", "first");
+    client.post("system/kv-timers", "{'timersFire':false}");
+    var texts = IntStream.range(0, 256).mapToObj(Integer::toString).toList();
+    timers(texts.stream().map(text -> schedule(text, 0, text)).toArray(String[]::new));
+    timers(schedule("t", 0, "cancelled"), schedule("overdue", -600_000, "first"));
+    cell.reload();
+    client.post("system/kv-timers", "{'timersSchedule':false}");
+    var refused = client.send("POST", "timers", "[" + schedule("u", 0, "x") + "]");
+    var cancelled = client.delete("timers/q/t");
+    client.post("system/kv-timers", "{'timersFire':true,'timersSchedule':true}");
+    assertEquals("503 timers_disabled", error(refused));
+    assertEquals("cancelled", fields(cancelled, "status"));
+    assertEquals(
+        Stream.concat(Stream.of("first", "first"), texts.stream()).toList(),
+        WireClient.texts(take(258)));
+  }
+
+  @Test
+  void pendingTimersAreReadListedAndCounted() {
+    timers(
+        schedule("a/1", 600_000, "x"), schedule("a/2", 600_000, "y"), schedule("b", 600_000, "z"));
+    assertEquals(
+        "true Ingi Default 0",
+        fields(client.get("timers/q/a/1"), "found", "payload", "partition", "attempts"));
+    assertEquals("{\"found\":false}", client.get("timers/q/t").toString());
+    assertEquals("true a/2", fields(client.get("timers/q?limit=2"), "truncated", "nextAfter"));
+    assertEquals(
+        "b", fields(client.get("timers/q?after=a/2").get("rows").get(0), "timerKey", "payload"));
+    assertEquals("2", fields(client.get("timers/q?mode=count&prefix=a/"), "count"));
+    assertEquals(
+        "400 timers_count_prefix_required", error(client.send("GET", "timers/q?mode=count", "")));
+    assertEquals(
+        "400 timers_read_mode_unknown", error(client.send("GET", "timers/q?mode=all", "")));
+  }
+
+  @Test
+  void aPayloadIsSealedAtSchedulingAndArrivesAsJson() {
+    wire.configure("q", "{\"encryptionEnabled\":true}");
+    timers(
+        schedule("t", 600_000, "a", Json.bytes("secret"), ""),
+        schedule("packed", 0, "b", Zstd.compress(Json.bytes("unpacked")), ",'payloadZstd':true"),
+        schedule("raw", 0, "c", new byte[] {-1, 0, 1}, ""));
+    assertEquals(List.of("unpacked", "/wAB"), WireClient.texts(take(2)));
+    assertEquals(1, cell.rows(client, "position('secret' IN value) = 0"));
+    assertEquals("true", fields(client.get("timers/q/t"), "encrypted"));
+    assertEquals(
+        "400 timers_bad_request",
+        error(
+            client.send(
+                "POST",
+                "timers",
+                "[" + schedule("u", 0, "d", new byte[1], ",'encrypted':true") + "]")));
+  }
+
+  @Test
+  void aTimerThatCannotFireBecomesADeadLetterThatIsNotReplayed() {
+    timers(
+        schedule("t", 0, "a", Zstd.compress(new byte[2 << 20]), ",'payloadZstd':true"),
+        schedule("u", 0, "b", new byte[3], ",'payloadZstd':true"),
+        schedule("sound", 0, "sound"));
+    assertEquals(List.of("sound"), WireClient.texts(take(1)));
+    Await.until("no timer is pending", () -> client.get("timers/q").get("rows").isEmpty());
+    var letters = client.get("dlq?queue=q").get("messages");
+    assertEquals(
+        "__timer__ __timer__ 5 5",
+        each(letters, "consumerGroup") + " " + each(letters, "retryCount"));
+    assertEquals(
+        400,
+        wire.post("/api/v1/dlq/" + fields(letters.get(0), "id") + "/replay", Json.object())
+            .status());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'delaySeconds':5",
+        "'messageId':'x'",
+        "'_x':1",
+        "'tenant':'x'",
+        "'partition':''",
+        "'payload':{}",
+        "'payload':'?'",
+        "'txn':null",
+        "'delayMs':null",
+        "'op':'fire'",
+        "'timerKey':'first'"
+      })
+  void aWrongOperationRefusesTheWholeCall(String wrong) {
+    var body =
+        "["
+            + schedule("first", 600_000, "x")
+            + ","
+            + schedule("t", 0, "y", new byte[1], "," + wrong)
+            + "]";
+    assertEquals("400 timers_bad_request", error(client.send("POST", "timers", body)));
+    assertEquals(0, cell.rows(client, "true"));
+  }
+}
