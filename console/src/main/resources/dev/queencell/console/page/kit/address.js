@@ -22,7 +22,8 @@ export const here = (changes) =>
 
 export function go(url, { replace = false } = {}) {
   history[replace ? "replaceState" : "pushState"](null, "", url);
-  dispatchEvent(new Event("popstate"));
+  // Later, because an effect may call this while the page renders.
+  queueMicrotask(() => dispatchEvent(new Event("popstate")));
 }
 
 export const setQuery = (changes) => go(here(changes), { replace: true });

@@ -36,7 +36,10 @@ export function Destroy({ queue, onSubmit, children, ...dialog }) {
 
 export function Purge({ queue, partition }) {
   async function purge() {
-    const { deleted } = await del(route`/api/v1/resources/queues/${queue}/messages`, { partition });
+    const { deleted } = await del(route`/api/v1/resources/queues/${queue}/messages`, {
+      partition,
+      purge: true,
+    });
     return `Purged ${some(deleted, "message")}.`;
   }
   const place = partition ? `partition ${partition}` : queue;
