@@ -28,6 +28,12 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <!-- The proxy has no database. -->
+      <optional>true</optional>
+    </dependency>
   </dependencies>
 
   <build>

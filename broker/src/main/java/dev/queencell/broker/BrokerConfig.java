@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Settings;
 import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.sql.DatabaseAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -117,17 +118,12 @@ record BrokerConfig(
   }
 
   private static EngineConfig engine(Settings settings, String ownUrl) {
-    var host = settings.text("PG_HOST", "127.0.0.1");
-    int port = settings.integer("PG_PORT", PG_PORT, 1, PORT_MAX);
-    var user = settings.text("PG_USER", "queencell");
-    var password = settings.secret("PG_PASSWORD");
-    var database = settings.text("PG_DB", "queencell");
+    var address = DatabaseAddress.read(settings, "PG", PG_PORT, "queencell");
     // Accepted and without effect: a broker has one writer.
     settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
     long heap = Runtime.getRuntime().maxMemory();
-    var jdbcUrl = "jdbc:postgresql://%s:%d/%s".formatted(inUrl(host), port, database);
     return new EngineConfig(
-            new Database(jdbcUrl, user, password),
+            new Database(address),
             ownUrl,
             settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
             settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX))

@@ -13,6 +13,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.sql.Primary;
 import java.util.ArrayDeque;
 
 /**
@@ -39,6 +40,7 @@ public final class BrokerMain implements AutoCloseable {
   /** Runs until the process is told to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) throws InterruptedException {
+    Primary.shortenDnsCache();
     LastWords.of("queencell-broker");
 
     try {

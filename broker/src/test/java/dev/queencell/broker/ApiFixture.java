@@ -129,7 +129,9 @@ public final class ApiFixture implements AutoCloseable {
   private static WriterCalls calls(Engine engine) {
     return engine instanceof OwnerEngine cell
         ? cell.calls()
-        : new WriterCalls(new Terms(), new ReadSessions(new Database("jdbc:none", "", "")));
+        : new WriterCalls(
+            new Terms(),
+            new ReadSessions(new Database("jdbc:postgresql://127.0.0.1:0/none", "", "")));
   }
 
   /** The real engine, once it owns the database. */

@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.http.sql.PrimaryStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -212,6 +213,11 @@ public final class FixtureEngine implements Engine {
   @Override
   public String ownerUrl() {
     return ownerUrl;
+  }
+
+  @Override
+  public PrimaryStatus primary() {
+    return PrimaryStatus.NONE;
   }
 
   @Override

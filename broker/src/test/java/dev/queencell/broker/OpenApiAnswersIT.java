@@ -90,7 +90,7 @@ class OpenApiAnswersIT {
     get("/api/v1/traces/by-name/{traceName}", "/api/v1/traces/by-name/order");
     get("/api/v1/traces/{partitionId}/{transactionId}", "/api/v1/traces/" + address);
     get("/api/v1/messages", "/api/v1/messages?limit=few");
-    for (var path : List.of("/health", "/status", "/metrics")) {
+    for (var path : List.of("/health", "/live", "/ready", "/status", "/metrics")) {
       get(path, path);
     }
     refresh();

@@ -22,6 +22,8 @@ final class IsolationCases {
   private static final String TABLE =
       """
       GET    /health                                     |  |
+      GET    /live                                       |  |
+      GET    /ready                                      |  |
       GET    /openapi.json                               |  |
       GET    /docs                                       |  |
       GET    /status                                     |  |

@@ -1,9 +1,9 @@
 package dev.queencell.state;
 
 import dev.queencell.http.Settings;
+import dev.queencell.http.sql.DatabaseAddress;
 import dev.queencell.state.http.StateApi;
 import dev.queencell.state.session.Sessions;
-import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.state.watch.CellHistory;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 record StateConfig(
     StateApi.Access access,
-    Database.Address database,
+    DatabaseAddress database,
     Usage usage,
     Sessions.Rules sessions,
     CellHistory.Sources history,
@@ -56,13 +56,7 @@ record StateConfig(
     if (!adminToken.isEmpty() && adminToken.equals(edgeToken)) {
       settings.problem("QUEENCELL_ADMIN_TOKEN and QUEENCELL_EDGE_TOKEN are the same secret");
     }
-    var database =
-        new Database.Address(
-            settings.text("PXDB_HOST", "127.0.0.1"),
-            settings.integer("PXDB_PORT", 5465, 1, PORT_MAX),
-            settings.text("PXDB_DB", "queencell_state"),
-            settings.text("PXDB_USER", "queencell"),
-            settings.secret("PXDB_PASSWORD"));
+    var database = DatabaseAddress.read(settings, "PXDB", 5465, "queencell_state");
     var usage =
         new Usage(
             settings.number("QUEEN_PROXY_ROLLUP_MS", 3_600_000, ROLL_UP_MS_MIN, ROLL_UP_MS_MAX),

@@ -5,6 +5,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.sql.Primary;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;
@@ -46,6 +47,7 @@ public final class StateMain implements AutoCloseable {
   /** Runs until the process is told to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
+    Primary.shortenDnsCache();
     LastWords.of("queencell-state");
     try {
       var settings = new Settings(System.getenv());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.sql.DatabaseAddress;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
@@ -298,12 +299,7 @@ class MeteringIT {
 
   private static Database open() {
     return Database.open(
-        new Database.Address(
-            DATABASE.host(),
-            DATABASE.port(),
-            DATABASE.database(),
-            DATABASE.user(),
-            DATABASE.password()));
+        new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
   }
 
   /** A full minute so many minutes ago, but in this month. */

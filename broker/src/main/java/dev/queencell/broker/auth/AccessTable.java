@@ -20,6 +20,8 @@ public final class AccessTable {
       Set.of(
           "/",
           "/health",
+          "/live",
+          "/ready",
           "/metrics",
           "/metrics/prometheus",
           "/auth/me",

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.http.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -38,6 +39,9 @@ public interface Engine extends AutoCloseable {
 
   /** Asks the database with a real round trip. */
   boolean databaseAnswers();
+
+  /** The primary as this broker saw it last. */
+  PrimaryStatus primary();
 
   /**
    * Announces that the caller asks for several things at once. They may wait for the end of the

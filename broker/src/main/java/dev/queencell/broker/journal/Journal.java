@@ -3,6 +3,7 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -21,8 +22,8 @@ import java.util.Map;
  * transaction, as does everything rare.
  *
  * <p>{@link #write} returns after the commit. When it throws, {@link Database#sessionLost} tells
- * the two cases apart: the session is gone and the commit is in doubt, or PostgreSQL refused it and
- * nothing was written. Not thread-safe.
+ * the two cases apart: the commit is in doubt, since the session is gone or no standby confirmed
+ * it, or PostgreSQL refused it and nothing was written. Not thread-safe.
  */
 public final class Journal implements AutoCloseable {
   private static final Statements SQL = Statements.beside(Journal.class);
@@ -39,7 +40,7 @@ public final class Journal implements AutoCloseable {
   private static final String SESSION_SETTINGS =
       "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
           + " SET plan_cache_mode = force_generic_plan; SET jit = off;"
-          + " SET statement_timeout = '30s'; SET synchronous_commit = on";
+          + " SET statement_timeout = '30s'";
 
   private static final String SEGMENT_ROW = "(?, ?, ?, ?, ?, ?, ?)";
 
@@ -50,6 +51,8 @@ public final class Journal implements AutoCloseable {
   private final Arrays arrays;
   private final CommitWatch watch;
   private final Map<Integer, String> compounds = new HashMap<>();
+  private long commits;
+  private volatile long commitUnderWay;
 
   private Journal(Connection connection, CommitWatch watch) throws SQLException {
     this.connection = connection;
@@ -74,6 +77,7 @@ public final class Journal implements AutoCloseable {
     commit.newCursors.sort(KEY_ORDER);
     commit.changedCursors.sort(KEY_ORDER);
     watch.beforeSend(commit);
+    commitUnderWay = ++commits;
     if (commit.isPlain()
         && commit.segments.size() <= VALUES_ROWS_MAX
         && commit.segmentBytes() <= VALUES_BYTES_MAX) {
@@ -81,7 +85,13 @@ public final class Journal implements AutoCloseable {
     } else {
       writeTransaction(commit);
     }
+    commitUnderWay = 0;
     watch.afterCommit(commit);
+  }
+
+  /** The number of the commit that waits for PostgreSQL now; 0 for none. For any thread. */
+  public long commitUnderWay() {
+    return commitUnderWay;
   }
 
   private void writeCompound(Commit commit) throws SQLException {
@@ -109,6 +119,7 @@ public final class Journal implements AutoCloseable {
         statement.setInt(at, commit.changedCursors.size());
       }
       statement.execute();
+      Commits.requireConfirmed(statement.getWarnings());
     }
   }
 
@@ -154,7 +165,9 @@ public final class Journal implements AutoCloseable {
     connection.setAutoCommit(false);
     try {
       writeParts(commit);
+      connection.clearWarnings();
       connection.commit();
+      Commits.requireConfirmed(connection.getWarnings());
     } catch (SQLException e) {
       if (!Database.sessionLost(e)) {
         connection.rollback();

@@ -22,6 +22,7 @@ import dev.queencell.broker.writer.PushCalls;
 import dev.queencell.broker.writer.QueueTasks;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.PrimaryStatus;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
@@ -91,7 +92,16 @@ public final class OwnerEngine implements Engine {
   }
 
   @Override
+  public PrimaryStatus primary() {
+    return database.primary().status();
+  }
+
+  @Override
   public boolean databaseAnswers() {
+    if (role() == Role.LOADING && primary().unreachable() != null) {
+      // The owner's loop is searching; a probe need not wait for a silent host too.
+      return false;
+    }
     try (var connection = database.open("health", HEALTH_TIMEOUT_SECONDS);
         var statement = connection.createStatement()) {
       return statement.execute("SELECT 1");

@@ -9,12 +9,15 @@ import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnerRow;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
+import dev.queencell.broker.writer.PushWork;
 import dev.queencell.broker.writer.Terms;
+import dev.queencell.http.sql.Commits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -22,9 +25,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Becomes the owner of the database when nobody is, stays it, and begins anew after every failure:
- * take the owner row (a new epoch), end the sessions of the epoch before, load, settle the commits
- * in doubt, serve until something breaks. While another broker owns the database this one waits as
- * a standby. One thread; a second one renews the owner row while a term lives.
+ * take the owner row (a new epoch), end the sessions of the epoch before, have one commit confirmed
+ * by the synchronous standby, load, settle the commits in doubt, serve until something breaks.
+ * While another broker owns the database this one waits as a standby. One thread; a second one
+ * renews the owner row while a term lives.
  */
 final class OwnerLoop implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerLoop.class);
@@ -40,8 +44,8 @@ final class OwnerLoop implements Runnable {
 
   private static final int PREDECESSOR_POLLS_MAX = 200;
 
-  /** After a crash of PostgreSQL a session may hang for ever in a server process left behind. */
-  private static final int CONTROL_TIMEOUT_SECONDS = 10;
+  /** A primary that is silent for so long is given up, with all sessions on it. */
+  private static final int CONTROL_TIMEOUT_SECONDS = 6;
 
   private static final long RETRY_MS = 250;
 
@@ -77,6 +81,7 @@ final class OwnerLoop implements Runnable {
           terms.become(Role.LOADING, null, null);
           LOG.warn("can't own the database now: {}", e.getMessage());
           LOG.debug("cause", e);
+          database.primary().cutSessions();
           refuseOldDoubts();
           repeated.refuse();
           isClosing(RETRY_MS);
@@ -100,12 +105,14 @@ final class OwnerLoop implements Runnable {
   }
 
   private void contend() throws SQLException, InterruptedException {
-    if (!migrated) {
-      database.migrate();
-      migrated = true;
-    }
     try (var control = database.open("owner", CONTROL_TIMEOUT_SECONDS)) {
+      if (!migrated) {
+        database.migrate();
+        migrated = true;
+      }
       while (!isClosing(0)) {
+        database.beginTakeOver();
+        database.primary().inspect(control);
         var epoch = OwnerRow.take(control, holder, config.ownUrl(), OWNER_TERM_MS);
         if (epoch.isPresent()) {
           own(control, epoch.get());
@@ -128,20 +135,19 @@ final class OwnerLoop implements Runnable {
   private void own(Connection control, long epoch) throws SQLException, InterruptedException {
     terms.become(Role.LOADING, null, config.ownUrl());
     var over = new CountDownLatch(1);
-    var termHolder = new Ownership[1];
+    var lost = new CompletableFuture<Void>();
     // A thread of its own: busy request threads must not keep the owner from its sign of life.
     var renewer =
         Thread.ofPlatform()
             .name("owner-renewal")
-            .start(() -> renew(control, epoch, over, () -> lose(termHolder)));
+            .start(() -> renew(control, epoch, over, () -> lost.complete(null)));
     try {
       Ownership ownership;
       try (var fence = database.open("fence")) {
         FencedSession.clear(fence);
+        awaitConfirmedCommit(epoch);
         ownership = new TermLoader(config, repeated).load(epoch, counters);
-        synchronized (termHolder) {
-          termHolder[0] = ownership;
-        }
+        var _ = lost.thenRun(ownership.term::end);
         settleDoubts(fence);
       }
       var term = ownership.term;
@@ -151,11 +157,7 @@ final class OwnerLoop implements Runnable {
       counters.takeovers.increment();
       terms.become(Role.OWNER, term, config.ownUrl());
       LOG.info("owner in epoch {}: {} queues", epoch, term.queues.all().size());
-      if (!isClosing(0)) {
-        term.awaitEnd();
-      }
-      terms.become(Role.LOADING, null, null);
-      ownership.end().ifPresent(doubts::add);
+      serve(ownership);
     } finally {
       // All that it had in memory goes before the next one is loaded.
       serving = null;
@@ -166,17 +168,50 @@ final class OwnerLoop implements Runnable {
         control.abort(Runnable::run);
       }
       renewer.join();
+      database.primary().searchAgain();
     }
     if (isClosing(0)) {
       OwnerRow.release(control);
     }
   }
 
-  private static void lose(Ownership[] termHolder) {
-    synchronized (termHolder) {
-      if (termHolder[0] != null) {
-        termHolder[0].term.end();
+  /**
+   * Waits until the synchronous standby has all that this epoch will load. A session that the fence
+   * ended may have left a commit that is visible on the primary and on no standby.
+   */
+  private void awaitConfirmedCommit(long epoch) throws SQLException, InterruptedException {
+    while (true) {
+      try (var check = new CommitCheck(database, epoch)) {
+        check.confirm();
+        return;
+      } catch (SQLException e) {
+        if (!Commits.isUnconfirmed(e) || isClosing(0)) {
+          throw e;
+        }
+        LOG.warn("pushes go to the spool: {}", e.getMessage());
+        refusePushesInDoubt();
+        refuseOldDoubts();
+        repeated.refuse();
       }
+    }
+  }
+
+  /** Waits until the term ends or can't commit, and keeps its commit in doubt. */
+  private void serve(Ownership ownership) throws InterruptedException {
+    boolean standbyAway = false;
+    try (var check = new CommitCheck(database, ownership.term.epoch)) {
+      if (!isClosing(0)) {
+        check.watch(ownership.term);
+      }
+    } catch (SQLException | RuntimeException e) {
+      LOG.warn("epoch {} ends: {}", ownership.term.epoch, e.getMessage());
+      standbyAway = e instanceof SQLException failure && Commits.isUnconfirmed(failure);
+      database.primary().cutSessions();
+    }
+    terms.become(Role.LOADING, null, null);
+    ownership.end().ifPresent(doubts::add);
+    if (standbyAway) {
+      refusePushesInDoubt();
     }
   }
 
@@ -188,9 +223,13 @@ final class OwnerLoop implements Runnable {
           onLoss.run();
           return;
         }
+        database.primary().inspect(control);
       }
     } catch (SQLException e) {
-      LOG.warn("can't renew the ownership: {}", e.getMessage());
+      if (over.getCount() > 0) {
+        LOG.warn("can't renew the ownership: {}", e.getMessage());
+        database.primary().cutSessions();
+      }
       onLoss.run();
     } catch (InterruptedException e) {
       onLoss.run();
@@ -223,6 +262,14 @@ final class OwnerLoop implements Runnable {
         doubt.answers().forEach(work -> work.refuse(inDoubt()));
       }
     }
+  }
+
+  /** A standby may stay away for long, and the spool takes the pushes that have transaction ids. */
+  private void refusePushesInDoubt() {
+    doubts.stream()
+        .flatMap(doubt -> doubt.answers().stream())
+        .filter(PushWork.class::isInstance)
+        .forEach(push -> push.refuse(inDoubt()));
   }
 
   /** This broker will not learn what became of them. */

@@ -16,6 +16,7 @@ import dev.queencell.broker.writer.MessageClock;
 import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.http.sql.Primary;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,7 +44,7 @@ final class TermLoader {
 
   /** Loads; the writer's thread is not started yet. */
   Ownership load(long epoch, EngineCounters counters) throws SQLException {
-    try (var connection = database.open("loader")) {
+    try (var connection = database.open("loader", Primary.NO_TIMEOUT)) {
       var loader = new StateLoader(connection);
       var ids = loader.highestIds();
       term = new Term(epoch, counters, ids, config);

@@ -1,28 +1,65 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.Primary;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.util.Properties;
+import java.util.Map;
 import org.flywaydb.core.Flyway;
 
 /**
  * Where the cell's messages are. Opens plain sessions, a few per broker and each for one duty, so
  * that there is no pool. Thread-safe.
  */
-public record Database(String jdbcUrl, String user, String password) {
+public final class Database {
   /** A session that gives no sign for this long is taken for dead. */
-  private static final int SOCKET_TIMEOUT_SECONDS = 60;
+  static final int SOCKET_TIMEOUT_SECONDS = 60;
 
-  private static final int CONNECT_TIMEOUT_SECONDS = 5;
+  private static final String SCHEMA = "queen";
 
   /** The journal's statements differ by their number of rows; all of them stay prepared. */
   private static final int PREPARED_STATEMENTS_MAX = 2048;
 
-  /** Without the password. */
-  @Override
-  public String toString() {
-    return jdbcUrl;
+  private static final Map<String, String> DRIVER_SETTINGS =
+      Map.of(
+          "prepareThreshold",
+          "1",
+          "preparedStatementCacheQueries",
+          Integer.toString(PREPARED_STATEMENTS_MAX),
+          "preparedStatementCacheSizeMiB",
+          "32");
+
+  private final DatabaseAddress address;
+  private final Primary primary;
+  private volatile long switchesAtTakeOver;
+
+  public Database(DatabaseAddress address) {
+    this.address = address;
+    this.primary = new Primary(address, SCHEMA, DRIVER_SETTINGS);
+  }
+
+  public Database(String jdbcUrl, String user, String password) {
+    this(new DatabaseAddress(jdbcUrl, user, password));
+  }
+
+  public String jdbcUrl() {
+    return address.jdbcUrl();
+  }
+
+  public Primary primary() {
+    return primary;
+  }
+
+  /** Binds the epoch that is about to be taken to the primary of this moment. */
+  public void beginTakeOver() {
+    switchesAtTakeOver = primary.status().switches();
+  }
+
+  /** A promoted standby shows the owner's epoch too, but may lack commits that the owner knows. */
+  void requirePrimaryOfTakeOver() throws SQLException {
+    if (primary.status().switches() != switchesAtTakeOver) {
+      throw new SQLException("the primary has changed since the take-over", "08006");
+    }
   }
 
   /**
@@ -34,22 +71,9 @@ public record Database(String jdbcUrl, String user, String password) {
     return open(duty, SOCKET_TIMEOUT_SECONDS);
   }
 
-  /** Opens a session that is taken for dead sooner than usual. */
+  /** Opens a session with a time-out of its own, or with {@link Primary#NO_TIMEOUT}. */
   public Connection open(String duty, int socketTimeoutSeconds) throws SQLException {
-    var properties = new Properties();
-    properties.setProperty("user", user);
-    if (password != null) {
-      properties.setProperty("password", password);
-    }
-    properties.setProperty("ApplicationName", "queencell-" + duty);
-    properties.setProperty("prepareThreshold", "1");
-    properties.setProperty(
-        "preparedStatementCacheQueries", Integer.toString(PREPARED_STATEMENTS_MAX));
-    properties.setProperty("preparedStatementCacheSizeMiB", "32");
-    properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty("connectTimeout", Integer.toString(CONNECT_TIMEOUT_SECONDS));
-    properties.setProperty("socketTimeout", Integer.toString(socketTimeoutSeconds));
-    return DriverManager.getConnection(jdbcUrl, properties);
+    return primary.open(duty, socketTimeoutSeconds);
   }
 
   /**
@@ -57,9 +81,9 @@ public record Database(String jdbcUrl, String user, String password) {
    */
   public void migrate() {
     Flyway.configure(Database.class.getClassLoader())
-        .dataSource(jdbcUrl, user, password)
-        .schemas("queen")
-        .defaultSchema("queen")
+        .dataSource(primary.dataSource("migration", Primary.NO_TIMEOUT))
+        .schemas(SCHEMA)
+        .defaultSchema(SCHEMA)
         .locations("classpath:db/queen")
         .load()
         .migrate();
@@ -67,8 +91,7 @@ public record Database(String jdbcUrl, String user, String password) {
 
   /** Whether an error of this state means that the session, not the statement, is gone. */
   public static boolean sessionLost(SQLException e) {
-    var state = e.getSQLState();
-    return state == null || state.startsWith("08") || state.startsWith("57P");
+    return Primary.isLost(e);
   }
 
   /**

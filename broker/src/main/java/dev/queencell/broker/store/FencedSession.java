@@ -31,8 +31,15 @@ public final class FencedSession {
    * @throws OwnershipLostException when another epoch has begun
    */
   public static Connection enter(Database database, String duty, long epoch) throws SQLException {
-    var connection = database.open(duty);
+    return enter(database, duty, epoch, Database.SOCKET_TIMEOUT_SECONDS);
+  }
+
+  /** The same with a time-out of its own. */
+  public static Connection enter(Database database, String duty, long epoch, int timeoutSeconds)
+      throws SQLException {
+    var connection = database.open(duty, timeoutSeconds);
     try {
+      database.requirePrimaryOfTakeOver();
       new Tx(connection, SQL).change("fence_enter", FENCE_KEY);
       long current = OwnerRow.read(connection).epoch();
       if (current != epoch) {

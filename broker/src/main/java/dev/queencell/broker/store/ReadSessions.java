@@ -20,6 +20,9 @@ public final class ReadSessions implements AutoCloseable {
   /** How long a read may wait for its turn. */
   private static final long TURN_MS_MAX = 10_000;
 
+  /** A little above the time limit of a statement. */
+  private static final int SILENCE_SECONDS_MAX = 15;
+
   private static final String SESSION_SETTINGS =
       "SET statement_timeout = '10s'; SET jit = off; SET plan_cache_mode = force_custom_plan; SET"
           + " default_transaction_read_only = on";
@@ -98,7 +101,7 @@ public final class ReadSessions implements AutoCloseable {
   }
 
   private Connection open() throws SQLException {
-    var session = database.open("read");
+    var session = database.open("read", SILENCE_SECONDS_MAX);
     try (var statement = session.createStatement()) {
       statement.execute(SESSION_SETTINGS);
     } catch (SQLException e) {

@@ -70,6 +70,7 @@ public final class MetricsPages {
     new ClassLoaderMetrics().bindTo(registry);
     new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
+    beforeScrape.add(new PrimaryMeters(engine, registry)::refresh);
     contractMeters();
     clusterMeters();
     engineMeters();

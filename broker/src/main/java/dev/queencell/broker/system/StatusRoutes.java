@@ -30,12 +30,14 @@ public final class StatusRoutes {
 
   public void register(RoutesConfig routes) {
     routes.get("/health", this::health);
+    routes.get("/live", ctx -> Answer.send(ctx, 200, Json.object().put("status", "live")));
+    routes.get("/ready", this::ready);
     routes.get("/status", this::status);
     routes.get("/metrics", ctx -> Answer.send(ctx, 200, metrics.json()));
     routes.get("/metrics/prometheus", this::prometheus);
   }
 
-  /** Ready is who can serve or stand by: a broker that is still loading is neither. */
+  /** Healthy is who can serve or stand by: a broker that is still loading is neither. */
   private void health(Context ctx) throws IOException {
     boolean connected = engine.databaseAnswers();
     var role = engine.role();
@@ -47,6 +49,18 @@ public final class StatusRoutes {
             .put("engine", ENGINE)
             .put("version", build.version())
             .put("role", role.word());
+    // The proxy passes this route on to tenants, who must not learn internal addresses.
+    if (ctx.header("x-queen-tenant") == null) {
+      engine.primary().addTo(answer);
+    }
+    Answer.send(ctx, ready ? 200 : 503, answer);
+  }
+
+  /** Only the owner is ready; a broker that can't commit stops being the owner within seconds. */
+  private void ready(Context ctx) throws IOException {
+    var role = engine.role();
+    boolean ready = role == Engine.Role.OWNER;
+    var answer = Json.object().put("status", ready ? "ready" : "unready").put("role", role.word());
     Answer.send(ctx, ready ? 200 : 503, answer);
   }
 

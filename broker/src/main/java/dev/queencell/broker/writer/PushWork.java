@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
  * request's own earlier items always, against the window when the queue has one. Where memory does
  * not know a key it is read first; the whole work waits for that and then starts anew, in order.
  */
-final class PushWork extends WriterWork {
+public final class PushWork extends WriterWork {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
   final List<PushItem> items;

@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,8 +84,9 @@ public final class Term {
     ended.countDown();
   }
 
-  public void awaitEnd() throws InterruptedException {
-    ended.await();
+  /** Whether the term ends within that time. */
+  public boolean awaitEnd(long waitMs) throws InterruptedException {
+    return ended.await(waitMs, TimeUnit.MILLISECONDS);
   }
 
   /** The turn of those who remove dead letters: one at a time. */

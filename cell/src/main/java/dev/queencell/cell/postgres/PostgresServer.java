@@ -68,18 +68,28 @@ public final class PostgresServer implements AutoCloseable {
   private int port;
   private Process postmaster;
 
-  private PostgresServer(Map<String, String> settings, boolean sync) throws IOException {
+  /**
+   * @param primary a stopped server whose standby this one becomes; null for new data
+   */
+  private PostgresServer(Map<String, String> settings, boolean sync, PostgresServer primary)
+      throws IOException {
     var user = ServiceUser.resolve();
     this.settings = new TreeMap<>(BASE_SETTINGS);
     this.settings.putAll(settings);
     this.folder = Files.createTempDirectory("queencell-pg-");
     user.own(folder);
-    this.password = randomPassword();
+    this.password = primary == null ? randomPassword() : primary.password;
     this.cluster = new PostgresCluster(PostgresBinaries.install(), user, folder.resolve("data"));
     var cleanUp = Resource.text(PostgresServer.class, "clean-up.sh");
     this.guard = OrphanGuard.start(user, cleanUp, List.of(folder.toString()));
     try {
-      cluster.initialise(USER, password, List.of(), sync);
+      if (primary == null) {
+        cluster.initialise(USER, password, List.of(), sync);
+      } else {
+        var copy = List.of("cp", "-a", primary.cluster.data().toString(), folder.toString());
+        Command.run(user.wrap(copy), "", START_DEADLINE);
+        user.own(Files.createFile(cluster.data().resolve("standby.signal")));
+      }
       startOnFreePort();
     } catch (RuntimeException e) {
       close();
@@ -96,7 +106,7 @@ public final class PostgresServer implements AutoCloseable {
   public static PostgresServer disposable(Map<String, String> settings) {
     var all = new TreeMap<>(DISPOSABLE_SETTINGS);
     all.putAll(settings);
-    return create(all, false);
+    return create(all, false, null);
   }
 
   /** Starts a server that loses nothing it has confirmed, as in production. */
@@ -106,12 +116,28 @@ public final class PostgresServer implements AutoCloseable {
 
   /** The same with further settings, which win over the usual ones. */
   public static PostgresServer durable(Map<String, String> settings) {
-    return create(settings, true);
+    return create(settings, true, null);
   }
 
-  private static PostgresServer create(Map<String, String> settings, boolean sync) {
+  /** Starts a standby that streams from this server, which stops while its data is copied. */
+  public PostgresServer standby() {
+    var all = new TreeMap<>(settings);
+    all.put(
+        "primary_conninfo",
+        "host=%s port=%d user=%s password=%s".formatted(HOST, port, USER, password));
+    all.put("wal_retrieve_retry_interval", "200ms");
+    stop();
     try {
-      return new PostgresServer(settings, sync);
+      return create(all, false, this);
+    } finally {
+      start();
+    }
+  }
+
+  private static PostgresServer create(
+      Map<String, String> settings, boolean sync, PostgresServer primary) {
+    try {
+      return new PostgresServer(settings, sync, primary);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

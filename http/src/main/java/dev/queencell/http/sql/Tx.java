@@ -123,7 +123,9 @@ public final class Tx {
   /** Runs a statement for its effect; answers how many rows it changed. */
   public int change(String statement, Object... parameters) throws SQLException {
     try (var prepared = prepare(statement, parameters)) {
-      return prepared.execute() ? 0 : prepared.getUpdateCount();
+      int changed = prepared.execute() ? 0 : prepared.getUpdateCount();
+      Commits.requireConfirmed(prepared.getWarnings());
+      return changed;
     }
   }
 

@@ -95,6 +95,8 @@ class RouteWalkTest {
       READ        GET    /api/v1/analytics/dlq-signatures
       READ        GET    /api/v1/analytics/partition-liveness
       READ        GET    /health
+      READ        GET    /live
+      READ        GET    /ready
       READ        GET    /openapi.json
       READ        GET    /docs
       GATED_WRITE POST   /api/v1/traces

@@ -47,6 +47,7 @@ public final class Ledger {
 
   /** Runs one change, see the class comment. */
   public <T> T write(Work<T> work) {
+    database.requireWritable();
     var outcome =
         database.transaction(
             tx -> {

@@ -101,16 +101,34 @@ public final class StateApi {
   }
 
   private void addTo(RoutesConfig routes) {
-    routes.get("/healthz", Answers.json(ctx -> health()));
+    routes.get("/healthz", this::health);
+    routes.get("/live", Answers.json(ctx -> Json.object().put("status", "live")));
+    routes.get("/ready", Answers.json(ctx -> ready()));
     routes.exception(NotFoundResponse.class, (e, ctx) -> noSuchRoute(ctx));
   }
 
-  private Object health() {
+  /** Ready is a service that can read: the proxy needs its keys also while nothing commits. */
+  private Object ready() {
     database.ping();
-    return Json.object()
-        .put("status", "ok")
-        .put("version", identity.version())
-        .put("commit", identity.commit());
+    return Json.object().put("status", "ready");
+  }
+
+  private void health(Context ctx) throws IOException {
+    int status = 200;
+    var answer =
+        Json.object()
+            .put("status", "ok")
+            .put("version", identity.version())
+            .put("commit", identity.commit());
+    try {
+      database.ping();
+      database.requireWritable();
+    } catch (HttpProblem problem) {
+      status = problem.status();
+      answer = Json.readObject(problem.body());
+    }
+    database.primary().addTo(answer);
+    HttpServer.json(ctx, status, Json.mapper().writeValueAsBytes(answer));
   }
 
   private static void noSuchRoute(Context ctx) {

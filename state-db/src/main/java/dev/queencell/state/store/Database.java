@@ -3,10 +3,15 @@ package dev.queencell.state.store;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sql.Commits;
+import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.Primary;
+import dev.queencell.http.sql.PrimaryStatus;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Map;
 import org.flywaydb.core.Flyway;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,12 +20,12 @@ import org.slf4j.LoggerFactory;
  * The pool and the schema. A transaction either commits as a whole or leaves nothing; it is run
  * again, a few times, when PostgreSQL chose it as the victim of a deadlock.
  *
+ * <p>While no synchronous standby confirms commits, transactions may only read: keys are still
+ * looked up, and a change fails at once instead of taking a session for its wait.
+ *
  * <p>Thread-safe. A database that is away surfaces as {@link HttpProblem} 503 {@code unavailable}.
  */
 public final class Database implements AutoCloseable {
-  /** Where the database is. */
-  public record Address(String host, int port, String name, String user, String password) {}
-
   /** What is done inside a transaction. */
   @FunctionalInterface
   public interface Work<T> {
@@ -36,18 +41,23 @@ public final class Database implements AutoCloseable {
   private static final int POOL_IDLE_MIN = 1;
   private static final int CONNECT_TIMEOUT_MS = 5_000;
   private static final int STATEMENT_TIMEOUT_MS = 10_000;
+  private static final int VALIDATION_TIMEOUT_MS = 2_000;
+  private static final int SILENCE_SECONDS_MAX = 15;
   private static final int ATTEMPTS_MAX = 3;
 
   private static final String DEADLOCK = "40P01";
   private static final String UNIQUE_VIOLATION = "23505";
-  private static final String CONNECTION_CLASS = "08";
-  private static final String SHUTDOWN_CLASS = "57P";
   private static final String STATEMENT_CANCELLED = "57014";
 
+  private final Primary primary;
   private final HikariDataSource pool;
+  private final PrimaryWatch watch;
 
-  private Database(HikariDataSource pool) {
+  private Database(Primary primary, HikariDataSource pool) {
+    this.primary = primary;
     this.pool = pool;
+    this.watch =
+        new PrimaryWatch(primary, STATEMENTS, pool.getHikariPoolMXBean()::softEvictConnections);
   }
 
   /**
@@ -55,34 +65,27 @@ public final class Database implements AutoCloseable {
    *
    * @throws IllegalStateException when the database can't be reached or its schema is newer
    */
-  public static Database open(Address address) {
+  public static Database open(DatabaseAddress address) {
+    var primary = new Primary(address, SCHEMA, Map.of());
     var config = new HikariConfig();
     config.setPoolName("state");
-    config.setJdbcUrl(
-        "jdbc:postgresql://%s:%d/%s".formatted(address.host(), address.port(), address.name()));
-    config.setUsername(address.user());
-    config.setPassword(address.password());
+    config.setDataSource(primary.dataSource("state", SILENCE_SECONDS_MAX));
     config.setMaximumPoolSize(POOL_SIZE_MAX);
     config.setMinimumIdle(POOL_IDLE_MIN);
     config.setConnectionTimeout(CONNECT_TIMEOUT_MS);
     config.setAutoCommit(false);
-    config.addDataSourceProperty("ApplicationName", "queencell-state");
-    config.addDataSourceProperty("options", "-c statement_timeout=" + STATEMENT_TIMEOUT_MS);
-    config.addDataSourceProperty("tcpKeepAlive", "true");
+    config.setValidationTimeout(VALIDATION_TIMEOUT_MS);
+    config.setConnectionInitSql("SET statement_timeout = " + STATEMENT_TIMEOUT_MS);
+    // Commits that setting, which the first rollback would undo.
+    config.setIsolateInternalQueries(true);
     try {
-      var pool = new HikariDataSource(config);
-      try {
-        migrate(pool);
-      } catch (RuntimeException e) {
-        pool.close();
-        throw e;
-      }
-      return new Database(pool);
+      migrate(primary);
+      var database = new Database(primary, new HikariDataSource(config));
+      Thread.ofPlatform().daemon().name("primary-watch").start(database.watch);
+      return database;
     } catch (RuntimeException e) {
       throw new IllegalStateException(
-          "can't open the tenant-state database %s at %s:%d: %s"
-              .formatted(address.name(), address.host(), address.port(), rootMessage(e)),
-          e);
+          "can't open the tenant-state database %s: %s".formatted(address, rootMessage(e)), e);
     }
   }
 
@@ -114,18 +117,47 @@ public final class Database implements AutoCloseable {
     transaction(tx -> tx.one("edge/alive", Integer.class));
   }
 
+  /**
+   * Refuses while commits are not confirmed. A repeated change would find its first try done, write
+   * nothing, and be answered as stored.
+   *
+   * @throws HttpProblem 503
+   */
+  public void requireWritable() {
+    if (primary.status().unwritable() != null) {
+      throw new HttpProblem(503, "the tenant-state database can't commit now", "unavailable");
+    }
+  }
+
+  /** The primary as this service saw it last. */
+  public PrimaryStatus primary() {
+    return primary.status();
+  }
+
   @Override
   public void close() {
+    watch.close();
     pool.close();
   }
 
   private <T> T attempt(Work<T> work) throws SQLException {
     try (var connection = pool.getConnection()) {
+      boolean onlyReads = primary.status().unwritable() != null;
       try {
+        connection.setReadOnly(onlyReads);
         var result = work.run(new Tx(connection, STATEMENTS));
-        connection.commit();
+        Commits.commit(connection);
         return result;
-      } catch (SQLException | RuntimeException e) {
+      } catch (SQLException e) {
+        rollback(connection, e);
+        if (Commits.isUnconfirmed(e)) {
+          primary.commitFailed(e);
+        } else if (Primary.isReadOnly(e) && !onlyReads) {
+          primary.searchAgain();
+          pool.getHikariPoolMXBean().softEvictConnections();
+        }
+        throw e;
+      } catch (RuntimeException e) {
         rollback(connection, e);
         throw e;
       }
@@ -141,24 +173,20 @@ public final class Database implements AutoCloseable {
   }
 
   private static HttpProblem problem(SQLException e) {
-    var state = e.getSQLState() == null ? CONNECTION_CLASS : e.getSQLState();
-    if (state.equals(UNIQUE_VIOLATION)) {
+    var state = e.getSQLState();
+    if (UNIQUE_VIOLATION.equals(state)) {
       return new HttpProblem(409, "a concurrent call took that name or id", "conflict");
     }
     // The parameters of a statement may hold secrets: PostgreSQL's own text names columns at most.
     LOG.error("database failed: SQLSTATE {}: {}", state, e.getMessage());
-    boolean away =
-        state.startsWith(CONNECTION_CLASS)
-            || state.startsWith(SHUTDOWN_CLASS)
-            || state.equals(STATEMENT_CANCELLED);
-    return away
+    return Primary.isLost(e) || STATEMENT_CANCELLED.equals(state)
         ? new HttpProblem(503, "the tenant-state database is away or too busy", "unavailable")
         : new HttpProblem(500, "the tenant-state database refused the call", "internal");
   }
 
-  private static void migrate(HikariDataSource pool) {
+  private static void migrate(Primary primary) {
     Flyway.configure()
-        .dataSource(pool)
+        .dataSource(primary.dataSource("state-migration", Primary.NO_TIMEOUT))
         .schemas(SCHEMA)
         .locations("classpath:dev/queencell/state/schema")
         .validateMigrationNaming(true)

@@ -51,6 +51,10 @@ SELECT f.epoch,
        coalesce((SELECT min(seq) FROM queen_proxy.changes), 1) AS first_seq
 FROM queen_proxy.feed f;
 
+-- name: new_feed_epoch
+-- A promoted standby may lack the last changes and give their numbers out again: followers must start anew.
+UPDATE queen_proxy.feed SET epoch = gen_random_uuid();
+
 -- name: changes_after
 -- Walks the primary key upwards.
 SELECT seq, kind, cluster_id, cluster_slug, key_hash, jti

@@ -1,0 +1,77 @@
+package dev.queencell.broker.owner;
+
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.FencedSession;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Finds out whether a primary that answers can also commit. The check writes every second while
+ * commits depend on a synchronous standby; otherwise only while the writer's commit is overdue, so
+ * that an idle cell on one server writes nothing. Its session is not the one that renews the
+ * ownership: another broker could not commit either. Not thread-safe.
+ */
+final class CommitCheck implements AutoCloseable {
+  private static final Statements SQL = Statements.beside(CommitCheck.class);
+
+  private static final long INTERVAL_MS = 1_000;
+  private static final int TIMEOUT_SECONDS = 10;
+
+  /** A commit is overdue after so many looks. Looks are counted, since this process may pause. */
+  private static final int OVERDUE_LOOKS = 3;
+
+  private final Database database;
+  private final long epoch;
+  private Connection session;
+
+  CommitCheck(Database database, long epoch) {
+    this.database = database;
+    this.epoch = epoch;
+  }
+
+  /** Returns once the synchronous standby, if there is one, has all commits up to now. */
+  void confirm() throws SQLException {
+    if (session == null) {
+      session = FencedSession.enter(database, "check", epoch, TIMEOUT_SECONDS);
+    }
+    database.primary().confirm(session);
+  }
+
+  /**
+   * Returns when the term ends.
+   *
+   * @throws SQLException when the term can't commit any more
+   */
+  void watch(Term term) throws SQLException, InterruptedException {
+    var journal = term.writer.journal();
+    long before = 0;
+    int looks = 0;
+    while (!term.awaitEnd(INTERVAL_MS)) {
+      long commit = journal.commitUnderWay();
+      looks = commit != 0 && commit == before ? looks + 1 : 0;
+      before = commit;
+      boolean overdue = looks >= OVERDUE_LOOKS;
+      if (overdue || database.primary().status().synchronous()) {
+        confirm();
+      } else {
+        close();
+      }
+      if (overdue
+          && new Tx(session, SQL).number("journal_at_work") == 0
+          && journal.commitUnderWay() == commit) {
+        throw new SQLException("the network has dropped the writer's session", "08006");
+      }
+    }
+  }
+
+  @Override
+  public void close() throws SQLException {
+    if (session != null) {
+      session.close();
+      session = null;
+    }
+  }
+}

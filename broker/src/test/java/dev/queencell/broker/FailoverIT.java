@@ -1,0 +1,205 @@
+package dev.queencell.broker;
+
+import static dev.queencell.testsupport.ServerPair.address;
+import static dev.queencell.testsupport.ServerPair.sql;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.cell.postgres.PostgresServer;
+import dev.queencell.cell.process.Signal;
+import dev.queencell.http.Settings;
+import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.Primary;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.ServerPair;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** A broker on a primary and its synchronous standby, as a role without superuser rights. */
+@Timeout(300)
+class FailoverIT {
+  private static final UUID TENANT = UUID.randomUUID();
+  private static final String JOURNAL =
+      " FROM pg_stat_activity WHERE application_name = 'queencell-journal'";
+
+  @TempDir Path folder;
+  private final Map<String, String> settings = new HashMap<>();
+  private ServerPair servers;
+  private OwnerEngine engine;
+  private ApiFixture api;
+  private WireNeighbour neighbour;
+
+  @BeforeEach
+  void start() {
+    servers = ServerPair.start();
+    settings.putAll(servers.settings("PG"));
+    settings.put("PG_IDENTITY_FILE", folder.resolve("identity").toString());
+    engine = OwnerEngine.open(BrokerConfig.read(new Settings(settings)).engine());
+    api = new ApiFixture(engine, new GatesFixture(engine, folder.resolve("spool")));
+    awaitReady(200);
+    neighbour = WireNeighbour.beside(api, "q", "p", "g");
+    assertEquals("queued", push("p", "before"));
+  }
+
+  @AfterEach
+  void stop() {
+    api.close();
+    engine.close();
+    servers.close();
+  }
+
+  @Test
+  void aPrimaryWithoutItsStandbyIsNoticedAndPushesGoToTheSpool() {
+    assertTrue(health().at("/primary/synchronous").booleanValue());
+    servers.second().stop();
+    awaitReason("no synchronous standby confirms");
+    awaitReady(503);
+    assertEquals(503, api.get("/health").status());
+    assertEquals(200, api.get("/live").status());
+    assertEquals("buffered", push("p", "during"));
+    var waiting =
+        "SELECT string_agg(pid::text, ',') FROM pg_stat_activity WHERE wait_event = 'SyncRep' OR wait_event_type = 'Lock'";
+    var one = Await.value("one try waits", () -> sql(servers.first(), waiting), FailoverIT::isOne);
+    Await.value(
+        "the next try waits alone",
+        () -> sql(servers.first(), waiting),
+        pids -> isOne(pids) && !pids.equals(one));
+
+    servers.second().start();
+    assertDelivered("before", "during");
+    assertFalse(health().has("reason"));
+    ServerPair.set(servers.first(), "synchronous_standby_names", "");
+    Await.until("health warns", () -> health().has("warning"));
+  }
+
+  private static boolean isOne(String pids) {
+    return pids != null && !pids.contains(",");
+  }
+
+  @Test
+  void aCancelledWaitForTheStandbyIsNotAnsweredAsStored() {
+    // A new partition takes an explicit transaction, a known one a single statement.
+    for (var partition : List.of("p", "new")) {
+      awaitReady(200);
+      Await.until(
+          "nothing is spooled",
+          () -> api.get("/api/v1/status/buffers").json().get("pending").intValue() == 0);
+      servers.second().stop();
+      var answer = pushBeside(partition, "cancelled in " + partition);
+      var cancel = "SELECT pg_cancel_backend(pid)" + JOURNAL + " AND wait_event = 'SyncRep'";
+      Await.until("the wait ends", () -> sql(servers.first(), cancel) != null || answer.isDone());
+      assertEquals("buffered", answer.join());
+      if (partition.equals("new")) {
+        // The standby will never see that commit.
+        servers.first().kill9();
+      }
+      servers.second().start();
+    }
+    servers.promote();
+    assertDelivered("before", "cancelled in new", "cancelled in p");
+  }
+
+  @Test
+  void aSilentPrimaryIsLeftAndRefusedWhenItWakes() throws Exception {
+    servers.first().pause();
+    servers.promote();
+    push("p", "during");
+    assertDelivered("before", "during");
+    var primary = health().get("primary");
+    assertEquals(address(servers.second()), primary.get("address").stringValue());
+    assertEquals(2, primary.get("timeline").intValue());
+    assertTrue(primary.get("lastSwitchAt").isString());
+    assertTrue(api.get("/metrics/prometheus").body().contains("queencell_db_switches_total 1"));
+    assertFalse(api.getAs(TENANT, "/health").body().contains("127.0.0.1"));
+
+    servers.first().resume();
+    servers.second().stop();
+    awaitReason("timeline 1, after timeline 2 was seen");
+    assertEquals("buffered", push("p", "after"));
+    assertNextProcessRefuses("is a former primary");
+    Files.delete(folder.resolve("identity"));
+    openAsNextProcess();
+    try (var stranger = PostgresServer.disposable()) {
+      ServerPair.addOwner(stranger, servers.first().password());
+      settings.put("PG_HOST", address(stranger));
+      assertNextProcessRefuses("holds another database");
+    }
+  }
+
+  @Test
+  void aWritersSessionThatCarriesNothingIsGivenUp() {
+    long journal = Long.parseLong(sql(servers.first(), "SELECT pid" + JOURNAL));
+    Signal.STOP.send(journal);
+    var answer = pushBeside("p", "during");
+    awaitReady(503);
+    Signal.CONT.send(journal);
+    answer.join();
+    assertDelivered("before", "during");
+  }
+
+  private void assertNextProcessRefuses(String reason) {
+    var said = assertThrows(SQLException.class, this::openAsNextProcess).getMessage();
+    assertTrue(
+        said.contains(reason) && said.contains("deliberate restore, remove " + folder), said);
+  }
+
+  private void openAsNextProcess() throws SQLException {
+    var address = DatabaseAddress.read(new Settings(settings), "PG", 1, "");
+    new Primary(address, "queen", Map.of()).open("test", Primary.NO_TIMEOUT).close();
+  }
+
+  private CompletableFuture<String> pushBeside(String partition, String text) {
+    return CompletableFuture.supplyAsync(() -> push(partition, text), Thread::startVirtualThread);
+  }
+
+  private String push(String partition, String text) {
+    var body =
+        """
+        {"items": [{"queue": "q", "partition": "%s", "transactionId": "%2$s", "payload": "%2$s"}]}
+        """
+            .formatted(partition, text);
+    return api.postAs(TENANT, "/api/v1/push", body).json().at("/0/status").asString();
+  }
+
+  private void assertDelivered(String... sorted) {
+    awaitReady(200);
+    var got = new ArrayList<String>();
+    var client = new WireClient(api, TENANT);
+    Await.value(
+        "all is delivered once",
+        () -> {
+          got.addAll(WireClient.texts(client.pop("q", "batch=10&autoAck=true")));
+          return got.stream().sorted().toList();
+        },
+        List.of(sorted)::equals);
+    neighbour.check(api);
+  }
+
+  private JsonNode health() {
+    return api.get("/health").json();
+  }
+
+  private void awaitReason(String text) {
+    Await.value("health says why", this::health, h -> h.path("reason").asString("").contains(text));
+  }
+
+  private void awaitReady(int status) {
+    Await.until("/ready answers " + status, () -> api.get("/ready").status() == status);
+  }
+}

@@ -1,0 +1,83 @@
+package dev.queencell.state.store;
+
+import dev.queencell.http.sql.Commits;
+import dev.queencell.http.sql.Primary;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks every second whether the primary answers, takes writes and has them confirmed by its
+ * synchronous standby. A server that falls silent or is demoted loses all sessions at once, which a
+ * pool would keep until they are old. One thread with a session of its own.
+ */
+final class PrimaryWatch implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(PrimaryWatch.class);
+
+  private static final long INTERVAL_MS = 1_000;
+  private static final int TIMEOUT_SECONDS = 6;
+
+  private final Primary primary;
+  private final Statements statements;
+  private final Runnable emptyPool;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private long switchesSeen;
+
+  PrimaryWatch(Primary primary, Statements statements, Runnable emptyPool) {
+    this.primary = primary;
+    this.statements = statements;
+    this.emptyPool = emptyPool;
+  }
+
+  @Override
+  public void run() {
+    try {
+      do {
+        try (var session = primary.open("state-watch", TIMEOUT_SECONDS)) {
+          watch(session);
+        } catch (SQLException e) {
+          LOG.warn("can't write the tenant state now: {}", e.getMessage());
+        }
+      } while (goesOn());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void watch(Connection session) throws SQLException, InterruptedException {
+    try {
+      do {
+        primary.inspect(session);
+        var status = primary.status();
+        if (status.synchronous() || status.unwritable() != null) {
+          primary.confirm(session);
+        }
+        if (status.switches() != switchesSeen) {
+          new Tx(session, statements).change("edge/new_feed_epoch");
+          switchesSeen = status.switches();
+        }
+      } while (goesOn());
+    } catch (SQLException e) {
+      // A primary without its standby still serves reads.
+      if (Primary.isLost(e) && !Commits.isUnconfirmed(e)) {
+        primary.cutSessions();
+        emptyPool.run();
+      }
+      throw e;
+    }
+  }
+
+  private boolean goesOn() throws InterruptedException {
+    return !closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS);
+  }
+
+  /** The thread ends soon after. */
+  void close() {
+    closing.countDown();
+  }
+}
