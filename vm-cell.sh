@@ -26,6 +26,9 @@ Options
   --cap HOW          auto, systemd, cgroup or none                               (up; default auto)
   --pg WHERE         embedded, system or postgres://USER:PASSWORD@HOST:PORT/DB   (up; default embedded)
                      in QUEENCELL_PG instead, the address is in no list of processes
+                     a URL takes several hosts by commas, and ?sslmode=MODE&sslrootcert=FILE
+  --state-pg WHERE   the tenant state: embedded or such a URL                    (up; default embedded)
+                     or in QUEENCELL_STATE_PG
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)
@@ -50,7 +53,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= port-base= build no-build force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= port-base= build no-build force' ;;
     down) names='purge force' ;;
     status) names=json ;;
     logs) names=follow words_max=1 ;;
@@ -114,7 +117,7 @@ cmd_psql() {
   password_file=${prefix}_PASSWORD_FILE password_file=${!password_file}
   if [[ ! -r $password_file ]]; then die "can't read $password_file; run this as the one who brought the cell up"; fi
   if command -v psql >/dev/null; then
-    PGPASSWORD=$(secret_text "$password_file") PGUSER=$user exec psql "$url"
+    PGPASSWORD=$(secret_text "$password_file") PGUSER=$user exec psql "$(libpq_url "${which^^}")"
   fi
   find_jdk
   exec "$JAVA" "${CELL_JVM[@]}" -jar "$(cell_jar_path)" sql --jdbc-url "jdbc:$url" --user "$user" --password-file "$password_file"

@@ -173,7 +173,10 @@ ends_with() {
   refused up --pg mysql
   has '--pg takes embedded'
   for url in jdbc:postgresql://u:sesame@host/db Postgres://u:sesame@host/db 'postgres://u:sesame@host/db/' postgres:// postgres://host/db postgres://u:sesame@host postgres://u:sesame@host:port/db \
-    'postgres://u:sesame@host:5432/db?sslmode=require'; do
+    postgres://u:sesame@{a\,,a:65536,::1}/db 'postgres://u:sesame@host/db?'{sslmode=on,options=x,sslrootcert=none,target_session_attrs=any}; do
+    refused up --state-pg "$url"
+    has '--state-pg'
+    lacks sesame
     refused up --pg "$url"
     has '--pg'
     lacks sesame
@@ -183,6 +186,14 @@ ends_with() {
     has 'one word too many'
     lacks sesame
   done
+}
+
+@test "a URL takes several hosts and TLS, for the JDBC driver and for psql" {
+  run kit_shell 'QUEENCELL_HOME=/home; parse_statepg "postgres://u:p@a:1,[::1],b/d%20b?sslrootcert=system&channel_binding=require"
+    describe_pg STATEPG; echo "$QUEENCELL_STATEPG_JDBC_URL"; libpq_url STATEPG'
+  exits 0
+  [[ ${lines[0]} == 'jdbc:postgresql://a:1,[::1]:5432,b:5432/d%20b?targetServerType=primary&sslmode=verify-full&sslfactory='*'&channelBinding=require' ]]
+  [[ ${lines[1]} == 'postgresql://a:1,[::1]:5432,b:5432/d%20b?target_session_attrs=read-write&sslmode=verify-full&sslrootcert=system&channel_binding=require' ]]
 }
 
 @test "a --pg URL is taken apart and decoded" {

@@ -19,7 +19,8 @@ refuse_what_needs_a_restart() {
   local differs=''
   if [[ -n $OPT_PORT_BASE && $OPT_PORT_BASE != "${QUEENCELL_PORT_BASE:-}" ]]; then differs=--port-base; fi
   if [[ -n $OPT_CAP && $OPT_CAP != "$QUEENCELL_CAP_WANTED" && $OPT_CAP != "$QUEENCELL_CAP" ]]; then differs=--cap; fi
-  if [[ -n $OPT_PG ]] && ! same_pg "$OPT_PG"; then differs=--pg; fi
+  if [[ -n $OPT_PG ]] && ! same_pg PG "$OPT_PG"; then differs=--pg; fi
+  if [[ -n $OPT_STATE_PG ]] && ! same_pg STATEPG "$OPT_STATE_PG"; then differs=--state-pg; fi
   if [[ -n ${PGSS:-} && $PGSS != "$QUEENCELL_PGSS" ]]; then differs=PGSS; fi
   if [[ -n $differs ]]; then
     die "the cell in $QUEENCELL_HOME is up and can't change its $differs while it runs; take it down first (its data stays)" \
@@ -27,13 +28,13 @@ refuse_what_needs_a_restart() {
   fi
 }
 
-# Whether a --pg option means the server that this cell already uses.
+# same_pg KEY OPTION: whether the option means the server that this cell already uses.
 same_pg() {
   (
-    mode=$QUEENCELL_PG_MODE url=$QUEENCELL_PG_JDBC_URL
-    parse_pg "$1"
-    if [[ $QUEENCELL_PG_MODE == external ]]; then url_wanted=jdbc:postgresql://$QUEENCELL_PG_HOST:$QUEENCELL_PG_EXTERNAL_PORT/$QUEENCELL_PG_DB; else url_wanted=$url; fi
-    [[ $QUEENCELL_PG_MODE == "$mode" && $url_wanted == "$url" ]]
+    mode=$(pg_get "$1" MODE) url=$(pg_get "$1" JDBC_URL)
+    "parse_${1,,}" "$2"
+    describe_pg "$1"
+    [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
   )
 }
 

@@ -58,4 +58,5 @@ purge_home() {
   for one in "${PURGED[@]}"; do rm -rf -- "${QUEENCELL_HOME:?}/$one"; done
   if ! rmdir -- "$QUEENCELL_HOME" 2>/dev/null; then STEP_NOTE="other files in $QUEENCELL_HOME stay"; fi
   if [[ ${QUEENCELL_PG_MODE:-} == external ]]; then STEP_NOTE+="${STEP_NOTE:+; }the messages in $QUEENCELL_PG_DB at $QUEENCELL_PG_HOST stay"; fi
+  if [[ ${QUEENCELL_STATEPG_MODE:-} == external ]]; then STEP_NOTE+="${STEP_NOTE:+; }the tenants in $QUEENCELL_STATEPG_DB at $QUEENCELL_STATEPG_HOST stay"; fi
 }

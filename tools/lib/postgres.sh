@@ -3,8 +3,8 @@
 # home.sh, jars.sh, account.sh and secrets.sh.
 #
 # QUEENCELL_PG_MODE is where the messages live: `embedded` (programs from the jar), `system` (those
-# of this machine) or `external` (a server that somebody else runs). The tenant state always lives
-# in a server of our own.
+# of this machine) or `external` (a server that somebody else runs). QUEENCELL_STATEPG_MODE says
+# `embedded` or `external` of the tenant state. KEY below is PG or STATEPG.
 
 PG_ROLE=queencell
 PG_DATABASE=queencell
@@ -13,24 +13,95 @@ PG_MAJOR_MIN=16
 # How long the processes of a server that was killed get to end.
 PG_LEFTOVERS_S=$((10 * PATIENCE))
 
+PG_URL_FORM='postgres://USER:PASSWORD@HOST:PORT[,HOST:PORT...]/DATABASE'
+# The parameters of a URL, as cell.env and the services' settings name them.
+PG_PARAMETERS=(SSLMODE SSLROOTCERT CHANNEL_BINDING)
+# The JDBC driver's word for sslrootcert=system.
+PG_SYSTEM_ROOTS=sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory
+
+# pg_get KEY NAME, pg_set KEY NAME VALUE: the variable QUEENCELL_KEY_NAME.
+pg_get() {
+  local variable=QUEENCELL_$1_$2
+  printf '%s' "${!variable:-}"
+}
+pg_set() { printf -v "QUEENCELL_$1_$2" '%s' "$3"; }
+
 # parse_pg OPTION: takes what --pg was given. A message never repeats it: a password may be in it.
 parse_pg() {
-  # A password as people write it holds anything: it ends at the last @ that a host follows.
-  local url_pattern='^postgres(ql)?://([^:@/]+)(:(.*))?@([^:@/?]+)(:([0-9]+))?/([^?/@]+)(\?(.*))?$'
   case $1 in
     embedded | system) QUEENCELL_PG_MODE=$1 ;;
-    postgres://* | postgresql://*)
-      if [[ ! $1 =~ $url_pattern ]]; then wrong_use "--pg is not a URL that can be used; it takes postgres://USER:PASSWORD@HOST:PORT/DATABASE"; fi
-      QUEENCELL_PG_MODE=external
-      QUEENCELL_PG_USER=$(percent_decoded "${BASH_REMATCH[2]}")
-      PG_EXTERNAL_PASSWORD=$(percent_decoded "${BASH_REMATCH[4]}")
-      QUEENCELL_PG_HOST=${BASH_REMATCH[5]}
-      QUEENCELL_PG_EXTERNAL_PORT=${BASH_REMATCH[7]:-5432}
-      QUEENCELL_PG_DB=$(percent_decoded "${BASH_REMATCH[8]}")
-      if [[ -n ${BASH_REMATCH[10]} ]]; then wrong_use "--pg has parameters after '?'; none is accepted"; fi
-      if [[ $QUEENCELL_PG_USER$QUEENCELL_PG_DB == *\'* || $QUEENCELL_PG_USER$PG_EXTERNAL_PASSWORD$QUEENCELL_PG_DB == *[[:cntrl:]]* ]]; then wrong_use "--pg has a control character, or a quote in its user or database"; fi
-      ;;
-    *) wrong_use "--pg takes embedded, system or postgres://USER:PASSWORD@HOST:PORT/DATABASE" ;;
+    postgres://* | postgresql://*) parse_pg_url PG --pg "$1" ;;
+    *) wrong_use "--pg takes embedded, system or $PG_URL_FORM" ;;
+  esac
+}
+
+# parse_statepg OPTION: the same for --state-pg.
+parse_statepg() {
+  case $1 in
+    embedded) QUEENCELL_STATEPG_MODE=$1 ;;
+    postgres://* | postgresql://*) parse_pg_url STATEPG --state-pg "$1" ;;
+    *) wrong_use "--state-pg takes embedded or $PG_URL_FORM" ;;
+  esac
+}
+
+# parse_pg_url KEY OPTION-NAME URL
+parse_pg_url() {
+  # A password as people write it holds anything: it ends at the last @ that a host follows.
+  local pattern='^postgres(ql)?://([^:@/]+)(:(.*))?@([^@/?]+)/([^?/@]+)(\?(.*))?$' user password database hosts query
+  if [[ ! $3 =~ $pattern ]]; then wrong_use "$2 is not a URL that can be used; it takes $PG_URL_FORM"; fi
+  user=$(percent_decoded "${BASH_REMATCH[2]}") password=$(percent_decoded "${BASH_REMATCH[4]}")
+  hosts=${BASH_REMATCH[5]} database=$(percent_decoded "${BASH_REMATCH[6]}") query=${BASH_REMATCH[8]}
+  if [[ $user$database == *\'* || $user$password$database == *[[:cntrl:]]* ]]; then wrong_use "$2 has a control character, or a quote in its user or database"; fi
+  pg_set "$1" MODE external
+  pg_set "$1" USER "$user"
+  pg_set "$1" DB "$database"
+  printf -v "$1_EXTERNAL_PASSWORD" '%s' "$password"
+  parse_pg_hosts "$1" "$2" "$hosts"
+  parse_pg_parameters "$1" "$2" "$query"
+}
+
+# parse_pg_hosts KEY OPTION-NAME LIST: HOST becomes the only host, or all hosts with their ports.
+parse_pg_hosts() {
+  local pattern='^([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:([1-9][0-9]{0,4}))?$' one port list=''
+  local -a entries
+  IFS=, read -r -a entries <<<"$3,"
+  for one in "${entries[@]}"; do
+    if [[ ! $one =~ $pattern ]] || ((${BASH_REMATCH[3]:-0} > 65535)); then wrong_use "$2 has a host that can't be used; it takes HOST, HOST:PORT or [IPV6]:PORT, by commas"; fi
+    port=${BASH_REMATCH[3]:-5432}
+    if [[ -z $list ]]; then pg_set "$1" EXTERNAL_PORT "$port"; fi
+    list+=${list:+,}${BASH_REMATCH[1]}:$port
+  done
+  if [[ $list != *,* ]]; then list=${list%:*}; fi
+  pg_set "$1" HOST "$list"
+}
+
+# parse_pg_parameters KEY OPTION-NAME QUERY
+parse_pg_parameters() {
+  local one name value
+  local -a pairs
+  for name in "${PG_PARAMETERS[@]}"; do pg_set "$1" "$name" ''; done
+  IFS='&' read -r -a pairs <<<"$3"
+  for one in "${pairs[@]}"; do
+    name=${one%%=*} value=$(percent_decoded "${one#*=}")
+    case $name in
+      sslmode) [[ $value =~ ^(disable|allow|prefer|require|verify-ca|verify-full)$ ]] || wrong_use "$2: sslmode takes disable, allow, prefer, require, verify-ca or verify-full" ;;
+      channel_binding) [[ $value =~ ^(disable|prefer|require)$ ]] || wrong_use "$2: channel_binding takes disable, prefer or require" ;;
+      target_session_attrs) [[ $value =~ ^(read-write|primary)$ ]] || wrong_use "$2: target_session_attrs takes read-write or primary" ;;
+      sslrootcert)
+        if [[ $value != system ]]; then
+          [[ -f $value && -r $value ]] || wrong_use "$2: sslrootcert takes a file that can be read, or the word system"
+          value=$(realpath -s -- "$value")
+        fi
+        ;;
+      *) wrong_use "$2 has an unknown parameter; it takes sslmode, sslrootcert, channel_binding and target_session_attrs" ;;
+    esac
+    pg_set "$1" "${name^^}" "$value"
+  done
+  # A certificate is given to be checked, as in DatabaseAddress.java.
+  case $(pg_get "$1" SSLMODE):$(pg_get "$1" SSLROOTCERT) in
+    :?*) pg_set "$1" SSLMODE verify-full ;;
+    require:?*) pg_set "$1" SSLMODE verify-ca ;;
+    verify-*:) pg_set "$1" SSLROOTCERT system ;;
   esac
 }
 
@@ -41,16 +112,43 @@ percent_decoded() {
   printf '%b' "$text"
 }
 
-# describe_pg: what cell.env says about the messages' server.
+percent_encoded() {
+  local LC_ALL=C i
+  for ((i = 0; i < ${#1}; i++)); do
+    if [[ ${1:i:1} == [A-Za-z0-9_.-] ]]; then printf '%s' "${1:i:1}"; else printf '%%%02X' "'${1:i:1}"; fi
+  done
+}
+
+# describe_pg KEY: what cell.env says about that server.
 describe_pg() {
-  if [[ $QUEENCELL_PG_MODE == external ]]; then
-    QUEENCELL_PORT_PG=$QUEENCELL_PG_EXTERNAL_PORT
-    QUEENCELL_PG_PASSWORD_FILE=$(secret_file pg-external-password)
+  local name port=QUEENCELL_PORT_$1 database=$1_DATABASE hosts value query=''
+  if [[ $(pg_get "$1" MODE) == external ]]; then
+    printf -v "$port" '%s' "$(pg_get "$1" EXTERNAL_PORT)"
+    pg_set "$1" PASSWORD_FILE "$(secret_file "${1,,}-external-password")"
   else
-    QUEENCELL_PG_HOST=127.0.0.1 QUEENCELL_PG_USER=$PG_ROLE QUEENCELL_PG_DB=$PG_DATABASE
-    QUEENCELL_PG_PASSWORD_FILE=$(secret_file pg-password)
+    pg_set "$1" HOST 127.0.0.1
+    pg_set "$1" USER "$PG_ROLE"
+    pg_set "$1" DB "${!database}"
+    pg_set "$1" PASSWORD_FILE "$(secret_file "${1,,}-password")"
+    for name in "${PG_PARAMETERS[@]}"; do pg_set "$1" "$name" ''; done
   fi
-  QUEENCELL_PG_JDBC_URL="jdbc:postgresql://$QUEENCELL_PG_HOST:$QUEENCELL_PORT_PG/$QUEENCELL_PG_DB"
+  hosts=$(pg_get "$1" HOST)
+  if [[ $hosts == *,* ]]; then query='&targetServerType=primary'; else hosts+=:${!port}; fi
+  for name in "${PG_PARAMETERS[@]}"; do
+    value=$(pg_get "$1" "$name")
+    if [[ -n $value ]]; then query+="&${name,,}=$(percent_encoded "$value")"; fi
+  done
+  query=${query/channel_binding=/channelBinding=} query=${query/sslrootcert=system/$PG_SYSTEM_ROOTS}
+  pg_set "$1" JDBC_URL "jdbc:postgresql://$hosts/$(percent_encoded "$(pg_get "$1" DB)")${query:+?${query:1}}"
+}
+
+# libpq_url KEY: the database for psql and pg_dump, without user and password.
+libpq_url() {
+  local url
+  url=$(pg_get "$1" JDBC_URL)
+  url=${url/targetServerType=primary/target_session_attrs=read-write}
+  url=${url/channelBinding=/channel_binding=} url=${url/$PG_SYSTEM_ROOTS/sslrootcert=system}
+  printf '%s' "${url#jdbc:}"
 }
 
 # The newest of PATH and of the folders where distributions keep them side by side.

@@ -10,9 +10,11 @@ UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
 unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }
 
-# cell_units: the units that this cell has; an existing server for the messages is not ours to run.
+# cell_units: the units that this cell has; an existing server is not ours to run.
 cell_units() {
-  if [[ $QUEENCELL_PG_MODE == external ]]; then printf '%s\n' "${UNITS[@]:1}"; else printf '%s\n' "${UNITS[@]}"; fi
+  if [[ $QUEENCELL_PG_MODE != external ]]; then printf 'pg\n'; fi
+  if [[ ${QUEENCELL_STATEPG_MODE:-} != external ]]; then printf 'statepg\n'; fi
+  printf '%s\n' "${UNITS[@]:2}"
 }
 
 # unit_name WORD: sets UNIT_NAME from `broker` or `queencell-broker`; dies when there is no such unit.
@@ -88,6 +90,16 @@ check_settings() {
   done
 }
 
+# add_database KEY PREFIX: a service's settings for its database; without a value the service's default holds.
+add_database() {
+  local name variable=QUEENCELL_PORT_$1
+  UNIT_ENV+=("$2_PORT=${!variable}" "$2_IDENTITY_FILE=$QUEENCELL_HOME/run/${1,,}.identity")
+  for name in HOST USER DB PASSWORD_FILE "${PG_PARAMETERS[@]}"; do
+    variable=QUEENCELL_$1_$name
+    if [[ -n ${!variable:-} ]]; then UNIT_ENV+=("$2_$name=${!variable}"); fi
+  done
+}
+
 build_java_unit() {
   local name=$1 jar=$QUEENCELL_HOME/lib/${1/%state/state-db}.jar logs
   logs=$(unit_log "$1")
@@ -96,10 +108,9 @@ build_java_unit() {
     state)
       # PostgreSQL can't bound what it writes there.
       logs+=:$(unit_log statepg):$(unit_log pg)
+      add_database STATEPG PXDB
       UNIT_ENV+=(
         "QUEENCELL_STATE_PORT=$QUEENCELL_PORT_STATE" "QUEENCELL_STATE_BIND_ADDR=127.0.0.1"
-        "PXDB_HOST=127.0.0.1" "PXDB_PORT=$QUEENCELL_PORT_STATEPG" "PXDB_USER=$PG_ROLE" "PXDB_DB=$STATEPG_DATABASE"
-        "PXDB_PASSWORD_FILE=$(secret_file statepg-password)"
         "QUEENCELL_ADMIN_TOKEN_FILE=$(secret_file admin-token)" "QUEENCELL_EDGE_TOKEN_FILE=$(secret_file edge-token)"
         "QUEEN_PROXY_JWT_SECRET_FILE=$(secret_file session-secret)" "QUEEN_PROXY_OPERATOR_ENABLED=true"
         "QUEENCELL_STATE_CELL=${QUEENCELL_CELL_SLUG:-}" "QUEENCELL_STATE_CGROUP=${QUEENCELL_CGROUP:-}"
@@ -107,10 +118,9 @@ build_java_unit() {
       )
       ;;
     broker)
+      add_database PG PG
       UNIT_ENV+=(
         "PORT=$QUEENCELL_PORT_BROKER" "QUEEN_BIND_ADDR=127.0.0.1" "QUEENCELL_BROKER_URL=$QUEENCELL_BROKER_URL"
-        "PG_HOST=$QUEENCELL_PG_HOST" "PG_PORT=$QUEENCELL_PORT_PG" "PG_USER=$QUEENCELL_PG_USER" "PG_DB=$QUEENCELL_PG_DB"
-        "PG_PASSWORD_FILE=$QUEENCELL_PG_PASSWORD_FILE"
         "QUEEN_TENANCY_HEADER=true" "QUEEN_KV_TRUSTED_PROXY=true" "FILE_BUFFER_DIR=$QUEENCELL_HOME/run/spool"
       )
       ;;

@@ -12,7 +12,8 @@ CELL_ENV_KEYS=(
   PORT_BASE PORT_PG PORT_STATEPG PORT_STATE PORT_BROKER PORT_PROXY PORT_PROXY_ADMIN
   BROKER_URL PROXY_URL STATE_URL ADMIN_TOKEN_FILE
   PG_MODE PG_BIN PG_HOST PG_DB PG_JDBC_URL PG_USER PG_PASSWORD_FILE
-  STATEPG_JDBC_URL STATEPG_USER STATEPG_PASSWORD_FILE
+  STATEPG_MODE STATEPG_HOST STATEPG_DB STATEPG_JDBC_URL STATEPG_USER STATEPG_PASSWORD_FILE
+  "${PG_PARAMETERS[@]/#/PG_}" "${PG_PARAMETERS[@]/#/STATEPG_}"
   SLICE CGROUP CGROUP_PG CGROUP_STATEPG CGROUP_STATE CGROUP_BROKER CGROUP_PROXY
   OPERATOR OPERATOR_PASSWORD_FILE
   JDK SERVICE_USER PLANNED_CPUS PLANNED_MEM
@@ -57,8 +58,8 @@ ensure_up() {
 }
 
 check_up_options() {
-  OPT_PG=${OPT_PG:-${QUEENCELL_PG:-}}
-  unset QUEENCELL_PG
+  OPT_PG=${OPT_PG:-${QUEENCELL_PG:-}} OPT_STATE_PG=${OPT_STATE_PG:-${QUEENCELL_STATE_PG:-}}
+  unset QUEENCELL_PG QUEENCELL_STATE_PG
   if [[ -n $OPT_CELL_CPUS ]]; then check_cell_cpus "$OPT_CELL_CPUS"; fi
   take_whole_machine
   if [[ -n $OPT_CELL_MEM ]]; then check_cell_mem "$OPT_CELL_MEM"; fi
@@ -66,6 +67,7 @@ check_up_options() {
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
   if [[ -n $OPT_PG ]]; then (parse_pg "$OPT_PG") || exit 2; fi
+  if [[ -n $OPT_STATE_PG ]]; then (parse_statepg "$OPT_STATE_PG") || exit 2; fi
   if [[ -n $OPT_PORT_BASE ]] && ! { [[ $OPT_PORT_BASE =~ ^[1-9][0-9]{3,4}$ ]] && ((OPT_PORT_BASE >= PORT_BASE_MIN && OPT_PORT_BASE <= PORT_BASE_MAX)); }; then
     wrong_use "--port-base is '$OPT_PORT_BASE'; it takes the first of six ports, from $PORT_BASE_MIN to $PORT_BASE_MAX"
   fi
@@ -105,21 +107,21 @@ take_settings() {
   QUEENCELL_CAP_WANTED=${OPT_CAP:-${QUEENCELL_CAP_WANTED:-auto}}
   QUEENCELL_PGSS=${PGSS:-0}
   QUEENCELL_PORT_BASE=${OPT_PORT_BASE:-${QUEENCELL_PORT_BASE:-}}
-  QUEENCELL_PG_EXTERNAL_PORT=${QUEENCELL_PORT_PG:-}
+  QUEENCELL_PG_EXTERNAL_PORT=${QUEENCELL_PORT_PG:-} QUEENCELL_STATEPG_EXTERNAL_PORT=${QUEENCELL_PORT_STATEPG:-}
   set_ports "$QUEENCELL_PORT_BASE"
   QUEENCELL_PG_MODE=${QUEENCELL_PG_MODE:-embedded}
   if [[ -n $OPT_PG ]]; then parse_pg "$OPT_PG"; fi
   if [[ $QUEENCELL_PG_MODE/$QUEENCELL_PGSS == external/1 ]]; then die "PGSS=1 preloads a library, which an existing server can't be made to do; use embedded or system"; fi
-  describe_pg
+  QUEENCELL_STATEPG_MODE=${QUEENCELL_STATEPG_MODE:-embedded}
+  if [[ -n ${OPT_STATE_PG:-} ]]; then parse_statepg "$OPT_STATE_PG"; fi
+  describe_pg PG
+  describe_pg STATEPG
   QUEENCELL_SLICE=queencell$QUEENCELL_PORT_BASE
   QUEENCELL_CELL_SLUG=$CELL_SLUG
   QUEENCELL_BROKER_URL=http://127.0.0.1:$QUEENCELL_PORT_BROKER
   QUEENCELL_PROXY_URL=http://127.0.0.1:$QUEENCELL_PORT_PROXY
   QUEENCELL_STATE_URL=http://127.0.0.1:$QUEENCELL_PORT_STATE
   QUEENCELL_ADMIN_TOKEN_FILE=$(secret_file admin-token)
-  QUEENCELL_STATEPG_JDBC_URL=jdbc:postgresql://127.0.0.1:$QUEENCELL_PORT_STATEPG/$STATEPG_DATABASE
-  QUEENCELL_STATEPG_USER=$PG_ROLE
-  QUEENCELL_STATEPG_PASSWORD_FILE=$(secret_file statepg-password)
 }
 
 bring_up() {
@@ -127,6 +129,8 @@ bring_up() {
   FRESH=1
   # What services that were killed had unpacked.
   rm -rf -- "$QUEENCELL_HOME/run/tmp"
+  # Whoever brings a cell up may have restored its database, or named another.
+  rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity
   step 'check ports and disk' check_room
   step 'copy the jars' install_jars
   make_secrets
@@ -135,19 +139,23 @@ bring_up() {
   offer_cap
   step 'find PostgreSQL' begin_prepare
   if [[ $QUEENCELL_PG_MODE == external ]]; then
-    step 'check the existing PostgreSQL' await_prepared "$(quoted psql -h "$QUEENCELL_PG_HOST" -p "$QUEENCELL_PORT_PG" -U "$QUEENCELL_PG_USER" "$QUEENCELL_PG_DB")"
+    step 'check the existing PostgreSQL' await_prepared "$(quoted psql -U "$QUEENCELL_PG_USER" "$(libpq_url PG)")"
+  fi
+  if [[ $QUEENCELL_STATEPG_MODE == external ]]; then
+    step "check the tenant state's PostgreSQL" await_prepared "$(quoted psql -U "$QUEENCELL_STATEPG_USER" "$(libpq_url STATEPG)")"
   fi
   step 'prepare the databases' await_prepared
   step 'make the cap' take_cap
   exec {PREPARING}<&-
   QUEENCELL_PLANNED_CPUS=$QUEENCELL_CELL_CPUS QUEENCELL_PLANNED_MEM=$QUEENCELL_CELL_MEM
   write_cell_env
-  if [[ $QUEENCELL_PG_MODE == external ]]; then
-    step 'start queencell-statepg' start_all statepg
-  else
-    step 'start queencell-pg and queencell-statepg' start_all pg statepg
-    if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
-  fi
+  case $QUEENCELL_PG_MODE/$QUEENCELL_STATEPG_MODE in
+    external/external) ;;
+    external/*) step 'start queencell-statepg' start_all statepg ;;
+    */external) step 'start queencell-pg' start_all pg ;;
+    *) step 'start queencell-pg and queencell-statepg' start_all pg statepg ;;
+  esac
+  if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
   if aot_wanted; then step 'train the JVMs for fast starts, once per build' train_aot; fi
   step 'start queencell-state and queencell-broker' start_all state broker
   step 'register the cell' register_cell
@@ -157,8 +165,10 @@ bring_up() {
 
 check_room() {
   local free name
-  local -a names=("${PORT_NAMES[@]}")
-  if [[ $QUEENCELL_PG_MODE == external ]]; then names=("${names[@]:1}"); fi
+  local -a names=()
+  for name in "${PORT_NAMES[@]}"; do
+    if [[ $(pg_get "$name" MODE) != external ]]; then names+=("$name"); fi
+  done
   need_free_ports "${names[@]}"
   free=$(free_space_mb "$QUEENCELL_HOME")
   if ((free < DISK_FREE_MIN_MB)); then
@@ -171,26 +181,32 @@ check_room() {
 }
 
 keep_external_password() {
-  if [[ -n ${PG_EXTERNAL_PASSWORD+set} ]]; then
-    printf '%s' "$PG_EXTERNAL_PASSWORD" | write_secret "$QUEENCELL_PG_PASSWORD_FILE"
-  fi
+  local key given
+  for key in PG STATEPG; do
+    given=${key}_EXTERNAL_PASSWORD
+    if [[ -v $given ]]; then printf '%s' "${!given}" | write_secret "$(pg_get "$key" PASSWORD_FILE)"; fi
+  done
 }
 
 # note_settings_before: what the home remembers before this call, for an `up` that fails.
 note_settings_before() {
-  SETTINGS_BEFORE='' PASSWORD_BEFORE=''
+  local file
+  SETTINGS_BEFORE=''
+  declare -gA PASSWORDS_BEFORE=()
   if [[ -f $QUEENCELL_HOME/cell.env ]]; then SETTINGS_BEFORE=$(<"$QUEENCELL_HOME/cell.env"); fi
-  if [[ -r $(secret_file pg-external-password) ]]; then PASSWORD_BEFORE=$(<"$(secret_file pg-external-password)"); fi
+  for file in "$(secret_file pg-external-password)" "$(secret_file statepg-external-password)"; do
+    PASSWORDS_BEFORE[$file]=''
+    if [[ -r $file ]]; then PASSWORDS_BEFORE[$file]=$(<"$file"); fi
+  done
 }
 
 # restore_settings: the options of an `up` that failed are not remembered.
 restore_settings() {
+  local file
   if [[ -n $SETTINGS_BEFORE ]]; then printf '%s\n' "$SETTINGS_BEFORE" | write_file "$QUEENCELL_HOME/cell.env" 0644; else rm -f -- "$QUEENCELL_HOME/cell.env"; fi
-  if [[ -z ${PG_EXTERNAL_PASSWORD+set} ]]; then return 0; fi
-  rm -f -- "$(secret_file pg-external-password)"
-  if [[ -n $PASSWORD_BEFORE ]]; then
-    printf '%s' "$PASSWORD_BEFORE" | write_secret "$(secret_file pg-external-password)"
-  fi
+  for file in "${!PASSWORDS_BEFORE[@]}"; do
+    if [[ -n ${PASSWORDS_BEFORE[$file]} ]]; then printf '%s' "${PASSWORDS_BEFORE[$file]}" | write_secret "$file"; else rm -f -- "$file"; fi
+  done
 }
 
 # begin_prepare: starts `cell.jar prepare`, which makes the home ready as cell.env has it, and takes the

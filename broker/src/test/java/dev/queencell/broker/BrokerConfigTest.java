@@ -23,9 +23,10 @@ class BrokerConfigTest {
     assertFalse(config.api().tenancyHeader());
     assertNull(config.api().corsOrigin());
     assertEquals(
-        "jdbc:postgresql://127.0.0.1:5466/queencell", config.engine().database().jdbcUrl());
-    assertEquals("queencell", config.engine().database().user());
-    assertNull(config.engine().database().password());
+        "jdbc:postgresql://127.0.0.1:5466/queencell",
+        config.engine().database().address().jdbcUrl());
+    assertEquals("queencell", config.engine().database().address().user());
+    assertNull(config.engine().database().address().password());
   }
 
   @Test
@@ -48,7 +49,8 @@ class BrokerConfigTest {
     var config = read(Map.of("QUEEN_BIND_ADDR", "::1", "PG_HOST", "fe80::2"));
     assertEquals("http://[::1]:6632", config.engine().ownUrl());
     assertEquals(
-        "jdbc:postgresql://[fe80::2]:5466/queencell", config.engine().database().jdbcUrl());
+        "jdbc:postgresql://[fe80::2]:5466/queencell",
+        config.engine().database().address().jdbcUrl());
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.cell.postgres.PostgresServer;
 import dev.queencell.cell.process.Signal;
@@ -53,7 +54,7 @@ class FailoverIT {
     engine = OwnerEngine.open(BrokerConfig.read(new Settings(settings)).engine());
     api = new ApiFixture(engine, new GatesFixture(engine, folder.resolve("spool")));
     awaitReady(200);
-    neighbour = WireNeighbour.beside(api, "q", "p", "g");
+    neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
     assertEquals("queued", push("p", "before"));
   }
 

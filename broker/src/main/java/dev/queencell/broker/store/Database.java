@@ -42,8 +42,8 @@ public final class Database {
     this(new DatabaseAddress(jdbcUrl, user, password));
   }
 
-  public String jdbcUrl() {
-    return address.jdbcUrl();
+  public DatabaseAddress address() {
+    return address;
   }
 
   public Primary primary() {

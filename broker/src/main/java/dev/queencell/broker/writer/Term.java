@@ -84,6 +84,10 @@ public final class Term {
     ended.countDown();
   }
 
+  public void awaitEnd() throws InterruptedException {
+    ended.await();
+  }
+
   /** Whether the term ends within that time. */
   public boolean awaitEnd(long waitMs) throws InterruptedException {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);

@@ -81,12 +81,12 @@ public record CellHome(Path folder, Map<String, String> settings) {
 
   /** The units that this cell runs itself, in the order of their start. */
   public List<String> units() {
-    return usesExternalPostgres() ? UNITS.subList(1, UNITS.size()) : UNITS;
+    return UNITS.stream().filter(unit -> !isExternal(unit)).toList();
   }
 
-  /** Whether the messages live in a server that somebody else runs. */
-  public boolean usesExternalPostgres() {
-    return get("PG_MODE").equals("external");
+  /** Whether {@code pg} or {@code statepg} is a server that somebody else runs. */
+  public boolean isExternal(String unit) {
+    return get(unit.toUpperCase(Locale.ROOT) + "_MODE").equals("external");
   }
 
   /** Whether systemd keeps the processes; else the kit's own supervisors do. */

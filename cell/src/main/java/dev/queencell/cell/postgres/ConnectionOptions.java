@@ -11,6 +11,7 @@ import picocli.CommandLine.Option;
 /** Options of every subcommand that connects to a database. The password never is an argument. */
 public final class ConnectionOptions {
   private static final int CONNECT_TIMEOUT_S = 10;
+  private static final int LOGIN_TIMEOUT_S = 60;
 
   @Option(
       names = {"--jdbc-url", "--url"},
@@ -53,6 +54,7 @@ public final class ConnectionOptions {
     source.setUser(user);
     source.setPassword(passwordFile == null ? System.getenv("PGPASSWORD") : password(passwordFile));
     source.setConnectTimeout(CONNECT_TIMEOUT_S);
+    source.setLoginTimeout(LOGIN_TIMEOUT_S);
     source.setApplicationName("cell.jar");
     return source;
   }

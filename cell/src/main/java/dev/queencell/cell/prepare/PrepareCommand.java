@@ -20,11 +20,14 @@ import picocli.CommandLine.Spec;
     name = "prepare",
     description = {
       "Makes a home ready for its processes, as its cell.env has them. Prints a line 'VALUE|NOTE'",
-      "after each step: the folder of PostgreSQL's programs; nothing, once an existing server was",
+      "after each step: the folder of PostgreSQL's programs; nothing, once each existing server was",
       "checked and once the databases are prepared; who carries the cap."
     },
     mixinStandardHelpOptions = true)
 public final class PrepareCommand implements Runnable {
+  /** After so long the driver leaves a frozen host for the next one. */
+  private static final int SILENCE_S_MAX = 10;
+
   @Spec private CommandSpec spec;
 
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
@@ -40,8 +43,11 @@ public final class PrepareCommand implements Runnable {
     answer(
         binaries.bin().toString(),
         "PostgreSQL " + major + (isSystems ? " in " + binaries.bin() : ", from the jar"));
-    if (home.usesExternalPostgres()) {
-      answer("", existingServer(home));
+    if (home.isExternal("pg")) {
+      answer("", existingServer(home, "PG", "the messages"));
+    }
+    if (home.isExternal("statepg")) {
+      answer("", existingServer(home, "STATEPG", "the tenant state"));
     }
 
     var budget = Budget.of(home.number("CELL_CPUS"), home.number("CELL_MEM"), Budget.Host.here());
@@ -53,16 +59,18 @@ public final class PrepareCommand implements Runnable {
     answer(cap.how(), cap.why());
   }
 
-  private static String existingServer(CellHome home) {
+  private static String existingServer(CellHome home, String key, String contents) {
+    var url = home.get(key + "_JDBC_URL");
     try {
-      return ExistingServer.check(
+      var source =
           ConnectionOptions.source(
-              home.get("PG_JDBC_URL"), home.get("PG_USER"), Path.of(home.get("PG_PASSWORD_FILE"))));
+              url, home.get(key + "_USER"), Path.of(home.get(key + "_PASSWORD_FILE")));
+      source.setSocketTimeout(SILENCE_S_MAX);
+      return ExistingServer.check(source);
     } catch (IllegalStateException e) {
+      var hosts = url.split("/", -1)[2];
       throw new IllegalStateException(
-          "%s:%d can't hold the messages: %s"
-              .formatted(home.get("PG_HOST"), home.port("pg"), e.getMessage()),
-          e);
+          "%s can't hold %s: %s".formatted(hosts, contents, e.getMessage()), e);
     }
   }
 

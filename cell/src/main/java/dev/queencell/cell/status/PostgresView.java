@@ -36,6 +36,7 @@ record PostgresView(
     var options = new Properties();
     options.setProperty("user", user);
     options.setProperty("connectTimeout", Long.toString(answerDeadline.toSeconds()));
+    options.setProperty("socketTimeout", Long.toString(answerDeadline.toSeconds()));
     options.setProperty("ApplicationName", "vm-cell status");
     try {
       options.setProperty("password", PasswordFile.read(passwordFile));
