@@ -110,6 +110,7 @@ public final class BrokerMain implements AutoCloseable {
   /** Waits until the broker owns its database, or stands by. */
   void awaitReady() throws InterruptedException {
     while (engine.role() == Engine.Role.LOADING || !maintenance.known()) {
+      engine.requireKnownSchema();
       Thread.sleep(READY_POLL_MS);
     }
   }

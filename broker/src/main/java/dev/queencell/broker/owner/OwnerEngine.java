@@ -72,6 +72,11 @@ public final class OwnerEngine implements Engine {
     return engine;
   }
 
+  /** Throws {@link IllegalStateException} once the database was found to be a later release's. */
+  public void requireKnownSchema() {
+    loop.requireKnownSchema();
+  }
+
   /** The way to the writer, for all that is not asked of the engine itself. */
   public WriterCalls calls() {
     return calls;

@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.PushWork;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.http.sql.Commits;
+import dev.queencell.http.sql.NewerSchemaException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -61,6 +62,7 @@ final class OwnerLoop implements Runnable {
   private final List<Doubt> doubts = new ArrayList<>();
   private final RepeatedWorks repeated = new RepeatedWorks();
   private boolean migrated;
+  private volatile NewerSchemaException newerSchema;
   private int predecessorPolls;
   private volatile Ownership serving;
 
@@ -77,6 +79,9 @@ final class OwnerLoop implements Runnable {
       while (!isClosing(0)) {
         try {
           contend();
+        } catch (NewerSchemaException e) {
+          newerSchema = e;
+          return;
         } catch (SQLException | RuntimeException e) {
           terms.become(Role.LOADING, null, null);
           LOG.warn("can't own the database now: {}", e.getMessage());
@@ -92,6 +97,12 @@ final class OwnerLoop implements Runnable {
     } finally {
       forgetDoubts();
       repeated.refuse();
+    }
+  }
+
+  void requireKnownSchema() {
+    if (newerSchema != null) {
+      throw newerSchema;
     }
   }
 

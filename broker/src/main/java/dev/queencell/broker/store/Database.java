@@ -1,11 +1,14 @@
 package dev.queencell.broker.store;
 
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.NewerSchemaException;
 import dev.queencell.http.sql.Primary;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.MigrationState;
+import org.flywaydb.core.api.exception.FlywayValidateException;
 
 /**
  * Where the cell's messages are. Opens plain sessions, a few per broker and each for one duty, so
@@ -80,13 +83,24 @@ public final class Database {
    * Brings the schema up to date; several brokers may do it at once, PostgreSQL lets one through.
    */
   public void migrate() {
-    Flyway.configure(Database.class.getClassLoader())
-        .dataSource(primary.dataSource("migration", Primary.NO_TIMEOUT))
-        .schemas(SCHEMA)
-        .defaultSchema(SCHEMA)
-        .locations("classpath:db/queen")
-        .load()
-        .migrate();
+    var flyway =
+        Flyway.configure(Database.class.getClassLoader())
+            .dataSource(primary.dataSource("migration", Primary.NO_TIMEOUT))
+            .schemas(SCHEMA)
+            .defaultSchema(SCHEMA)
+            .locations("classpath:db/queen")
+            // By default Flyway passes over the migrations of later releases.
+            .ignoreMigrationPatterns(new String[0])
+            .load();
+    try {
+      flyway.migrate();
+    } catch (FlywayValidateException e) {
+      var last = flyway.info().current();
+      if (last != null && last.getState() == MigrationState.FUTURE_SUCCESS) {
+        throw new NewerSchemaException(last.getVersion().getVersion(), last.getDescription());
+      }
+      throw e;
+    }
   }
 
   /** Whether an error of this state means that the session, not the statement, is gone. */

@@ -5,6 +5,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.NewerSchemaException;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.http.sql.PrimaryStatus;
 import dev.queencell.http.sql.Statements;
@@ -13,6 +14,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.MigrationState;
+import org.flywaydb.core.api.exception.FlywayValidateException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -185,13 +188,24 @@ public final class Database implements AutoCloseable {
   }
 
   private static void migrate(Primary primary) {
-    Flyway.configure()
-        .dataSource(primary.dataSource("state-migration", Primary.NO_TIMEOUT))
-        .schemas(SCHEMA)
-        .locations("classpath:dev/queencell/state/schema")
-        .validateMigrationNaming(true)
-        .load()
-        .migrate();
+    var flyway =
+        Flyway.configure()
+            .dataSource(primary.dataSource("state-migration", Primary.NO_TIMEOUT))
+            .schemas(SCHEMA)
+            .locations("classpath:dev/queencell/state/schema")
+            .validateMigrationNaming(true)
+            // By default Flyway passes over the migrations of later releases.
+            .ignoreMigrationPatterns(new String[0])
+            .load();
+    try {
+      flyway.migrate();
+    } catch (FlywayValidateException e) {
+      var last = flyway.info().current();
+      if (last != null && last.getState() == MigrationState.FUTURE_SUCCESS) {
+        throw new NewerSchemaException(last.getVersion().getVersion(), last.getDescription());
+      }
+      throw e;
+    }
   }
 
   private static String rootMessage(Throwable e) {
