@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
 # Brings a cell up, changes it, shows it and takes it down. See -h; the parts are in tools/lib/.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd aot up change down try
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd aot up change down try upgrade
 
 usage() {
   cat <<'END'
-Usage: vm-cell.sh try|up|down|status|logs|psql [OPTIONS]
+Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
 
   try      up (a new cell gets 1 CPU and 4 GiB), make tenants, measure one point, print the verdict
            and the console's address; takes the options of up; exit 3 when the verdict is FAIL
   up       build what is missing, start the five processes under one cap, print the status;
            on a cell that is up: change only what differs
   down     stop them in reverse order; the data stays
+  rollback after an upgrade that failed: put back the data from before it, for the former release
   status   caps in force, processes, settings; exit 0 all well, 3 something is not, 4 nothing is up
   logs     [UNIT] one unit's log, or the end of every one
   psql     [pg|statepg] an SQL session on a database of the cell
@@ -32,6 +33,7 @@ Options
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)
+  --no-way-back      upgrade without a copy of the data     (up)
   --force            also while a measured point is running (it will be worthless)    (up, down)
   --rate N           messages per second                    (try; default 1000)
   --seconds N        of warming up, and then of measuring   (try; default 20)
@@ -53,14 +55,15 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= port-base= build no-build force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= port-base= build no-build no-way-back force' ;;
     down) names='purge force' ;;
+    rollback) ;;
     status) names=json ;;
     logs) names=follow words_max=1 ;;
     psql) words_max=1 ;;
     -h | --help) COMMAND='' && set -- '' "$@" ;;
-    '') wrong_use "no command; it takes try, up, down, status, logs or psql" ;;
-    *) wrong_use "no command '$1'; it takes try, up, down, status, logs or psql" ;;
+    '') wrong_use "no command; it takes try, up, down, rollback, status, logs or psql" ;;
+    *) wrong_use "no command '$1'; it takes try, up, down, rollback, status, logs or psql" ;;
   esac
   if [[ $COMMAND == try ]]; then names+=' rate= seconds='; fi
   take_options "home= $names" "$words_max" "${@:2}"

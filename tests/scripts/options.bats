@@ -48,7 +48,7 @@ ends_with() {
   refused
   has 'no command'
   refused start
-  has "no command 'start'; it takes try, up, down, status, logs or psql"
+  has "no command 'start'; it takes try, up, down, rollback, status, logs or psql"
 }
 
 @test "an unknown option is refused" {

@@ -4,7 +4,7 @@
 
 # What `--purge` removes; nothing else in the home is ours. The tenants of tenants.json go with statepg. An
 # interrupted initdb leaves what PostgresCluster.java calls .initialising and .initial-password.
-PURGED=({pg,statepg}{,.initialising,.initial-password} lib conf log run secrets spool tenants.json cell.env up .lock)
+PURGED=({pg,statepg}{,.initialising,.initial-password} before-upgrade{,.draft} lib conf log run secrets spool tenants.json cell.env up .lock)
 
 cmd_down() {
   local name i

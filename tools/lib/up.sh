@@ -125,6 +125,7 @@ take_settings() {
 }
 
 bring_up() {
+  begin_upgrade
   note_settings_before
   FRESH=1
   # What services that were killed had unpacked.
@@ -161,6 +162,7 @@ bring_up() {
   step 'register the cell' register_cell
   step 'make the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
+  end_upgrade
 }
 
 check_room() {
@@ -301,5 +303,7 @@ undo_failed_up() {
   fi
   if [[ -n $FRESH ]]; then (restore_settings); fi
   if ((${#STARTED_UNITS[@]} > 0)); then note "stopped what this call had started: ${STARTED_UNITS[*]}"; fi
+  rm -rf -- "$(way_back).draft"
+  if [[ -n $FRESH ]]; then note_failed_upgrade; fi
   exit "$((status == 130 ? 130 : 1))"
 }

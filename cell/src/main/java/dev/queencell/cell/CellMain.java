@@ -5,6 +5,7 @@ import dev.queencell.cell.output.Program;
 import dev.queencell.cell.plan.PlanCommand;
 import dev.queencell.cell.postgres.PgCommand;
 import dev.queencell.cell.prepare.PrepareCommand;
+import dev.queencell.cell.prepare.UpgradeCommand;
 import dev.queencell.cell.sql.SqlCommand;
 import dev.queencell.cell.status.StatusCommand;
 import java.util.List;
@@ -21,6 +22,7 @@ public final class CellMain extends Program {
       List.of(
           PlanCommand.class,
           PrepareCommand.class,
+          UpgradeCommand.class,
           CgroupCommand.class,
           PgCommand.class,
           SqlCommand.class,

@@ -1,0 +1,75 @@
+#!/usr/bin/env bats
+# A real cell meets a later release: these scripts and jars with one more migration.
+
+load kit
+load cells
+
+# later SQL: makes that release in LATER.
+later() {
+  local module migration=dev/queencell/state/schema/V999__later_format.sql
+  mkdir -p "$LATER/${migration%/*}"
+  cp -R "$ROOT"/{vm-cell.sh,tools} "$LATER/"
+  for module in cell state-db broker proxy loader measure; do
+    install -D -m 0644 "$ROOT/$module/target/$module.jar" "$LATER/$module/target/$module.jar"
+  done
+  echo "$1" >"$LATER/$migration"
+  (cd "$LATER" && zip -q state-db/target/state-db.jar "$migration")
+}
+
+setup() {
+  need_jars_built
+  open_folder
+  OWN_HOME="$FOLDER/my cell" LATER=$FOLDER/later
+}
+
+teardown() { own down --purge >/dev/null 2>&1 || true; }
+
+@test "a failed upgrade can be undone, a good one keeps the messages, and the former release then refuses" {
+  base=$(free_port_base)
+  own up --port-base "$base" --cell-cpus 1 --cell-mem 1
+  curl -fsS "127.0.0.1:$((base + 3))/api/v1/push" -d '{"items":[{"queue":"q","payload":"from before"}]}'
+  own down
+  before=$(cd "$OWN_HOME" && find pg statepg lib/*.jar -type f -exec cksum {} + | sort)
+
+  later 'SELECT 1 / 0;'
+  ROOT=$LATER run own up
+  exits 1
+  has 'upgrade of the tenant state from '
+  has ': V999 (later format)'
+  has 'the upgrade is unfinished'
+  run own up
+  exits 1
+  has 'or undo its unfinished upgrade with: '
+  own rollback
+  [[ $(cd "$OWN_HOME" && find pg statepg lib/*.jar -type f -exec cksum {} + | sort) == "$before" ]]
+
+  later 'CREATE TABLE later (n int);'
+  ROOT=$LATER run own up
+  exits 0
+  has 'keep a way back: '
+  run curl -fsS "127.0.0.1:$((base + 3))/api/v1/pop/queue/q"
+  has 'from before'
+  own down
+  run own rollback
+  exits 1
+  has 'has no unfinished upgrade'
+  run own up
+  exits 1
+  [[ ${lines[-1]} == *'is newer than this release'*'lacks migration V999 (later format) of the tenant state'* ]]
+  cmp "$LATER/state-db/target/state-db.jar" "$OWN_HOME/lib/state-db.jar"
+}
+
+@test "without room for the copy, and after an interrupted rollback, up changes nothing" {
+  mkdir -p "$OWN_HOME/pg"
+  touch "$OWN_HOME/cell.env"
+  fake df <<<'echo "/dev/x 9 9 1024 1% /"'
+  run own up
+  exits 1
+  has 'from an unknown release'
+  has '1 MiB are free; make room, or upgrade with --no-way-back'
+  install -D /dev/null "$OWN_HOME/before-upgrade/restoring"
+  run own up
+  exits 1
+  has 'a rollback was interrupted'
+  [[ ! -e $OWN_HOME/lib/broker.jar ]]
+}

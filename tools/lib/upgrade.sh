@@ -1,0 +1,109 @@
+# shellcheck shell=bash
+# `up` of another release on a home with data, and `vm-cell.sh rollback`. Sourced after home.sh and jars.sh.
+#
+# The jars in the home's lib/ tell which formats the data may have. Before `up` replaces them by jars with
+# further migrations, it copies the stopped cell to before-upgrade/, and removes the copy once the cell is
+# healthy. Only a person puts the copy back: a half started cell may have answered pushes.
+
+WAY_BACK_FOLDERS=(pg statepg run spool)
+
+way_back() { printf '%s/before-upgrade' "$QUEENCELL_HOME"; }
+way_back_time() { date -u -r "$(way_back)/made" '+%F %T UTC'; }
+rollback_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" rollback --home "$QUEENCELL_HOME"; }
+
+# begin_upgrade: before anything in the home changes.
+begin_upgrade() {
+  local changes
+  if [[ -e $(way_back)/restoring ]]; then die "a rollback was interrupted; finish it with: $(rollback_command)"; fi
+  if [[ ! -f $QUEENCELL_HOME/cell.env || -z $(newer_jars) ]]; then return 0; fi
+  if [[ ! -d $QUEENCELL_HOME/pg && ! -d $QUEENCELL_HOME/statepg && ! -f $QUEENCELL_HOME/lib/broker.jar ]]; then return 0; fi
+  if ! changes=$(tools_jar upgrade --home "$QUEENCELL_HOME" --broker "$(jar_path broker)" --state "$(jar_path state-db)" 2>&1); then
+    if [[ -d $(way_back) ]]; then changes+=", or undo its unfinished upgrade with: $(rollback_command)"; fi
+    die "${changes#cell.jar upgrade: }"
+  fi
+  if [[ -z $changes ]]; then return 0; fi
+  say "$changes"
+  note_external_data 'no copy is made of a database that somebody else runs: its own backup is the way back'
+  if [[ -z ${OPT_NO_WAY_BACK:-} ]]; then step 'keep a way back' keep_way_back; fi
+}
+
+note_external_data() { if [[ ${QUEENCELL_PG_MODE:-}/${QUEENCELL_STATEPG_MODE:-} == *external* ]]; then note "$1"; fi; }
+
+keep_way_back() {
+  local draft one size free
+  local -a folders=()
+  if [[ -d $(way_back) ]]; then
+    STEP_NOTE="the copy of $(way_back_time) stays"
+    return 0
+  fi
+  draft=$(way_back).draft
+  rm -rf -- "$draft"
+  for one in "${WAY_BACK_FOLDERS[@]/#/"$QUEENCELL_HOME"/}"; do
+    if [[ -L $one/pg_wal ]]; then die "$one/pg_wal is a link, which a copy would not follow; make a backup, and upgrade with --no-way-back"; fi
+    if [[ -d $one ]]; then folders+=("$one/"); fi
+  done
+  size=$(size_mb "${folders[@]}" "$QUEENCELL_HOME"/lib/*.jar) free=$(free_space_mb "$QUEENCELL_HOME")
+  if ((free < size + DISK_FREE_MIN_MB)); then
+    die "the copy and the cell need $((size + DISK_FREE_MIN_MB)) MiB, and $free MiB are free; make room, or upgrade with --no-way-back"
+  fi
+  tell_progress size_text "$draft" "$size"
+  mkdir -m 0700 -- "$draft"
+  cp -a --reflink=auto -- "${folders[@]}" "$QUEENCELL_HOME/cell.env" "$draft/"
+  copy_jars "$QUEENCELL_HOME/lib" "$draft"
+  : >"$draft/made"
+  sync -f -- "$draft"
+  mv -- "$draft" "$(way_back)"
+  STEP_NOTE="$size MiB in $(way_back)"
+}
+
+# copy_jars FROM TO
+copy_jars() {
+  local jar
+  for jar in "$1"/*.jar; do
+    if [[ -f $jar ]]; then cp -p --reflink=auto -- "$jar" "$2/"; fi
+  done
+}
+
+end_upgrade() { if [[ -d $(way_back) ]]; then step 'remove the way back, since the cell is healthy' drop_way_back; fi; }
+
+# Renamed first: a half removed copy must never be put back.
+drop_way_back() {
+  rm -rf -- "$(way_back).draft"
+  mv -- "$(way_back)" "$(way_back).draft"
+  rm -rf -- "$(way_back).draft"
+}
+
+note_failed_upgrade() {
+  if [[ -d $(way_back) ]]; then
+    note "the upgrade is unfinished; mend the cause and run up again, or return to the data of $(way_back_time) with: $(rollback_command)"
+  fi
+}
+
+cmd_rollback() {
+  resolve_home "$OPT_HOME"
+  if [[ ! -d $(way_back) ]]; then die "$QUEENCELL_HOME has no unfinished upgrade; after a finished one, only a backup leads back"; fi
+  lock_home
+  if [[ -e $QUEENCELL_HOME/up ]]; then die 'the cell is up; take it down first' "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" down --home "$QUEENCELL_HOME")"; fi
+  step "put back the data of $(way_back_time)" restore_way_back
+  load_cell_env
+  note_external_data 'a database that somebody else runs was not touched: restore it from its own backup'
+  say 'now run up of the former release'
+}
+
+# The folders themselves stay, since each may be a disk of its own.
+restore_way_back() {
+  local one
+  : >"$(way_back)/restoring"
+  sync -- "$(way_back)"
+  for one in "${WAY_BACK_FOLDERS[@]}"; do
+    if [[ ! -d $(way_back)/$one ]]; then continue; fi
+    rm -rf -- "${QUEENCELL_HOME:?}/$one"/*
+    tell_progress size_text "$QUEENCELL_HOME/$one/" "$(size_mb "$(way_back)/$one")"
+    cp -a --reflink=auto -- "$(way_back)/$one/." "$QUEENCELL_HOME/$one/"
+  done
+  rm -f -- "$QUEENCELL_HOME"/lib/*.{jar,aot}
+  copy_jars "$(way_back)" "$QUEENCELL_HOME/lib"
+  cp -p -- "$(way_back)/cell.env" "$QUEENCELL_HOME/"
+  sync
+  drop_way_back
+}
