@@ -70,6 +70,25 @@ final class IsolationCases {
       GET    /api/v1/messages/{partitionId}/{transactionId} |  |
       GET    /api/v1/dlq                                 | ?queue={queue}&consumerGroup={group} |
       GET    /api/v1/traces/names                        |  |
+      GET    /api/v1/resources/kv/namespaces             |  |
+      POST   /api/v1/resources/kv/list                   |  | {"namespace":"{queue}"}
+      GET    /api/v1/resources/streams                   |  |
+      POST   /api/v1/kv                                  |  | [{"op":"getPrefix","ns":"{queue}","prefix":"k"}]
+      GET    /api/v1/kv/{ns}/{key}                       |  |
+      PUT    /api/v1/kv/{ns}/{key}                       |  | {"value":"own","forever":true}
+      DELETE /api/v1/kv/{ns}/{key}                       |  |
+      GET    /api/v1/timers/{queue}                      |  |
+      GET    /api/v1/timers/{queue}/{timerKey}           |  |
+      POST   /api/v1/timers                              |  | [{"op":"cancel","queue":"{queue}","timerKey":"k"}]
+      DELETE /api/v1/timers/{queue}/{timerKey}           |  |
+      POST   /streams/v1/queries                         |  | {"name":"{queue}","source_queue":"{queue}","config_hash":"other","reset":true}
+      POST   /streams/v1/state/get                       |  | {"query_id":"{queryId}","partition_id":"{partitionId}"}
+      POST   /streams/v1/cycle                           |  | {"query_id":"{queryId}","partition_id":"{partitionId}","consumer_group":"{group}","state_ops":[{"type":"delete","key":"k"}],"ack":{ack}}
+      DELETE /streams/v1/queries/{name}                  |  |
+      GET    /api/v1/system/kv-timers                    |  |
+      POST   /api/v1/system/kv-timers                    |  | {"kv":false}
+      DELETE /api/v1/system/state                        |  |
+      POST   /api/v1/locks                               |  | [{"op":"acquire","name":"{queue}","ttlSeconds":60}]
       POST   /api/v1/fetch                               |  | {"entries":[{"queue":"{queue}","partition":"{partition}","offset":0}]}
       POST   /api/v1/partitions/changed                  |  | {"entries":[{"queue":"{queue}"}]}
       GET    /api/v1/system/fetch                        |  |
@@ -131,6 +150,7 @@ final class IsolationCases {
       String partitionId,
       String leaseId,
       String id,
+      String queryId,
       String job) {
     private String fill(String text) {
       return text.replace("{ackOperation}", "{\"type\":\"ack\"," + ACK)
@@ -140,6 +160,11 @@ final class IsolationCases {
           .replace("{task}", queue + "-task")
           .replace("{partition}", partition)
           .replace("{group}", group)
+          .replace("{ns}", queue)
+          .replace("{name}", queue)
+          .replace("{key}", "k")
+          .replace("{timerKey}", "k")
+          .replace("{queryId}", queryId)
           .replace("{traceName}", traceName)
           .replace("{transactionId}", transactionId)
           .replace("{partitionId}", partitionId)

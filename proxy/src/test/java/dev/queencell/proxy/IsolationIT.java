@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +58,7 @@ class IsolationIT {
       UNION ALL SELECT 'cursor', to_jsonb(c)::text FROM queen.cursors c JOIN p ON p.id = c.partition_id
       UNION ALL SELECT 'dead letter', to_jsonb(d)::text FROM queen.dead_letters d
                 JOIN q ON q.id = d.queue_id
+      UNION ALL SELECT 'entry', to_jsonb(e)::text FROM queen.entries e WHERE tenant = 'TENANT'
       UNION ALL SELECT 'trace', to_jsonb(t)::text FROM queen.traces t WHERE tenant = 'TENANT'
       UNION ALL SELECT 'trace name', to_jsonb(n)::text FROM queen.trace_names n WHERE tenant = 'TENANT'
       ORDER BY 1, 2
@@ -159,11 +161,7 @@ class IsolationIT {
         """
         {"transactionId":"held","partitionId":"%s","data":"%s","traceNames":"%s-trace"}"""
             .formatted(partitionId, text, names));
-    done(
-        who,
-        "POST",
-        "/api/v1/ephemeral/push",
-        "{\"queue\":\"%s\",\"messages\":[{\"payload\":\"%s\"}]}".formatted(queue, text));
+
     var letter = done(who, "GET", "/api/v1/dlq?queue=" + queue, null).at("/messages/0");
     assertEquals("dead", letter.path("transactionId").asString(), letter::toString);
     var order = Json.object().put("queue", queue).put("signature", "not " + text);
@@ -177,7 +175,37 @@ class IsolationIT {
         partitionId,
         held.path("leaseId").asString(),
         letter.path("id").asString(),
+        furnishFamilies(who, queue, partitionId, text),
         job.path("job").asString());
+  }
+
+  /** A key, a timer, an ephemeral message, and a query with state, whose id is returned. */
+  private String furnishFamilies(
+      TenantState.Tenant who, String queue, String partitionId, String text) {
+    BiFunction<String, String, JsonNode> post =
+        (path, body) ->
+            done(
+                who,
+                "POST",
+                path,
+                body.replace('\'', '"').replace("NAME", queue).replace("TEXT", text));
+    var _ =
+        post.apply("/api/v1/ephemeral/push", "{'queue':'NAME','messages':[{'payload':'TEXT'}]}");
+    var _ =
+        post.apply(
+            "/api/v1/kv", "[{'op':'put','ns':'NAME','key':'k','value':'TEXT','forever':true}]");
+    var _ =
+        post.apply(
+            "/api/v1/timers",
+            "[{'op':'schedule','queue':'NAME','timerKey':'k','delayMs':86400000,'txn':'TEXT','payload':'MQ=='}]");
+    var query =
+        post.apply(
+            "/streams/v1/queries", "{'name':'NAME','source_queue':'NAME','config_hash':'TEXT'}");
+    var cycle =
+        "{'query_id':%s,'partition_id':'%s','state_ops':[{'type':'upsert','key':'k','value':'TEXT'}]}"
+            .formatted(query.get("query_id"), partitionId);
+    assertTrue(post.apply("/streams/v1/cycle", cycle).get("success").asBoolean());
+    return query.get("query_id").asString();
   }
 
   private static Things withTransaction(Things of, String id) {
@@ -190,6 +218,7 @@ class IsolationIT {
         of.partitionId(),
         of.leaseId(),
         of.id(),
+        of.queryId(),
         of.job());
   }
 
@@ -200,6 +229,7 @@ class IsolationIT {
         "g",
         "nobodys-trace",
         "held",
+        UUID.randomUUID().toString(),
         UUID.randomUUID().toString(),
         UUID.randomUUID().toString(),
         UUID.randomUUID().toString(),

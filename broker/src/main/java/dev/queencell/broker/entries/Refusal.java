@@ -10,7 +10,10 @@ import io.javalin.http.Handler;
 import java.io.IOException;
 import java.io.Serial;
 
-/** A refused call of key-value state or timers. Their clients read the code from {@code error}. */
+/**
+ * A refused call of key-value state or timers. Their clients read the code from {@code error}; the
+ * proxy and the Java client read {@code code}.
+ */
 public final class Refusal extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
@@ -66,6 +69,10 @@ public final class Refusal extends RuntimeException {
     Answer.send(
         ctx,
         problem.status(),
-        Json.object().put("error", code).put("reason", code).put("detail", problem.getMessage()));
+        Json.object()
+            .put("error", code)
+            .put("code", code)
+            .put("reason", code)
+            .put("detail", problem.getMessage()));
   }
 }

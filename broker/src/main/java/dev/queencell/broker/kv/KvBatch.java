@@ -151,17 +151,21 @@ public final class KvBatch implements Rider {
         .put("version", 0);
   }
 
-  /** Reads a range into a result; returns the bytes that it took. */
-  private long read(Scan scan, long bytesLeft, ObjectNode result) {
-    EntryPage page;
+  /** Reads a range after the writes of a call. */
+  static EntryPage page(EntryStore store, Scan scan, long nowMicros, long bytesLeft) {
     try {
-      page =
-          store.page(scan.range().dueAfter(nowMicros), scan.limit(), !scan.keysOnly(), bytesLeft);
+      return store.page(
+          scan.range().dueAfter(nowMicros), scan.limit(), !scan.keysOnly(), bytesLeft);
     } catch (EngineUnavailableException e) {
       // The call's writes are durable: nobody may repeat it as not done.
       throw new Refusal(
           HttpProblem.unavailable(e.getMessage(), "kv_unavailable", HttpProblem.Done.UNKNOWN));
     }
+  }
+
+  /** Reads a range into a result; returns the bytes that it took. */
+  private long read(Scan scan, long bytesLeft, ObjectNode result) {
+    var page = page(store, scan, nowMicros, bytesLeft);
     result.setAll(page.document(entry -> row(store, entry)));
     if (scan.range().keys() != null) {
       var missing = new LinkedHashSet<>(scan.range().keys());

@@ -28,7 +28,7 @@ final class KvReader {
   private static final int VALUE_BYTES_MAX = 64 * 1024;
   private static final int KEYS_MAX = 1_024;
   private static final int RIDER_KEYS_MAX = 256;
-  private static final long TTL_SECONDS_MAX = 1_000L * 365 * 86_400;
+  static final long TTL_SECONDS_MAX = 1_000L * 365 * 86_400;
   private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
 
   private final UUID tenant;
@@ -176,7 +176,7 @@ final class KvReader {
         : whole(fields, "expect", 0, Long.MAX_VALUE, "kv_bad_expect");
   }
 
-  private static long whole(Fields fields, String name, long min, long max, String code) {
+  static long whole(Fields fields, String name, long min, long max, String code) {
     var number = Fields.numberOf(fields.raw(name));
     long whole = number == null ? 0 : number.longValue();
     if (number == null

@@ -25,8 +25,8 @@ import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/v1/kv}: batches, single keys, and the lists for a console. A lost race and a missing
- * key are answered with 200.
+ * {@code /api/v1/kv}: batches, single keys, locks, and the lists for a console. A lost race and a
+ * missing key are answered with 200.
  */
 public final class KvRoutes implements MeterBinder {
   private static final String ONE = "/api/v1/kv/{ns}/<key>";
@@ -54,6 +54,7 @@ public final class KvRoutes implements MeterBinder {
 
   public void register(RoutesConfig routes) {
     routes.post("/api/v1/kv", unlessPaused(this::batch));
+    routes.post("/api/v1/locks", unlessPaused(this::locks));
     routes.get(ONE, withoutQuery(ctx -> single(ctx, "get")));
     routes.put(ONE, withoutQuery(ctx -> single(ctx, "put")));
     routes.delete(ONE, withoutQuery(ctx -> single(ctx, "delete")));
@@ -97,6 +98,18 @@ public final class KvRoutes implements MeterBinder {
               fields.objects("operations", KvBatch.OPERATIONS_MAX),
               results -> Json.object().putPOJO("results", results));
       Answer.send(ctx, 200, answer);
+    }
+  }
+
+  private void locks(Context ctx) throws IOException {
+    try (var body = bodies.read(ctx)) {
+      var fields = Fields.ofBatch(body.bytes()).require("operations");
+      KvReader.refuseTenant(fields);
+      var asked = fields.objects("operations", KvBatch.OPERATIONS_MAX);
+      var batch = new LockBatch(store, tenancy.of(ctx), asked);
+      store.ride(tenancy.of(ctx), batch);
+      operations.add(asked.size());
+      Answer.send(ctx, 200, Json.object().putPOJO("results", batch.results()));
     }
   }
 

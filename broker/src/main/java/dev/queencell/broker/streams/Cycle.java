@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.RiderMessages;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterWork;
 import dev.queencell.http.Json;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ final class Cycle implements Rider {
 
   /** The first offset of the output for each partition and status. */
   private final Map<Sink, Long> sinks = new LinkedHashMap<>();
+
+  /** The messages of each, which the proxy meters. */
+  private final Map<Sink, Integer> counts = new HashMap<>();
 
   private record Sink(String queue, String partition, String status) {}
 
@@ -108,12 +112,14 @@ final class Cycle implements Rider {
       }
     }
     sinks.clear();
+    counts.clear();
     var messages = messages(writer);
     for (var item : body.pushes()) {
       long original = messages.originalOffset(item);
       long offset = original < 0 ? messages.append(item) : original;
-      sinks.putIfAbsent(
-          new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate"), offset);
+      var sink = new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate");
+      sinks.putIfAbsent(sink, offset);
+      counts.merge(sink, 1, Integer::sum);
     }
     acked = body.ack() == null ? null : body.ack().apply(writer, partition);
   }
@@ -143,6 +149,7 @@ final class Cycle implements Rider {
                 .put("queue", sink.queue())
                 .put("partition", sink.partition())
                 .put("status", sink.status())
+                .put("count", counts.get(sink))
                 .put("baseOffset", offset));
     if (acked != null) {
       document

@@ -16,7 +16,10 @@ public final class MemberCount extends ScalarScan {
     TIMERS,
     /** {@code {"pushed": n}}. */
     EPHEMERAL_PUSH,
-    /** {@code "status":"queued"} of each entry of {@code push_results}, if all was committed. */
+    /**
+     * The {@code "count"}, or else one, behind each {@code "status":"queued"} of {@code
+     * push_results}, if all was committed.
+     */
     CYCLE
   }
 
@@ -26,6 +29,7 @@ public final class MemberCount extends ScalarScan {
   private static final byte[] STATUS = ascii("status");
   private static final byte[] SCHEDULED = ascii("scheduled");
   private static final byte[] RESCHEDULED = ascii("rescheduled");
+  private static final byte[] COUNT = ascii("count");
   private static final byte[] PUSHED = ascii("pushed");
   private static final byte[] QUEUED = ascii("queued");
   private static final byte[] BUFFERED = ascii("buffered");
@@ -40,6 +44,7 @@ public final class MemberCount extends ScalarScan {
   private long count;
   private long buffered;
   private boolean failed;
+  private boolean sinkQueued;
 
   public MemberCount(Of what) {
     this(what, 0);
@@ -81,7 +86,12 @@ public final class MemberCount extends ScalarScan {
       }
       case CYCLE -> {
         failed |= depth == 1 && keyIs(SUCCESS) && valueIs(FALSE);
-        count += depth == RESULT_DEPTH && keyIs(STATUS) && valueIs(QUEUED) ? 1 : 0;
+        if (depth == RESULT_DEPTH && keyIs(STATUS)) {
+          sinkQueued = valueIs(QUEUED);
+          count += sinkQueued ? 1 : 0;
+        } else if (depth == RESULT_DEPTH && keyIs(COUNT) && sinkQueued) {
+          count += valueNumber() - 1;
+        }
       }
     }
   }

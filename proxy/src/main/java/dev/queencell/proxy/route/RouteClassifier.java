@@ -63,6 +63,7 @@ public final class RouteClassifier {
       GET,HEAD /api/v1/resources/tasks                                  READ
       GET,HEAD /api/v1/resources/kv/namespaces                          READ
       POST     /api/v1/resources/kv/list                                READ
+      GET,HEAD /api/v1/resources/streams                                READ
       GET,HEAD /api/v1/status/queues                                    READ
       GET,HEAD /api/v1/status/queues/*                                  READ
       GET,HEAD /api/v1/status/analytics                                 READ
@@ -95,6 +96,7 @@ public final class RouteClassifier {
       GET,HEAD /api/v1/traces/names                                     READ
       GET,HEAD /api/v1/traces/*/*                                       READ
       POST     /api/v1/kv                                               KV_BATCH
+      POST     /api/v1/locks                                            KV_BATCH
       PUT      /api/v1/kv/*/*/**                                        KV_PUT
       DELETE   /api/v1/kv/*/*/**                                        KV_DELETE
       GET,HEAD /api/v1/kv/*/*/**                                        KV_READ
@@ -110,6 +112,7 @@ public final class RouteClassifier {
       GET,HEAD /api/v1/ephemeral/queues                                 EPHEMERAL_READ
       GET,HEAD /api/v1/ephemeral/queues/*/depth                         EPHEMERAL_READ
       POST     /streams/v1/queries                                      STREAMS_OTHER
+      DELETE   /streams/v1/queries/*                                    STREAMS_OTHER
       POST     /streams/v1/state/get                                    STREAMS_OTHER
       POST     /streams/v1/cycle                                        STREAMS_CYCLE
       """
@@ -148,7 +151,7 @@ public final class RouteClassifier {
   /** Only names under the API may hold a slash or the like; the rest of the paths has no names. */
   private static boolean meansTheSameResplit(String method, List<String> segments, Route route) {
     var resplit = PathSegments.resplit(segments);
-    if (resplit == null || !segments.getFirst().equals("api")) {
+    if (resplit == null || !Set.of("api", "streams").contains(segments.getFirst())) {
       return false;
     }
     var other = match(method, resplit);

@@ -1,7 +1,6 @@
 package dev.queencell.proxy.route;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Json;
@@ -44,6 +43,25 @@ class RouteWalkTest {
       CONSUME     POST   /api/v1/ack/batch
       CONSUME     POST   /api/v1/fetch
       CONSUME     POST   /api/v1/partitions/changed
+      GATED_WRITE POST   /api/v1/locks
+      READ        GET    /api/v1/resources/kv/namespaces
+      READ        POST   /api/v1/resources/kv/list
+      READ        GET    /api/v1/resources/streams
+      GATED_WRITE POST   /api/v1/kv
+      GATED_READ  GET    /api/v1/kv/{ns}/{key}
+      GATED_WRITE PUT    /api/v1/kv/{ns}/{key}
+      GATED_WRITE DELETE /api/v1/kv/{ns}/{key}
+      GATED_READ  GET    /api/v1/timers/{queue}
+      GATED_READ  GET    /api/v1/timers/{queue}/{timerKey}
+      GATED_WRITE POST   /api/v1/timers
+      GATED_WRITE DELETE /api/v1/timers/{queue}/{timerKey}
+      GATED_WRITE POST   /streams/v1/queries
+      GATED_WRITE POST   /streams/v1/state/get
+      GATED_WRITE POST   /streams/v1/cycle
+      GATED_WRITE DELETE /streams/v1/queries/{name}
+      BLOCKED     GET    /api/v1/system/kv-timers
+      BLOCKED     POST   /api/v1/system/kv-timers
+      BLOCKED     DELETE /api/v1/system/state
       GATED_WRITE POST   /api/v1/ephemeral/push
       GATED_WRITE GET    /api/v1/ephemeral/pop
       GATED_WRITE POST   /api/v1/ephemeral/ack
@@ -126,16 +144,6 @@ class RouteWalkTest {
       BLOCKED     GET    /status
       """;
 
-  /** Of the edge's contract alone: families that the broker does not have. */
-  private static final String NOT_SERVED =
-      """
-      GATED_WRITE POST   /api/v1/kv
-      GATED_WRITE POST   /api/v1/timers
-      GATED_WRITE POST   /streams/v1/queries
-      GATED_WRITE POST   /streams/v1/state/get
-      GATED_WRITE POST   /streams/v1/cycle
-      """;
-
   /** A path with its classes by method. */
   record Walk(String path, NavigableMap<String, RouteClass> classes) {
     /** A name in every place for one. */
@@ -147,9 +155,6 @@ class RouteWalkTest {
   @Test
   void everyRouteOfTheBrokersDocumentHasAClassHere() throws IOException {
     assertEquals(documented(), classified(SERVED));
-    for (var route : classified(NOT_SERVED)) {
-      assertFalse(documented().contains(route), route + " is served now; move it");
-    }
   }
 
   @ParameterizedTest
@@ -180,7 +185,7 @@ class RouteWalkTest {
 
   static List<Walk> walks() {
     var byPath = new TreeMap<String, NavigableMap<String, RouteClass>>();
-    for (var line : (SERVED + NOT_SERVED).lines().toList()) {
+    for (var line : SERVED.lines().toList()) {
       var words = SPACES.split(line, 0);
       byPath
           .computeIfAbsent(words[2], _ -> new TreeMap<>())

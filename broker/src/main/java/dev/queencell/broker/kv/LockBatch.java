@@ -1,0 +1,204 @@
+package dev.queencell.broker.kv;
+
+import dev.queencell.broker.entries.EntryPage;
+import dev.queencell.broker.entries.EntryStore;
+import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Range;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The operations of one call on locks and semaphores, each independent of the others. A permit is a
+ * key that expires, and the key's version is its fencing token. The writer chooses the slot, so
+ * callers never race for one.
+ */
+final class LockBatch implements Rider {
+  /** A longer value is none that a permit has, and is not parsed. */
+  private static final int VALUE_BYTES_MAX = 2_048;
+
+  private static final Pattern SLOT = Pattern.compile("[^#]+#([0-9]{1,4})");
+
+  private final EntryStore store;
+  private final UUID tenant;
+  private final List<LockOperation> operations;
+  private List<ObjectNode> results;
+  private long nowMicros;
+
+  private record Permit(int slot, Entry entry, String owner, String since) {
+    boolean isOf(LockOperation operation) {
+      return entry.version() == operation.token()
+          || (owner != null && owner.equals(operation.owner()));
+    }
+  }
+
+  LockBatch(EntryStore store, UUID tenant, List<Fields> asked) {
+    this.store = store;
+    this.tenant = tenant;
+    this.operations = asked.stream().map(LockOperation::read).toList();
+    if (operations.stream().map(LockOperation::name).distinct().count() < operations.size()) {
+      throw HttpProblem.badRequest("a call names a lock once");
+    }
+    if (operations.stream().mapToInt(one -> one.slots().size()).sum() > LockOperation.SLOTS_MAX) {
+      throw HttpProblem.badRequest(
+          "the call names more than " + LockOperation.SLOTS_MAX + " permits");
+    }
+  }
+
+  private EntryKey key(LockOperation operation, Object slot) {
+    return new EntryKey(
+        tenant, EntryKey.Kind.KV, LockOperation.NAMESPACE, operation.name() + "#" + slot);
+  }
+
+  @Override
+  public List<EntryKey> keys() {
+    return operations.stream()
+        .flatMap(one -> one.slots().stream().map(slot -> key(one, slot)))
+        .toList();
+  }
+
+  @Override
+  public void apply(Writer writer) {
+    nowMicros = writer.commit.createdAtMicros();
+    results = operations.stream().map(operation -> apply(writer, operation)).toList();
+  }
+
+  private ObjectNode apply(Writer writer, LockOperation operation) {
+    var held =
+        permits(operation.slots().stream().map(slot -> writer.entries.get(key(operation, slot))));
+    var own = held.stream().filter(permit -> permit.isOf(operation)).findFirst().orElse(null);
+    return switch (operation.op()) {
+      case "acquire" ->
+          own == null
+              ? acquire(writer, operation, held)
+              : write(writer, operation, own).put("acquired", true).put("already", true);
+      case "renew" ->
+          own == null
+              ? holders(held).put("renewed", false).put("reason", "lost")
+              : write(writer, operation, own).put("renewed", true);
+      case "release" -> {
+        if (own == null) {
+          yield holders(held).put("released", false).put("reason", "lost");
+        }
+        writer.entries.remove(own.entry().key());
+        yield Json.object().put("released", true);
+      }
+      default -> Json.object();
+    };
+  }
+
+  private ObjectNode acquire(Writer writer, LockOperation operation, List<Permit> held) {
+    int free = 0;
+    while (free < held.size() && held.get(free).slot() == free) {
+      free++;
+    }
+    if (free == operation.slots().size()) {
+      return holders(held).put("acquired", false).put("reason", "held");
+    }
+    return write(
+            writer, operation, new Permit(free, null, operation.owner(), Times.text(nowMicros)))
+        .put("acquired", true);
+  }
+
+  /** Gives a permit a whole new lifetime, and with it a new token. */
+  private ObjectNode write(Writer writer, LockOperation operation, Permit permit) {
+    var key = key(operation, permit.slot());
+    var value =
+        Slice.of(
+            Json.bytes(Json.object().put("owner", permit.owner()).put("since", permit.since())));
+    long token =
+        writer
+            .entries
+            .put(
+                key,
+                nowMicros + operation.ttlMicros(),
+                "",
+                writer.commit.sealing.sealedIfPossible(value))
+            .version();
+    var result =
+        Json.object().put("slot", permit.slot()).put("token", token).put("owner", permit.owner());
+    result
+        .putObject("guard")
+        .put("op", "check")
+        .put("ns", key.space())
+        .put("key", key.key())
+        .put("expect", token)
+        .put("required", true);
+    return result;
+  }
+
+  /** One result for each operation, after the batch was applied. Reads the holders for each get. */
+  List<ObjectNode> results() {
+    long bytesLeft = EntryPage.BYTES_MAX;
+    for (int i = 0; i < operations.size(); i++) {
+      var operation = operations.get(i);
+      var result =
+          results.get(i).put("index", i).put("op", operation.op()).put("name", operation.name());
+      if (operation.slots().isEmpty()) {
+        var scan =
+            new KvOperation.Scan(Range.of(key(operation, ""), ""), LockOperation.SLOTS_MAX, false);
+        var page = KvBatch.page(store, scan, nowMicros, bytesLeft);
+        bytesLeft -= page.bytes();
+        var held = permits(page.entries().stream());
+        result
+            .put("held", !held.isEmpty() || page.truncated())
+            .put("truncated", page.truncated())
+            .setAll(holders(held));
+      }
+    }
+    return results;
+  }
+
+  /** The live permits by slot. A client may have put any other key and value into the namespace. */
+  private List<Permit> permits(Stream<Entry> entries) {
+    var permits = new ArrayList<Permit>();
+    for (var entry : entries.filter(one -> one != null && !one.isDue(nowMicros)).toList()) {
+      var slot = SLOT.matcher(entry.key().key());
+      if (slot.matches()) {
+        var value =
+            entry.value().length > VALUE_BYTES_MAX
+                ? Json.object()
+                : Json.readObjectOrEmpty(Json.bytes(store.value(entry)));
+        permits.add(
+            new Permit(
+                Integer.parseInt(slot.group(1)),
+                entry,
+                value.path("owner").stringValue(null),
+                value.path("since").stringValue(null)));
+      }
+    }
+    permits.sort(Comparator.comparingInt(Permit::slot));
+    return permits;
+  }
+
+  private static ObjectNode holders(List<Permit> held) {
+    var result = Json.object();
+    var holders = result.putArray("holders");
+    for (var permit : held) {
+      var entry = permit.entry();
+      holders
+          .addObject()
+          .put("slot", permit.slot())
+          .put("owner", permit.owner())
+          .put("token", entry.version())
+          .put("since", permit.since())
+          .put("renewedAt", Times.text(entry.updatedAtMicros()))
+          .put(
+              "expiresAt",
+              entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros()));
+    }
+    return result;
+  }
+}

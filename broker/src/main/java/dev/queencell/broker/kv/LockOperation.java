@@ -1,0 +1,62 @@
+package dev.queencell.broker.kv;
+
+import dev.queencell.broker.entries.Fields;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * One operation on a lock. A permit is the key {@code name#slot} of the namespace {@value
+ * #NAMESPACE}.
+ *
+ * @param owner null for none
+ * @param slots the permits that the writer looks at; none for a get
+ */
+record LockOperation(
+    String op, String name, String owner, long ttlMicros, long token, List<Integer> slots) {
+  static final String NAMESPACE = "queen-locks";
+  static final int SLOTS_MAX = 1_024;
+
+  private static final int NAME_BYTES_MAX = 256;
+
+  static LockOperation read(Fields fields) {
+    KvReader.refuseTenant(fields);
+    var op = fields.text("op", NAME_BYTES_MAX);
+    var name = text(fields, "name");
+    if (name.contains("#")) {
+      throw fields.wrong("name", "holds '#', which stands between a name and its slot");
+    }
+    var owner = fields.has("owner") ? text(fields, "owner") : null;
+    var slot = List.of(fields.has("slot") ? (int) whole(fields, "slot", 0, SLOTS_MAX - 1) : 0);
+    int limit = fields.has("limit") ? (int) whole(fields, "limit", 1, SLOTS_MAX) : 1;
+    return switch (op) {
+      case "acquire" ->
+          new LockOperation(
+              op, name, owner, readTtl(fields), 0, IntStream.range(0, limit).boxed().toList());
+      case "renew" -> new LockOperation(op, name, owner, readTtl(fields), readToken(fields), slot);
+      case "release" -> new LockOperation(op, name, null, 0, readToken(fields), slot);
+      case "get" -> new LockOperation(op, name, null, 0, 0, List.of());
+      default ->
+          throw fields.wrong("kv_unknown_op", "op", "must be acquire, renew, release or get");
+    };
+  }
+
+  private static String text(Fields fields, String name) {
+    var text = fields.text(name, NAME_BYTES_MAX);
+    if (text.chars().anyMatch(Character::isISOControl)) {
+      throw fields.wrong(name, "holds a control character");
+    }
+    return text;
+  }
+
+  private static long readTtl(Fields fields) {
+    return 1_000_000 * whole(fields, "ttlSeconds", 1, KvReader.TTL_SECONDS_MAX);
+  }
+
+  private static long readToken(Fields fields) {
+    return whole(fields, "token", 1, Long.MAX_VALUE);
+  }
+
+  private static long whole(Fields fields, String name, long min, long max) {
+    return KvReader.whole(fields.require(name), name, min, max, "kv_bad_request");
+  }
+}

@@ -1,0 +1,127 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.DocumentedClient.each;
+import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** Locks and semaphores; a neighbour uses the same names. */
+@Timeout(180)
+class LocksIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String HOUR = ",'ttlSeconds':3600";
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+
+  private final DocumentedClient client = new DocumentedClient(api);
+  private final DocumentedClient neighbour = new DocumentedClient(api);
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    api.close();
+  }
+
+  private static JsonNode lock(DocumentedClient who, String op, String more) {
+    return who.post("locks", "[{'op':'" + op + "','name':'l'" + more + "}]").at("/results/0");
+  }
+
+  private boolean guarded(JsonNode permit) {
+    return client
+        .post("transaction", "{'operations':[],'kv':[" + permit.get("guard") + "]}")
+        .get("success")
+        .asBoolean();
+  }
+
+  @Test
+  void manyCallersGetExactlyThePermitsOfASemaphore() {
+    lock(neighbour, "acquire", HOUR);
+    var callers =
+        Stream.generate(() -> meanwhile(() -> lock(client, "acquire", HOUR + ",'limit':3")))
+            .limit(12)
+            .toList();
+    assertEquals(
+        3, callers.stream().filter(caller -> caller.join().get("acquired").asBoolean()).count());
+    var holders = lock(client, "get", "").get("holders");
+    assertEquals("0 1 2", each(holders, "slot"));
+    var second = ",'slot':1,'token':" + holders.at("/1/token");
+    assertFalse(lock(neighbour, "release", second).get("released").asBoolean());
+    assertTrue(lock(client, "release", second).get("released").asBoolean());
+    assertEquals(1, lock(client, "acquire", HOUR + ",'limit':3").get("slot").asInt());
+  }
+
+  @Test
+  void aHolderThatWasReplacedCanDoNothing() {
+    var old = lock(client, "acquire", ",'ttlSeconds':1,'owner':'a'");
+    var next =
+        Await.value(
+            "the permit has expired",
+            () -> lock(client, "acquire", HOUR + ",'owner':'b'"),
+            result -> result.get("acquired").asBoolean());
+    assertTrue(next.get("token").asLong() > old.get("token").asLong());
+    for (var op : List.of("renew", "release")) {
+      assertEquals(
+          "lost",
+          lock(client, op, HOUR + ",'owner':'a','token':" + old.get("token"))
+              .get("reason")
+              .asString());
+    }
+    assertFalse(guarded(old));
+    assertTrue(guarded(next));
+  }
+
+  @Test
+  void anOwnerMayRepeatACallWhoseAnswerWasLost() {
+    var mine = HOUR + ",'limit':2,'owner':'a'";
+    var token = ",'token':" + lock(client, "acquire", mine).get("token");
+    assertTrue(lock(client, "acquire", mine).get("already").asBoolean());
+    assertFalse(lock(client, "renew", HOUR + token).get("renewed").asBoolean());
+    assertTrue(guarded(lock(client, "renew", mine + token)));
+    assertEquals("a", each(lock(client, "get", "").get("holders"), "owner"));
+  }
+
+  @Test
+  void foreignKeysInTheNamespaceAndBadOperationsDoNoHarm() {
+    for (var value : List.of("{'owner':[1]}", "7", "{'n':1e99999999999}", "{'owner':'\\ud800'}")) {
+      for (var key : List.of("l#0", "l#x")) {
+        client.post(
+            "kv",
+            "[{'op':'put','ns':'queen-locks','key':'%s','value':%s,'forever':true}]"
+                .formatted(key, value));
+      }
+      assertEquals("held", lock(client, "acquire", HOUR + ",'owner':'a'").get("reason").asString());
+      var token = lock(client, "get", "").at("/holders/0/token");
+      assertTrue(guarded(lock(client, "renew", HOUR + ",'token':" + token)));
+    }
+    for (var bad :
+        List.of(
+            "'op':'acquire','name':'l'",
+            "'op':'get','name':'l#0'",
+            "'op':'release','name':'l'",
+            "'op':'acquire','name':'l','limit':1025" + HOUR,
+            "'op':'get','name':'l'},{'op':'get','name':'l'")) {
+      assertEquals("400 kv_bad_request", client.refusal("locks", "[{" + bad + "}]"));
+    }
+  }
+}

@@ -1,0 +1,234 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Grants, quotas, metering and deletion of state, timers, streams, fetch and ephemeral queues, on a
+ * real broker. Bodies are written with single quotes.
+ */
+class FamiliesIT extends EdgeFixture {
+  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+
+  private static final String PUT = "{'op':'put','ns':'n','key':'k','value':'mine','forever':true}";
+  private static final String GET = "{'op':'get','ns':'n','key':'k'}";
+  private static final String SCHEDULE =
+      "{'op':'schedule','queue':'q','timerKey':'k','delayMs':86400000,'txn':'t','payload':'MTIzNDU2Nzg='}";
+  private static final String CANCEL = "{'op':'cancel','queue':'q','timerKey':'k'}";
+  private static final String QUERY = "{'name':'s','source_queue':'orders','config_hash':'h'}";
+  private static final String TWO = "{'queue':'q','messages':[{'payload':1},{'payload':12345678}]}";
+  private static final String FETCH =
+      "{'maxWaitMs':30000,'entries':[{'queue':'orders','offset':1}]}";
+
+  private static JavaProcess broker;
+
+  @BeforeAll
+  static void startBroker() {
+    broker = EdgeBench.realBroker(MESSAGES);
+    state.useBroker(broker.awaitReady().getPort());
+  }
+
+  @AfterAll
+  static void stopBroker() {
+    broker.close();
+  }
+
+  @BeforeEach
+  void start() {
+    tenant = state.tenant("bench");
+    override("{}");
+  }
+
+  /** A new proxy knows the overrides from its first request on. */
+  private void override(String overrides) {
+    state.overrides(tenant, overrides.replace('\'', '"'));
+    restart(
+        Map.of(
+            "QUEEN_PROXY_ENFORCE",
+            "true",
+            "QUEEN_PROXY_METER_FLUSH_MS",
+            "50",
+            "QUEEN_PROXY_RECONCILE_MS",
+            "300"));
+  }
+
+  private EdgeClient.Answer post(String path, String body) {
+    return call("POST", path.startsWith("/") ? path : "/api/v1/" + path)
+        .body(body.replace('\'', '"'))
+        .send();
+  }
+
+  private EdgeClient.Answer batch(String family, String... operations) {
+    return post(family, "{'operations':" + List.of(operations) + "}");
+  }
+
+  private EdgeClient.Answer riders(String kv, String timers) {
+    return post("transaction", "{'operations':[],'kv':[" + kv + "],'timers':[" + timers + "]}");
+  }
+
+  private static JsonNode done(EdgeClient.Answer answer) {
+    assertEquals(2, answer.status() / 100, answer::text);
+    var json = Json.mapper().readTree(answer.text());
+    assertTrue(json.path("success").asBoolean(true), answer::text);
+    return json;
+  }
+
+  private List<EdgeClient.Answer> useAll() {
+    return List.of(
+        batch("kv", PUT),
+        batch("timers", SCHEDULE),
+        riders(PUT, ""),
+        riders("", SCHEDULE),
+        post("/streams/v1/queries", QUERY),
+        post("ephemeral/configure", "{'queue':'q'}"),
+        post("ephemeral/push", TWO));
+  }
+
+  @Test
+  void anOverrideGrantsWhatThePlanLacksAndACancelNeedsNoGrant() {
+    tenant = state.tenant("dev");
+    useAll().forEach(answer -> assertRefused(403, "feature_gated", answer));
+    done(post("fetch", FETCH));
+    done(
+        post(
+            "transaction",
+            "{'operations':[{'type':'push','queue':'q','payload':{'kv':[1]}}],'kv':null,'timers':[]}"));
+    override("{'kv':true,'timers':true,'streams':true,'ephemeral':true}");
+    useAll().forEach(FamiliesIT::done);
+    state.plan(tenant, "bench");
+    override("{'timers':false}");
+    assertRefused(403, "feature_gated", riders(PUT, SCHEDULE));
+    assertEquals(
+        "cancelled", done(call("DELETE", "/api/v1/timers/q/k").send()).get("status").asString());
+  }
+
+  @Test
+  void storedStateFillsTheQuotaWhichBlocksOnlyGrowth() {
+    var large = Stream.generate(UUID::randomUUID).limit(200).toList().toString();
+    done(riders(PUT.replace("mine", large), SCHEDULE));
+    override("{'max_retained_bytes':3000}");
+    Await.until("the state is measured", () -> post("ephemeral/push", TWO).status() == 403);
+    for (var answer :
+        List.of(
+            batch("kv", PUT),
+            post("kv", "[" + PUT + "]"),
+            riders(PUT, CANCEL),
+            riders(GET, SCHEDULE),
+            batch("timers", SCHEDULE),
+            push(tenant, ONE))) {
+      assertRefused(403, "storage_quota_exceeded", answer);
+    }
+    done(post("kv", "[" + GET + "]"));
+    done(post("fetch", FETCH));
+    done(get(tenant, "/api/v1/ephemeral/pop?queue=q"));
+    done(get(tenant, "/api/v1/timers/q/k"));
+    done(batch("timers", CANCEL));
+    done(riders(GET.replace("get", "delete"), CANCEL));
+    Await.until("there is room again", () -> batch("kv", PUT).status() == 200);
+  }
+
+  @Test
+  void timersAndEphemeralMessagesObeyTheLimitsOfPushes() {
+    override("{'max_payload_bytes':4}");
+    for (var answer :
+        List.of(batch("timers", SCHEDULE), riders("", SCHEDULE), post("ephemeral/push", TWO))) {
+      assertRefused(413, "payload_too_large", answer);
+    }
+    override("{'max_payload_bytes':8,'max_queues':1,'max_msgs_per_sec':1,'msgs_burst':1}");
+    assertRefused(429, "rate_limited", post("ephemeral/push", TWO));
+    done(push(tenant, ONE));
+    assertRefused(403, "quota_exceeded", batch("timers", SCHEDULE));
+    var known = SCHEDULE.replace("'q'", "'orders'");
+    assertRefused(429, "rate_limited", batch("timers", known, known.replace("'k'", "'l'")));
+    done(batch("timers", CANCEL));
+  }
+
+  @Test
+  void schedulesSinksAndEphemeralMessagesAreMeteredAndCancelsAreNot() {
+    useAll().forEach(FamiliesIT::done);
+    done(batch("timers", CANCEL));
+    done(riders("", CANCEL));
+    var lost = riders(PUT.replace("'put'", "'putIfAbsent','required':true"), SCHEDULE);
+    assertTrue(lost.text().contains("kv_precondition"), lost::text);
+    done(push(tenant, ONE));
+    var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
+    var partition = done(get(tenant, "/api/v1/pop/queue/orders")).get("partitionId");
+    var sinks = Collections.nCopies(3, "{'queue':'sink','data':1}");
+    done(
+        post(
+            "/streams/v1/cycle",
+            "{'query_id':%s,'partition_id':%s,'push_items':%s}"
+                .formatted(query, partition, sinks)));
+    done(get(tenant, "/api/v1/ephemeral/pop?queue=q&batch=9"));
+    Await.value(
+        "all is metered",
+        () ->
+            Stream.of("delivery", "push", "txn")
+                .map(kind -> bench.metered(tenant, "msgs", kind))
+                .toList(),
+        List.of(3L, 7L, 1L)::equals);
+  }
+
+  @Test
+  void aWaitingFetchTakesAParkedSlot() {
+    override("{'max_parked_pops':1}");
+    done(push(tenant, ONE));
+    var waiting =
+        CompletableFuture.supplyAsync(() -> post("fetch", FETCH), Thread::startVirtualThread);
+    Await.until("it is parked", () -> EdgeBench.metric(proxy, "queencell_proxy_parked_pops") == 1);
+    assertRefused(429, "rate_limited", post("fetch", FETCH));
+    done(post("fetch", FETCH.replace("30000", "0")));
+    done(push(tenant, ONE));
+    assertEquals(1, done(waiting.join()).at("/entries/0/records").size());
+  }
+
+  @Test
+  void tenantsWithEqualNamesNeverMeetAndAPurgeTakesOnlyItsOwn() {
+    var leaving = tenant;
+    useAll().forEach(FamiliesIT::done);
+    tenant = state.tenant("bench");
+    var nothing = List.of(0, 0, 0, 0);
+    assertEquals(nothing, sizes(path -> get(tenant, path)));
+    useAll().forEach(FamiliesIT::done);
+    state.tenantStatus(leaving, "deleting");
+    Await.until("the purge is done", Duration.ofMinutes(2), () -> state.purge(leaving));
+    var direct = new EdgeClient(broker.awaitReady().getPort());
+    assertEquals(
+        nothing,
+        sizes(
+            path ->
+                direct
+                    .get(path)
+                    .host("localhost")
+                    .header("x-queen-tenant", leaving.brokerTenantUuid())
+                    .send()));
+    assertEquals(List.of(1, 1, 1, 1), sizes(path -> get(tenant, path)));
+  }
+
+  private static List<Integer> sizes(Function<String, EdgeClient.Answer> get) {
+    return List.of(
+        done(get.apply("/api/v1/resources/kv/namespaces")).get("namespaces").size(),
+        done(get.apply("/api/v1/timers/q")).get("rows").size(),
+        done(get.apply("/api/v1/resources/streams")).get("queries").size(),
+        done(get.apply("/api/v1/ephemeral/queues")).get("queues").size());
+  }
+}
