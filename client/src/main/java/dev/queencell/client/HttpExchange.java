@@ -241,7 +241,8 @@ final class HttpExchange implements AutoCloseable {
     try {
       var node = Json.MAPPER.readTree(answer.body());
       code = node.path("code").asString("").toLowerCase(Locale.ROOT);
-      error = node.path("error").asString("");
+      // State and timers repeat the code under "error".
+      error = node.path(node.has("detail") ? "detail" : "error").asString("");
     } catch (JacksonException e) {
       error = new String(answer.body(), java.nio.charset.StandardCharsets.UTF_8);
     }

@@ -58,9 +58,8 @@ public final class QueenClient {
 
   /** Pops; nothing there is an empty result. */
   public PopResult pop(PopRequest request) {
-    long popTimeoutMs =
-        request.waitMs() == 0 ? timeoutMs : Math.max(timeoutMs, request.waitMs() + POP_MARGIN_MS);
-    var answer = call("GET", request.target(), null, 0, popTimeoutMs);
+
+    var answer = call("GET", request.target(), null, 0, timeoutMs(request.waitMs()));
     return answer.status() == 204 ? PopResult.EMPTY : PopResult.parse(answer.body());
   }
 
@@ -84,6 +83,32 @@ public final class QueenClient {
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
   public TransactionResult transaction(TransactionBatch batch) {
     return TransactionResult.parse(send(TRANSACTION, batch));
+  }
+
+  /** The same with operations on state and timers, in the same commit. The batch may be empty. */
+  public Riders.Result transaction(TransactionBatch batch, Riders riders) {
+    return riders.parse(
+        batch.send(body -> request("POST", TRANSACTION, riders.addTo(body), 0)), batch.size());
+  }
+
+  public KeyValues kv() {
+    return new KeyValues(new Documents(this::request));
+  }
+
+  public Timers timers() {
+    return new Timers(new Documents(this::request));
+  }
+
+  public OffsetReads offsets() {
+    return new OffsetReads(new Documents(this::request));
+  }
+
+  public EphemeralQueues ephemeral() {
+    return new EphemeralQueues(new Documents(this::request));
+  }
+
+  public Streams streams() {
+    return new Streams(new Documents(this::request));
   }
 
   /** Renews a lease: it ends no earlier than this many seconds from now. */
@@ -156,8 +181,15 @@ public final class QueenClient {
 
   private JsonNode document(String method, String path, Object request) {
     var body = request == null ? null : Json.MAPPER.writeValueAsBytes(request);
-    var answer = call(method, path, body, body == null ? 0 : body.length, timeoutMs);
-    return Json.MAPPER.readTree(answer.body());
+    return Json.MAPPER.readTree(request(method, path, body, 0));
+  }
+
+  private byte[] request(String method, String path, byte[] body, long waitMs) {
+    return call(method, path, body, body == null ? 0 : body.length, timeoutMs(waitMs)).body();
+  }
+
+  private long timeoutMs(long waitMs) {
+    return waitMs == 0 ? timeoutMs : Math.max(timeoutMs, waitMs + POP_MARGIN_MS);
   }
 
   private HttpExchange.Answer call(

@@ -29,18 +29,21 @@ class ClientAgainstBrokerIT {
 
   @BeforeAll
   static void startBroker() {
-    broker =
-        JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
-            .env("PORT", "0")
-            .env("PG_HOST", DATABASE.host())
-            .env("PG_PORT", Integer.toString(DATABASE.port()))
-            .env("PG_USER", DATABASE.user())
-            .env("PG_PASSWORD", DATABASE.password())
-            .env("PG_DB", DATABASE.database())
-            .env("QUEEN_TENANCY_HEADER", "true")
-            .env("QUEEN_KV_TRUSTED_PROXY", "true")
-            .start();
+    broker = brokerOn(DATABASE);
     url = broker.awaitReady();
+  }
+
+  static JavaProcess brokerOn(TestDatabase database) {
+    return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
+        .env("PORT", "0")
+        .env("PG_HOST", database.host())
+        .env("PG_PORT", Integer.toString(database.port()))
+        .env("PG_USER", database.user())
+        .env("PG_PASSWORD", database.password())
+        .env("PG_DB", database.database())
+        .env("QUEEN_TENANCY_HEADER", "true")
+        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .start();
   }
 
   @AfterAll

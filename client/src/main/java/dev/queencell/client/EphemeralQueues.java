@@ -1,0 +1,144 @@
+package dev.queencell.client;
+
+import java.util.List;
+import java.util.Map;
+
+/** Queues in the broker's memory, which a restart empties. Thread-safe. */
+public final class EphemeralQueues {
+  private static final String PATH = "/api/v1/ephemeral/";
+
+  /** A pop; an empty partition means any, and an empty group the shared one. */
+  public record Pop(
+      String queue, String partition, String group, int batch, long waitMs, boolean acksItself) {
+    public static Pop fromQueue(String queue) {
+      return fromPartition(queue, "");
+    }
+
+    public static Pop fromPartition(String queue, String partition) {
+      return new Pop(queue, partition, "", 1, 0, false);
+    }
+
+    public Pop group(String name) {
+      return new Pop(queue, partition, name, batch, waitMs, acksItself);
+    }
+
+    public Pop batch(int messages) {
+      return new Pop(queue, partition, group, messages, waitMs, acksItself);
+    }
+
+    public Pop waitUpTo(long timeoutMs) {
+      return new Pop(queue, partition, group, batch, timeoutMs, acksItself);
+    }
+
+    public Pop autoAck() {
+      return new Pop(queue, partition, group, batch, waitMs, true);
+    }
+  }
+
+  /** A message with its payload as JSON text; {@code attempts} is 1 at its first delivery. */
+  public record Message(String id, String partition, int attempts, byte[] payload) {}
+
+  /** The outcome is {@code acked}, {@code redelivered}, {@code stale} or {@code unknown}. */
+  public record Acked(String id, String outcome) {}
+
+  /** A queue; its tier is {@code declared} or {@code implicit}. */
+  public record Info(
+      String queue,
+      String tier,
+      long depth,
+      long bytes,
+      Map<String, Long> drops,
+      Map<String, Object> options) {}
+
+  /** Each call's answer has one of these. */
+  private record Answer(
+      int pushed,
+      List<Message> messages,
+      List<Acked> results,
+      long dropped,
+      boolean deleted,
+      List<Info> queues,
+      long pending) {}
+
+  private final Documents documents;
+
+  EphemeralQueues(Documents documents) {
+    this.documents = documents;
+  }
+
+  /**
+   * Pushes all payloads or none, and says how many. A full queue is a {@link QueenStatusException}
+   * with status 429.
+   *
+   * @param partition null takes {@code Default}
+   */
+  public int push(String queue, String partition, List<byte[]> payloads) {
+    var messages = payloads.stream().map(payload -> Map.of("payload", payload)).toList();
+    return post(
+            "push",
+            Documents.with(Map.of("queue", queue, "messages", messages), "partition", partition))
+        .pushed();
+  }
+
+  public List<Message> pop(Pop pop) {
+    var query =
+        "pop?queue=%s&partition=%s&group=%s&batch=%s&wait=%s&timeout=%s&autoAck=%s"
+            .formatted(
+                PopRequest.encode(pop.queue()),
+                PopRequest.encode(pop.partition()),
+                PopRequest.encode(pop.group()),
+                pop.batch(),
+                pop.waitMs() > 0,
+                pop.waitMs(),
+                pop.acksItself());
+    return documents.call("GET", PATH + query, null, pop.waitMs(), Answer.class).messages();
+  }
+
+  /**
+   * Acks messages of a pop, each by itself. These queues have no dead letters, and charge a retry
+   * like a failure.
+   */
+  public List<Acked> ack(Pop pop, List<Message> messages, AckStatus status) {
+    var acks =
+        messages.stream()
+            .map(message -> Map.of("id", message.id(), "status", status.word()))
+            .toList();
+    return post("ack", Map.of("queue", pop.queue(), "group", pop.group(), "acks", acks)).results();
+  }
+
+  /** Declares a queue and replaces its options, which have their names on the wire. */
+  public void configure(String queue, Map<String, ?> options) {
+    post("configure", Map.of("queue", queue, "options", options));
+  }
+
+  /** Drops all messages, and says how many. */
+  public long reset(String queue) {
+    return post("reset", Map.of("queue", queue)).dropped();
+  }
+
+  /** False when there was no such queue. */
+  public boolean delete(String queue) {
+    return documents.delete(PATH + "queue/" + PopRequest.encode(queue), Answer.class).deleted();
+  }
+
+  public List<Info> list() {
+    return documents.get(PATH + "queues", Answer.class).queues();
+  }
+
+  /** The messages that a group has yet to complete; for an empty group, all that are kept. */
+  public long depth(String queue, String group) {
+    return documents
+        .get(
+            PATH
+                + "queues/"
+                + PopRequest.encode(queue)
+                + "/depth?group="
+                + PopRequest.encode(group),
+            Answer.class)
+        .pending();
+  }
+
+  private Answer post(String route, Object request) {
+    return documents.post(PATH + route, request, Answer.class);
+  }
+}

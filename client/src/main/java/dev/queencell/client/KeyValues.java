@@ -1,0 +1,78 @@
+package dev.queencell.client;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Key-value state. A lost race and a missing key are results, not exceptions. Thread-safe. */
+public final class KeyValues {
+  private static final String PATH = "/api/v1/kv";
+
+  /**
+   * The result of an operation. A component that its operation does not have is null, 0 or false.
+   *
+   * @param found of a get
+   * @param applied of a write or a check
+   * @param reason why not: {@code exists}, {@code absent}, {@code version}, {@code limit} or {@code
+   *     type}
+   * @param value JSON text; after a lost write, the present value
+   * @param rows of getMany and getPrefix
+   */
+  public record Result(
+      boolean found,
+      boolean applied,
+      String reason,
+      byte[] value,
+      long version,
+      String expiresAt,
+      List<Row> rows,
+      List<String> missing,
+      boolean truncated,
+      String nextAfter) {}
+
+  /** A key with its value as JSON text. */
+  public record Row(String key, byte[] value, long version, String expiresAt, String updatedAt) {}
+
+  /**
+   * The answer to several operations.
+   *
+   * @param results one for each operation; empty when a required one was lost
+   */
+  public record Outcome(List<Result> results, Optional<Lost> lost) {}
+
+  /** The required operation that undid everything, by its place among the key-value operations. */
+  public record Lost(int index, Result result) {}
+
+  record Answer(
+      List<Result> results, int failedIndex, String kvReason, byte[] value, long version) {
+    /** Of an answer in which the results of other things come first. */
+    Outcome outcome(int first, int count) {
+      if (kvReason != null) {
+        var result =
+            new Result(false, false, kvReason, value, version, null, null, null, false, null);
+        return new Outcome(List.of(), Optional.of(new Lost(failedIndex - first, result)));
+      }
+      if (results == null || results.size() < first + count) {
+        throw BadAnswer.of(PATH, "expected a result for each operation");
+      }
+      return new Outcome(results.subList(first, first + count), Optional.empty());
+    }
+  }
+
+  private final Documents documents;
+
+  KeyValues(Documents documents) {
+    this.documents = documents;
+  }
+
+  public Result apply(KvOperation operation) {
+    var outcome = apply(List.of(operation));
+    return outcome.lost().map(Lost::result).orElseGet(() -> outcome.results().getFirst());
+  }
+
+  /** Applies up to 256 operations in one commit; each names another key. */
+  public Outcome apply(List<KvOperation> operations) {
+    var request = Map.of("operations", operations.stream().map(KvOperation::fields).toList());
+    return documents.post(PATH, request, Answer.class).outcome(0, operations.size());
+  }
+}

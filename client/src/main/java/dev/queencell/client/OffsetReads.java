@@ -1,0 +1,83 @@
+package dev.queencell.client;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** Reads partitions by offset, without a lease and unnoticed by consumer groups. Thread-safe. */
+public final class OffsetReads {
+  /** A place to read from; the read ends behind the segment that reaches {@code maxBytes}. */
+  public record From(String queue, String partition, long offset, int maxBytes) {
+    public From(String queue, String partition, long offset) {
+      this(queue, partition, offset, 1024 * 1024);
+    }
+  }
+
+  /** A message with its payload as JSON text. */
+  public record Message(long offset, String transactionId, byte[] payload, Instant ts) {}
+
+  /**
+   * The messages from one place.
+   *
+   * @param highWatermark the next offset that the partition will give
+   * @param logStartOffset the oldest offset that is kept
+   * @param error null, {@code OFFSET_OUT_OF_RANGE} or {@code UNKNOWN_TOPIC_OR_PARTITION}
+   */
+  public record Fetched(
+      String queue,
+      String partition,
+      List<Message> records,
+      long highWatermark,
+      long logStartOffset,
+      String error) {}
+
+  /** A partition with its bounds. */
+  public record Partition(String name, long lastOffset, long logStart, Instant lastWriteAt) {}
+
+  /**
+   * A page of partitions.
+   *
+   * @param safeTime no message of this time or before can still appear
+   * @param next null on the last page
+   * @param error null, {@code UNKNOWN_TOPIC_OR_PARTITION} or {@code BAD_CURSOR}
+   */
+  public record Changed(Instant safeTime, List<Partition> partitions, String next, String error) {}
+
+  private record FetchAnswer(List<Fetched> entries) {}
+
+  private record ChangedAnswer(Instant safeTime, List<Changed> entries) {}
+
+  private final Documents documents;
+
+  OffsetReads(Documents documents) {
+    this.documents = documents;
+  }
+
+  /** Reads from up to 1,024 places, and waits up to {@code waitMs} while all are at their ends. */
+  public List<Fetched> fetch(List<From> places, long waitMs) {
+    return documents
+        .call(
+            "POST",
+            "/api/v1/fetch",
+            Map.of("entries", places, "maxWaitMs", waitMs),
+            waitMs,
+            FetchAnswer.class)
+        .entries();
+  }
+
+  /**
+   * The partitions that were written at or after a time.
+   *
+   * @param since null lists all partitions, by name
+   * @param after {@code next} of the page before; null for the first page
+   */
+  public Changed changed(String queue, Instant since, String after) {
+    var entry =
+        Documents.with(Documents.with(Map.of("queue", queue), "since", since), "after", after);
+    var answer =
+        documents.post(
+            "/api/v1/partitions/changed", Map.of("entries", List.of(entry)), ChangedAnswer.class);
+    var page = answer.entries().getFirst();
+    return new Changed(answer.safeTime(), page.partitions(), page.next(), page.error());
+  }
+}

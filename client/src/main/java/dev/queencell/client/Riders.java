@@ -1,0 +1,56 @@
+package dev.queencell.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Operations on state and timers that commit with a transaction, or not at all. Not thread-safe.
+ */
+public final class Riders {
+  private static final String REQUEST = "transaction";
+
+  /**
+   * The answer to a transaction with riders. After a rollback the riders have no results. A lost
+   * required operation has undone the acks too: ack such a message by itself, or it comes again.
+   */
+  public record Result(
+      TransactionResult transaction, KeyValues.Outcome kv, List<Timers.Result> timers) {}
+
+  private final List<Map<String, Object>> kv = new ArrayList<>();
+  private final List<Map<String, Object>> timers = new ArrayList<>();
+
+  public Riders add(KvOperation operation) {
+    kv.add(operation.fields());
+    return this;
+  }
+
+  public Riders add(TimerOperation operation) {
+    timers.add(operation.fields());
+    return this;
+  }
+
+  /** The body of a transaction, with the riders before its closing brace. */
+  byte[] addTo(JsonBytes body) {
+    var own = Documents.write(Map.of("kv", kv, "timers", timers));
+    return new JsonBytes(body.length() + own.length)
+        .raw(body.buffer(), 0, body.length() - 1)
+        .raw(',')
+        .raw(own, 1, own.length - 1)
+        .toArray();
+  }
+
+  Result parse(byte[] answer, int operations) {
+    var transaction = TransactionResult.parse(answer);
+    var state = Documents.read(REQUEST, answer, KeyValues.Answer.class);
+    if (!transaction.committed() && state.kvReason() == null) {
+      return new Result(transaction, new KeyValues.Outcome(List.of(), Optional.empty()), List.of());
+    }
+    var all = Documents.read(REQUEST, answer, Timers.Answer.class).results();
+    return new Result(
+        transaction,
+        state.outcome(operations, kv.size()),
+        all.stream().skip((long) operations + kv.size()).toList());
+  }
+}

@@ -1,0 +1,86 @@
+package dev.queencell.client;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * One step of a stream query on one partition: state, pushes and an ack, all or nothing. Not
+ * thread-safe.
+ */
+public final class StreamCycle {
+  private final Map<String, Object> fields = new LinkedHashMap<>();
+  private final List<Object> state = new ArrayList<>();
+  private final List<Object> pushes = new ArrayList<>();
+
+  public StreamCycle(String queryId, String partitionId) {
+    fields.putAll(
+        Map.of(
+            "query_id",
+            queryId,
+            "partition_id",
+            partitionId,
+            "state_ops",
+            state,
+            "push_items",
+            pushes));
+  }
+
+  /** Stores one JSON value. */
+  public StreamCycle put(String key, byte[] value) {
+    state.add(Map.of("type", "upsert", "key", key, "value", value));
+    return this;
+  }
+
+  public StreamCycle delete(String key) {
+    state.add(Map.of("type", "delete", "key", key));
+    return this;
+  }
+
+  /**
+   * Pushes one JSON value to a sink.
+   *
+   * @param partition null takes {@code Default}
+   */
+  public StreamCycle push(String queue, String partition, byte[] payload) {
+    pushes.add(Documents.with(Map.of("queue", queue, "payload", payload), "partition", partition));
+    return this;
+  }
+
+  /**
+   * Completes the whole leased batch of the partition. The cycle fails when the lease has ended.
+   *
+   * @param group the consumer group that popped; empty means queue mode
+   */
+  public StreamCycle complete(String group, List<PoppedMessage> batch) {
+    return ack(group, batch, true);
+  }
+
+  /** Completes the first messages of the leased batch, and keeps the lease on the rest. */
+  public StreamCycle completeFirst(String group, List<PoppedMessage> first) {
+    return ack(group, first, false);
+  }
+
+  private StreamCycle ack(String group, List<PoppedMessage> messages, boolean release) {
+    var last = messages.getLast();
+    fields.put(
+        "ack",
+        Map.of(
+            "transactionId",
+            last.transactionId(),
+            "leaseId",
+            last.leaseId(),
+            "count",
+            messages.size()));
+    fields.put("release_lease", release);
+    if (!group.isEmpty()) {
+      fields.put("consumer_group", group);
+    }
+    return this;
+  }
+
+  Map<String, Object> fields() {
+    return fields;
+  }
+}

@@ -1,0 +1,87 @@
+package dev.queencell.client;
+
+import java.util.List;
+import java.util.Map;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Queries that keep state for each partition of their source, exactly once by cycle. Thread-safe.
+ */
+public final class Streams {
+  private static final String PATH = "/streams/v1/";
+
+  /** A key of a query's state, with its value as JSON text. */
+  public record Row(String key, byte[] value) {}
+
+  private record State(List<Row> rows) {}
+
+  private final Documents documents;
+
+  Streams(Documents documents) {
+    this.documents = documents;
+  }
+
+  /**
+   * Registers a query, or finds it by its name, and returns its id.
+   *
+   * @param sinkQueue null for none
+   * @param configHash names the query's logic; another one than before is a {@link
+   *     QueenStatusException} with status 409
+   * @param reset accepts another hash, and drops the query's state
+   */
+  public String register(
+      String name, String sourceQueue, String sinkQueue, String configHash, boolean reset) {
+    var request =
+        Documents.with(
+            Map.of(
+                "name",
+                name,
+                "source_queue",
+                sourceQueue,
+                "config_hash",
+                configHash,
+                "reset",
+                reset),
+            "sink_queue",
+            sinkQueue);
+    return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asString("");
+  }
+
+  /** The state of a partition by key; an empty list of keys asks for all. */
+  public List<Row> state(String queryId, String partitionId, List<String> keys) {
+    return rows(Map.of("query_id", queryId, "partition_id", partitionId, "keys", keys));
+  }
+
+  /**
+   * The rows under a prefix whose value has a number {@code windowEnd} of at most {@code endMs}.
+   */
+  public List<Row> ripe(String queryId, String partitionId, String keyPrefix, long endMs) {
+    return rows(
+        Map.of(
+            "query_id",
+            queryId,
+            "partition_id",
+            partitionId,
+            "key_prefix",
+            keyPrefix,
+            "ripe_at_or_before",
+            endMs));
+  }
+
+  private List<Row> rows(Object request) {
+    return documents.post(PATH + "state/get", request, State.class).rows();
+  }
+
+  /** Commits a cycle. A rollback is in the result, not thrown. */
+  public TransactionResult commit(StreamCycle cycle) {
+    return TransactionResult.parse(documents.post(PATH + "cycle", cycle.fields(), byte[].class));
+  }
+
+  /** Deletes a query with its state; false when there was none. */
+  public boolean delete(String name) {
+    return documents
+        .delete(PATH + "queries/" + PopRequest.encode(name), JsonNode.class)
+        .path("deleted")
+        .asBoolean(false);
+  }
+}

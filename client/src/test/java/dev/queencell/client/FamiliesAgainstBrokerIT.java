@@ -1,0 +1,216 @@
+package dev.queencell.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** State, timers, riders, fetch, ephemeral queues and streams against the real broker. */
+@Timeout(180)
+class FamiliesAgainstBrokerIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final List<String> VALUES =
+      List.of("{\"n\": 1.50, \"é\":[\"😀\"]}", "null", "12345678901234567890", "\"a\\n\"", "true");
+  private static final long DAY_MS = 86_400_000;
+
+  private static JavaProcess broker;
+  private static QueenTransport transport;
+
+  private final QueenClient client =
+      transport.client(Caller.withTenant(UUID.randomUUID().toString()));
+
+  @BeforeAll
+  static void start() {
+    broker = ClientAgainstBrokerIT.brokerOn(DATABASE);
+    transport = new QueenTransport(broker.awaitReady());
+  }
+
+  @AfterAll
+  static void stop() {
+    transport.close();
+    broker.close();
+  }
+
+  private static byte[] json(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static String text(byte[] json) {
+    return new String(json, StandardCharsets.UTF_8);
+  }
+
+  private void pushValues() {
+    var batch = new PushBatch();
+    VALUES.forEach(value -> batch.add("in", "p", json(value)));
+    client.push(batch);
+  }
+
+  @Test
+  void keysAreWrittenByVersionReadInPagesAndCounted() {
+    var kv = client.kv();
+    var put = KvOperation.putIfAbsent("n", "a/1", json(VALUES.getFirst())).forever();
+    long version = kv.apply(put).version();
+    assertEquals("exists", kv.apply(put.required()).reason());
+    assertEquals(VALUES.getFirst(), text(kv.apply(KvOperation.get("n", "a/1")).value()));
+    var count = KvOperation.increment("n", "a/2", 2).min(0).max(3).ttlSeconds(3_600);
+    assertEquals(1, kv.apply(List.of(count, put.required())).lost().orElseThrow().index());
+    assertEquals("2", text(kv.apply(count).value()));
+    assertEquals("limit", kv.apply(count).reason());
+    var first = kv.apply(KvOperation.getPrefix("n", "a/", null, 1).keysOnly());
+    assertNull(first.rows().getFirst().value());
+    assertEquals(
+        "a/2",
+        kv.apply(KvOperation.getPrefix("n", "a/", first.nextAfter(), 9)).rows().getFirst().key());
+    assertTrue(kv.apply(KvOperation.check("n", "a/1", version)).applied());
+    assertTrue(kv.apply(KvOperation.delete("n", "a/1").expect(version)).applied());
+    assertEquals(
+        List.of("a/1"), kv.apply(KvOperation.getMany("n", List.of("a/1", "a/2"))).missing());
+    assertEquals(
+        "kv_expiry_not_specified",
+        assertThrows(
+                QueenStatusException.class, () -> kv.apply(KvOperation.put("n", "k", json("1"))))
+            .code());
+  }
+
+  @Test
+  void aTimerIsListedCancelledOrFired() {
+    var timers = client.timers();
+    timers.apply(
+        Stream.of("k/a b", "k/b")
+            .map(key -> TimerOperation.schedule("q", key, DAY_MS, json("1")))
+            .toList());
+    assertEquals(2, timers.count("q", "k/"));
+    assertEquals(
+        "k/b",
+        timers.list("q", timers.list("q", null, 1).nextAfter(), 9).rows().getFirst().timerKey());
+    assertEquals("MQ==", timers.get("q", "k/a b").orElseThrow().payload());
+    assertTrue(timers.cancel("q", "k/a b").ok());
+    assertEquals(Optional.empty(), timers.get("q", "k/a b"));
+    var now = timers.apply(TimerOperation.schedule("q", "k/b", 0, json("2")).partition("p"));
+    assertEquals("rescheduled", now.status());
+    var fired =
+        client.pop(PopRequest.fromPartition("q", "p").waitUpTo(60_000)).messages().getFirst();
+    assertEquals(now.txn() + " 2", fired.transactionId() + " " + text(fired.payload()));
+  }
+
+  @Test
+  void ridersCommitWithAnAckAndALostMarkerUndoesIt() {
+    pushValues();
+    var riders =
+        new Riders()
+            .add(KvOperation.increment("n", "count", 1).forever())
+            .add(KvOperation.putIfAbsent("n", "done", json("true")).forever().required())
+            .add(TimerOperation.schedule("q", "k", DAY_MS, json("1")));
+    var first = client.transaction(ackOfNext(), riders);
+    assertTrue(first.transaction().committed());
+    assertEquals(
+        List.of("1", "true"),
+        first.kv().results().stream().map(result -> text(result.value())).toList());
+    assertEquals("scheduled", first.timers().getFirst().status());
+    var second = client.transaction(ackOfNext(), riders);
+    assertEquals("kv_precondition", second.transaction().reason());
+    assertEquals(1, second.kv().lost().orElseThrow().index());
+    assertEquals(VALUES.size() - 1, client.depth("in", "").pending());
+    var alone =
+        client.transaction(
+            new TransactionBatch(), new Riders().add(TimerOperation.cancel("q", "k")));
+    assertEquals("cancelled", alone.timers().getFirst().status());
+  }
+
+  private TransactionBatch ackOfNext() {
+    return new TransactionBatch()
+        .ack(
+            "",
+            client.pop(PopRequest.fromQueue("in").batch(1)).messages().getFirst(),
+            AckStatus.COMPLETED);
+  }
+
+  @Test
+  void changedPartitionsAreFetchedByteForByte() {
+    var offsets = client.offsets();
+    var before = offsets.changed("in", null, null).safeTime();
+    pushValues();
+    var partition = offsets.changed("in", before, null).partitions().getFirst();
+    var fetched =
+        offsets.fetch(
+            List.of(
+                new OffsetReads.From("in", partition.name(), 0),
+                new OffsetReads.From("in", "p", 99)),
+            1_000);
+    assertEquals(
+        VALUES,
+        fetched.getFirst().records().stream().map(message -> text(message.payload())).toList());
+    assertEquals(partition.lastWriteAt(), fetched.getFirst().records().getLast().ts());
+    assertEquals("OFFSET_OUT_OF_RANGE", fetched.getLast().error());
+  }
+
+  @Test
+  void ephemeralMessagesComeByteForByte() {
+    var queues = client.ephemeral();
+    queues.configure("a/b", Map.of("maxLength", 9));
+    assertEquals(
+        5, queues.push("a/b", null, VALUES.stream().map(FamiliesAgainstBrokerIT::json).toList()));
+    var pop = EphemeralQueues.Pop.fromQueue("a/b").group("g").waitUpTo(60_000);
+    var messages = queues.pop(pop.batch(9));
+    assertEquals(VALUES, messages.stream().map(message -> text(message.payload())).toList());
+    assertEquals("redelivered", queues.ack(pop, messages, AckStatus.RETRY).getFirst().outcome());
+    assertEquals(2, queues.pop(pop.autoAck()).getFirst().attempts());
+    assertEquals(4, queues.depth("a/b", "g"));
+    assertEquals(4, queues.reset("a/b"));
+    assertEquals(9, queues.list().getFirst().options().get("maxLength"));
+    assertTrue(queues.delete("a/b"));
+  }
+
+  @Test
+  void aCycleCommitsStateSinkAndAckOnce() {
+    pushValues();
+    var streams = client.streams();
+    var query = streams.register("sums", "in", "out", "v1", false);
+    var batch =
+        client
+            .pop(PopRequest.fromQueue("in").group("g").subscriptionMode("all").batch(9))
+            .messages();
+    var partition = batch.getFirst().partitionId();
+    var first =
+        new StreamCycle(query, partition)
+            .put("w1", json("{\"windowEnd\":5}"))
+            .put("w2", json("{\"windowEnd\":9}"));
+    assertTrue(streams.commit(first.completeFirst("g", batch.subList(0, 2))).committed());
+    assertEquals(3, client.depth("in", "g").pending());
+    assertEquals(
+        List.of("w1"),
+        streams.ripe(query, partition, "w", 5).stream().map(Streams.Row::key).toList());
+    var rest =
+        new StreamCycle(query, partition)
+            .delete("w1")
+            .push("out", null, json("1"))
+            .complete("g", batch.subList(2, 5));
+    assertTrue(streams.commit(rest).committed());
+    assertFalse(streams.commit(rest).committed());
+    assertEquals(1, client.pop(PopRequest.fromQueue("out").batch(9)).messages().size());
+    assertEquals(
+        "{\"windowEnd\":9}", text(streams.state(query, partition, List.of()).getFirst().value()));
+    assertEquals(
+        409,
+        assertThrows(
+                QueenStatusException.class, () -> streams.register("sums", "in", null, "v2", false))
+            .status());
+    assertTrue(streams.delete("sums"));
+  }
+}
