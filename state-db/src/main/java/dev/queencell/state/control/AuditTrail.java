@@ -26,16 +26,19 @@ public final class AuditTrail {
   /**
    * Reads one page.
    *
-   * @param clusterId null for the rows of all tenants and cells
+   * @param tenantId null for the rows of all tenants and cells
+   * @param clusterId null for the rows of all clusters
    * @param before the id of the last row of the previous page, or null
    */
-  public Page page(UUID clusterId, UUID before, int rows) {
+  public Page page(UUID tenantId, UUID clusterId, UUID before, int rows) {
     var found =
         ledger.read(
             tx ->
                 tx.list(
                     "ledger/trail",
                     ObjectNode.class,
+                    tenantId,
+                    tenantId,
                     clusterId,
                     clusterId,
                     before,

@@ -49,13 +49,20 @@ final class Answers {
     return operator == null ? call.call() : Ledger.asOperator(operator, call);
   }
 
-  /** The page of the audit trail that {@code rows} and {@code before} ask for. */
+  /**
+   * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} ask for.
+   */
   static AuditTrail.Page auditPage(Context ctx, AuditTrail trail, UUID clusterId) {
-    var before = ctx.queryParam("before");
     return trail.page(
+        uuidOrNull(ctx, "tenant_id"),
         clusterId,
-        before == null ? null : Fields.checkUuid("before", before),
+        uuidOrNull(ctx, "before"),
         number(ctx, "rows", AuditTrail.ROWS_DEFAULT, 1, AuditTrail.ROWS_MAX));
+  }
+
+  private static UUID uuidOrNull(Context ctx, String name) {
+    var text = ctx.queryParam(name);
+    return text == null ? null : Fields.checkUuid(name, text);
   }
 
   /** An object of one field. */

@@ -52,6 +52,7 @@ final class TenantRoutes {
     routes.put("/api/cp/tenants/{slug}/status", json(this::setStatus));
     routes.get("/api/cp/tenants/{slug}/usage", json(this::usage));
     routes.get("/api/cp/tenants/{slug}/audit", json(this::audit));
+    routes.get("/api/cp/tenants/{slug}/purge", json(ctx -> deletion.progress(slug(ctx))));
     routes.post("/api/cp/tenants/{slug}/purge", json(ctx -> deletion.purge(slug(ctx))));
     routes.delete("/api/cp/tenants/{slug}", json(this::deleteTenant));
     routes.post("/api/cp/users", json(this::createUser));

@@ -25,7 +25,7 @@ public final class Deletion {
       @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) UUID id,
       String slug,
       UUID brokerTenantUuid,
-      @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) boolean started,
+      boolean started,
       boolean done,
       long queuesDeleted,
       long partitionsDeleted,
@@ -66,6 +66,16 @@ public final class Deletion {
           tx.change("purges/begin", tenant.tenantId());
           mutation.audit(tenant.tenantId(), null, "tenant_purge_begun", slug, meta(before));
           return Purge.of(true, deletable(tx, tenant));
+        });
+  }
+
+  /** Says how far the purge is, with the refusals of {@link #purge}, and begins none. */
+  public Purge progress(String slug) {
+    return ledger.read(
+        tx -> {
+          var tenant = tx.one("tenants/by_slug", Tenant.class, slug);
+          return Purge.of(
+              tenant.isPresent(), tenant.isPresent() ? deletable(tx, tenant.get()) : List.of());
         });
   }
 

@@ -30,8 +30,8 @@ ORDER BY operations.at DESC, id
 LIMIT ?;
 
 -- name: trail
--- Walks operations_cluster, or operations_at, downwards. A change at the console has two rows; the one
--- without the person is left out.
+-- Walks operations_cluster, operations_tenant or operations_at downwards. A change at the console has
+-- two rows; the one without the person is left out.
 SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
        o.actor, o.action, o.target, o.meta,
        CASE WHEN o.actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = o.actor_id::uuid) END
@@ -42,7 +42,8 @@ SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:
        ) END AS target_name,
        (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
 FROM queen_proxy.operations o
-WHERE (?::uuid IS NULL OR o.cluster_id = ?::uuid)
+WHERE (?::uuid IS NULL OR o.tenant_id = ?::uuid)
+  AND (?::uuid IS NULL OR o.cluster_id = ?::uuid)
   AND (?::uuid IS NULL OR (o.at, o.id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?::uuid))
   AND NOT EXISTS (
     SELECT 1 FROM queen_proxy.operations twin
