@@ -263,7 +263,7 @@ register_cell() {
 make_operator() {
   local file password
   file=$(secret_file operator-password)
-  password=$(secret_text "$file" | sed 's/["\\]/\\&/g')
+  password=$(secret_text "$file") password=${password//\\/\\\\} password=${password//\"/\\\"}
   http PUT "$QUEENCELL_PORT_STATE" /api/cp/operators/first "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" \
     "{\"email\":\"$OPERATOR_EMAIL\",\"password\":\"$password\",\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
   if [[ $HTTP_STATUS == 200 ]]; then

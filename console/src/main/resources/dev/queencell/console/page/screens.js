@@ -2,6 +2,9 @@
 // `shown(session, features)` says for whom it exists. A screen `under` another has no entry of its
 // own in the menu. The screens of the section "Cell" need no cluster.
 const having = (feature) => (session, features) => session.atBroker || features[feature];
+const atProxy = (session) => !session.atBroker;
+const admin = (session) => atProxy(session) && session.may("admin");
+const operator = (session) => atProxy(session) && session.operator;
 
 export const SCREENS = [
   { path: "overview", title: "Overview" },
@@ -17,4 +20,11 @@ export const SCREENS = [
   { path: "timers", title: "Timers", section: "State", shown: having("timers") },
   { path: "ephemeral", title: "Ephemeral queues", section: "State", shown: having("ephemeral") },
   { path: "streams", title: "Streams", section: "State", shown: having("streams") },
+  { path: "usage", title: "Usage", section: "Account", shown: atProxy },
+  { path: "keys", title: "Keys", section: "Account", shown: admin },
+  { path: "members", title: "Members", section: "Account", shown: admin },
+  { path: "cell", title: "Cell", section: "Cell", shown: (session) => session.operator },
+  { path: "tenants", title: "Tenants", section: "Cell", shown: operator },
+  { path: "tenant", under: "tenants", section: "Cell", shown: operator },
+  { path: "points", title: "Measured points", section: "Cell", shown: operator },
 ];

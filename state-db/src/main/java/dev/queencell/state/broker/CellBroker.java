@@ -23,7 +23,11 @@ public final class CellBroker {
   /** Paths below {@code /api/v1} that tell a switch and set it. */
   public static final List<String> SWITCHES =
       List.of(
-          "system/maintenance", "system/maintenance/pop", "system/kv-timers", "system/ephemeral");
+          "system/maintenance",
+          "system/maintenance/pop",
+          "system/kv-timers",
+          "system/ephemeral",
+          "system/fetch");
 
   private static final int ANSWER_BYTES_MAX = 2 * 1024 * 1024;
 

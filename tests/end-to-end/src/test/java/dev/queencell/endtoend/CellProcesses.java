@@ -92,6 +92,7 @@ final class CellProcesses implements AutoCloseable {
                 .env("PXDB_DB", "postgres")
                 .env("QUEENCELL_ADMIN_TOKEN", ADMIN_TOKEN)
                 .env("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN)
+                .env("QUEENCELL_PROXY_ADMIN_PORT", Integer.toString(proxyAdminPort))
                 .env(stateSettings)
                 .start());
     state.awaitReady();

@@ -49,6 +49,12 @@ final class ConsoleCell implements AutoCloseable {
             Map.of(
                 "QUEEN_PROXY_OPERATOR_ENABLED",
                 "true",
+                "QUEENCELL_STATE_CELL",
+                "bench",
+                "QUEENCELL_STATE_SAMPLE_MS",
+                "1000",
+                "QUEENCELL_STATE_POINTS_DIR",
+                folder.resolve("points").toString(),
                 "QUEEN_PROXY_JWT_SECRET",
                 "session-secret-of-a-test-that-nobody-else-uses"));
     control("PUT", "/operators/first", Map.of("email", OPERATOR, "password", PASSWORD));

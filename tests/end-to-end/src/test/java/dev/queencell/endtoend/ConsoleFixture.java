@@ -127,6 +127,17 @@ abstract class ConsoleFixture {
     return front().locator("tbody tr", new Locator.LocatorOptions().setHasText(text));
   }
 
+  /** Presses a button in the row that has a text. */
+  void pressIn(String rowText, String name) {
+    row(rowText).locator("button").and(button(name)).first().click();
+  }
+
+  /** Presses a dialog's button, and waits until the dialog has done its work. */
+  void confirm(String name) {
+    press(name);
+    assertThat(page.locator("dialog[open] form")).hasCount(0);
+  }
+
   void sees(String text) {
     assertThat(front()).containsText(text);
   }

@@ -78,11 +78,12 @@ export async function signOut() {
 const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
 /** The shell command of a call to this address: a GET, or a POST of `body`, which is JSON text. */
-export function curl(path, body) {
+export function curl(path, body, cluster = session.cluster) {
   const lines = [`curl -sS ${quoted(location.origin + path)}`];
   if (!session.atBroker) {
     const namesNoCluster = /^(localhost|[\d.]+|\[.*\])$/.test(location.hostname);
-    if (namesNoCluster) lines.push(`-H ${quoted(`Host: ${session.cluster}.localhost`)}`);
+    if (namesNoCluster || cluster !== session.cluster)
+      lines.push(`-H ${quoted(`Host: ${cluster}.localhost`)}`);
     lines.push('-H "Authorization: Bearer $KEY"');
   } else if (identity.Authorization) {
     lines.push('-H "Authorization: Bearer $TOKEN"');

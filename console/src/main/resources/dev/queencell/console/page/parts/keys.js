@@ -1,0 +1,116 @@
+// The keys of one cluster. `calls` are { cluster, list, make, rotate, revoke }: an admin's go to
+// /api/console, an operator's to /api/cp.
+import {
+  Badge,
+  Code,
+  Dialog,
+  Empty,
+  Field,
+  Loaded,
+  Opens,
+  Strip,
+  Table,
+  When,
+  curl,
+  dateTime,
+  html,
+  openDialog,
+  useLoad,
+} from "../kit.js";
+
+const SCOPES = {
+  produce: "Push, and transactions.",
+  consume: "Pop, acknowledge, and extend leases.",
+  read: "Lists, messages and statistics.",
+  admin: "Change and delete queues, groups and dead letters.",
+};
+const OVERLAPS = [
+  ["0", "Now"],
+  ["3600", "In an hour"],
+  ["86400", "In a day"],
+  ["604800", "In a week"],
+];
+
+function firstCall(cluster, scopes) {
+  if (scopes.includes("produce")) {
+    return curl("/api/v1/push", '{"items":[{"queue":"hello","payload":{"n":1}}]}', cluster);
+  }
+  const path = scopes.includes("consume") ? "pop/queue/hello" : "resources/queues";
+  return curl(`/api/v1/${path}`, null, cluster);
+}
+
+export const showKey = (key, cluster, scopes = Object.keys(SCOPES)) =>
+  openDialog(html`
+    <${Dialog} title="The new key of ${cluster}">
+      <${Strip} tone="warn" title="Copy the key now">It is shown this once. The cell keeps only its hash.<//>
+      <${Code} text=${key} />
+      <p>A first call, with the key in <code>KEY</code>:</p>
+      <${Code} text=${firstCall(cluster, scopes)} />
+    <//>`);
+
+export function MakeKey({ calls }) {
+  async function make({ name, ...ticked }) {
+    const scopes = Object.keys(ticked);
+    if (scopes.length === 0) throw new Error("Tick at least one scope.");
+    showKey(await calls.make({ name, scopes }), calls.cluster, scopes);
+  }
+  return html`
+    <${Dialog} title="New key" action="Make key" onSubmit=${make}>
+      <${Field} label="Name" name="name" required maxlength="200" hint="The program that will use the key." />
+      ${Object.entries(SCOPES).map(
+        ([scope, hint]) => html`
+        <${Field} type="checkbox" label=${scope} name=${scope} hint=${hint} value=${scope !== "admin"} />`,
+      )}
+    <//>`;
+}
+
+function Rotate({ calls, row }) {
+  async function rotate({ overlap }) {
+    const key = await calls.rotate(row.id, { overlap_seconds: Number(overlap) });
+    if (!key) return "The key was rotated before. Rotate its successor for a new one.";
+    showKey(key, calls.cluster, row.scopes);
+  }
+  return html`
+    <${Dialog} title="Rotate ${row.name}" action="Rotate key" onSubmit=${rotate}>
+      <p>A new key gets the same name and scopes. Both keys work until the old one ends.</p>
+      <${Field} label="The old key ends" name="overlap" options=${OVERLAPS} value="86400" />
+    <//>`;
+}
+
+const Revoke = ({ calls, row }) => html`
+  <${Dialog} title="Revoke ${row.name}" action="Revoke key" danger
+    onSubmit=${() => calls.revoke(row.id).then(() => `The key ${row.name} is revoked.`)}>
+    <p>Every program with this key is refused within two seconds. A revoked key stays revoked.</p>
+  <//>`;
+
+function State({ row }) {
+  if (row.revoked_at) return html`<${Badge}>ended ${dateTime(row.revoked_at)}<//>`;
+  if (row.expires_at) return html`<${Badge} tone="warn">ends ${dateTime(row.expires_at)}<//>`;
+  return html`<${Badge} tone="good">active<//>`;
+}
+
+export function KeyList({ calls }) {
+  const load = useLoad(calls.list, [calls.cluster]);
+  const buttons = (row) =>
+    !row.revoked_at &&
+    html`
+    ${!row.replaced_by && html`<${Opens} dialog=${Rotate} of=${{ calls, row }}>Rotate<//>`}
+    <${Opens} dialog=${Revoke} of=${{ calls, row }}>Revoke<//>`;
+  const columns = [
+    { title: "Name", cell: (row) => html`<b title=${row.id}>${row.name}</b>` },
+    { title: "Scopes", cell: (row) => row.scopes.join(", ") },
+    { title: "Made", cell: (row) => html`<${When} at=${row.created_at} />` },
+    {
+      title: "Last used",
+      cell: (row) => (row.last_used_at ? html`<${When} at=${row.last_used_at} />` : "never"),
+    },
+    { title: "State", cell: (row) => html`<${State} row=${row} />` },
+    { title: "Actions", kind: "buttons", cell: buttons },
+  ];
+  const liveFirst = (keys) => keys.toReversed().sort((a, b) => !b.revoked_at - !a.revoked_at);
+  const empty = html`<${Empty} title="No keys yet">A program needs a key to call the proxy. “New key” makes one.<//>`;
+  return html`
+    <${Loaded} from=${load}>${({ keys }) => html`
+      <${Table} label="Keys" columns=${columns} rows=${liveFirst(keys)} empty=${empty} />`}
+    <//>`;
+}

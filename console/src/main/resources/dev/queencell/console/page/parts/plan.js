@@ -1,0 +1,79 @@
+// The limits of a plan, and a month's usage.
+import { Empty, Field, Filters, Table, bytes, count, duration, html, sum } from "../kit.js";
+
+/** Title, format, and the unit in which one types the limit. */
+export const LIMITS = {
+  monthly_msgs_quota: ["Messages a month", count],
+  max_retained_bytes: ["Stored data", bytes, "bytes"],
+  max_queues: ["Queues", count],
+  max_partitions_per_queue: ["Partitions of a queue", count],
+  max_req_per_sec: ["Requests a second", count],
+  max_msgs_per_sec: ["Messages a second", count],
+  req_burst: ["Requests in a burst", count],
+  msgs_burst: ["Messages in a burst", count],
+  max_parked_pops: ["Waiting consumers", count],
+  max_payload_bytes: ["Size of a payload", bytes, "bytes"],
+  max_batch_items: ["Messages in a push", count],
+  max_retention_seconds: ["Retention", duration, "seconds"],
+};
+
+export const FEATURES = {
+  kv: "Key-values",
+  timers: "Timers",
+  ephemeral: "Ephemeral queues",
+  streams: "Streams",
+  traces: "Traces",
+};
+
+/** The terms of a plan are its limits and its features. */
+export const TERMS = Object.keys({ ...LIMITS, ...FEATURES });
+export const termTitle = (name) => FEATURES[name] ?? LIMITS[name][0];
+export const planText = (plan, name) => termText(name, plan[name] ?? plan.features[name]);
+
+export function termText(name, value) {
+  if (FEATURES[name]) return value ? "on" : "off";
+  return value == null ? "unlimited" : LIMITS[name][1](value);
+}
+
+export const thisMonth = () => new Date().toISOString().slice(0, 7);
+
+export const MonthFilter = ({ month }) => html`
+  <${Filters}><${Field} label="Month (UTC)" name="month" type="month" value=${month} /><//>`;
+
+const KINDS = {
+  push: "Pushes",
+  txn: "Transactions",
+  delivery: "Deliveries",
+  configure: "Changes of queues",
+  read: "Reads and acknowledgements",
+};
+const COUNTS = [
+  ["msgs", "Messages", count],
+  ["reqs", "Requests", count],
+  ["bytes_in", "Data in", bytes],
+  ["bytes_out", "Data out", bytes],
+];
+const countColumns = COUNTS.map(([name, title, format]) => ({
+  title,
+  kind: "number",
+  cell: (row) => format(row[name]),
+}));
+
+/** The numbers of an invoice, by kind and by day. */
+export function MonthUsage({ usage: { classes, days } }) {
+  if (classes.length === 0) {
+    return html`<${Empty} title="No usage in this month">Calls through the proxy appear here within half a minute.<//>`;
+  }
+  const total = Object.fromEntries(
+    COUNTS.map(([name]) => [name, sum(classes, (row) => row[name])]),
+  );
+  const kind = ({ op_class }) => (op_class ? (KINDS[op_class] ?? op_class) : html`<b>Total</b>`);
+  return html`
+    <${Table} label="Usage by kind" rows=${[...classes, total]} id=${(row) => row.op_class}
+      columns=${[{ title: "Kind", kind: "wide", cell: kind }, ...countColumns]} />
+    <details>
+      <summary>By day</summary>
+      <${Table} label="Usage by day" rows=${days} id=${(row) => row.day}
+        columns=${[{ title: "Day", kind: "wide", cell: (row) => row.day }, ...countColumns]} />
+    </details>`;
+}

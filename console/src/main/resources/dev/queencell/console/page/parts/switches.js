@@ -1,0 +1,109 @@
+// The pauses of the whole cell. `base` is the path under which the broker's /api/v1 is reached.
+import { Badge, Dialog, Opens, Table, get, html, post } from "../kit.js";
+
+/** A switch whose `enabled` means "paused". */
+const pause = (path, flag) => ({
+  path,
+  isPaused: (state) => state[flag],
+  body: (paused) => ({ enabled: paused }),
+});
+
+/** A switch whose `field` means "running". */
+const feature = (path, flag, field) => ({
+  path,
+  isPaused: (state) => !state[flag],
+  body: (paused) => ({ [field]: !paused }),
+});
+
+const SWITCHES = [
+  {
+    id: "Pushes",
+    effect: "Pushes wait in the spool on disk, and are stored after the pause.",
+    ...pause("maintenance", "maintenanceMode"),
+  },
+  {
+    id: "Pops",
+    effect: "Consumers get no messages, and the backlog grows.",
+    ...pause("maintenance/pop", "popMaintenanceMode"),
+  },
+  {
+    id: "Key-values",
+    effect: "Calls of key-value state are refused with 503.",
+    ...feature("kv-timers", "kvEnabled", "kv"),
+  },
+  {
+    id: "New timers",
+    effect: "New timers are refused with 503. The others still fire.",
+    ...feature("kv-timers", "timersScheduleEnabled", "timersSchedule"),
+  },
+  {
+    id: "Firing of timers",
+    effect: "Timers that are due wait, and fire after the pause.",
+    ...feature("kv-timers", "timersFireEnabled", "timersFire"),
+  },
+  {
+    id: "Ephemeral queues",
+    effect: "Calls of ephemeral queues are refused with 503.",
+    ...feature("ephemeral", "ephemeralEnabled", "enabled"),
+  },
+  {
+    id: "Streams",
+    effect: "Calls of streams are refused with 503.",
+    ...feature("kv-timers", "streamsEnabled", "streams"),
+  },
+  {
+    id: "Reads by offset",
+    effect: "Fetches are refused with 503.",
+    ...feature("fetch", "fetchEnabled", "enabled"),
+  },
+];
+
+/** The switches with their states, and the spool. A broker of an older build has fewer switches. */
+export async function loadSwitches(base) {
+  const states = {};
+  const read = (path) =>
+    get(`${base}/system/${path}`).then(
+      (state) => (states[path] = state),
+      (error) => error.status === 404 || Promise.reject(error),
+    );
+  await Promise.all([...new Set(SWITCHES.map(({ path }) => path))].map(read));
+  const rows = SWITCHES.filter(({ path }) => states[path]);
+  return {
+    rows: rows.map((row) => ({ ...row, paused: row.isPaused(states[row.path]) })),
+    spool: states.maintenance?.bufferStats,
+  };
+}
+
+const verb = (row) => (row.paused ? "Resume" : "Pause");
+
+function Flip({ base, row }) {
+  async function flip() {
+    await post(`${base}/system/${row.path}`, row.body(!row.paused));
+    return `${row.id}: ${row.paused ? "running" : "paused"}.`;
+  }
+  return html`
+    <${Dialog} title="${verb(row)} ${row.id.toLowerCase()}" action="${verb(row)} for all tenants" danger=${!row.paused} onSubmit=${flip}>
+      <p>${row.paused ? "The pause ends for the whole cell." : `${row.effect} The pause lasts until somebody ends it, also over a restart.`}</p>
+    <//>`;
+}
+
+export const FlipButton = ({ base, row }) => html`
+  <${Opens} dialog=${Flip} of=${{ base, row }} aria-label="${verb(row)} ${row.id.toLowerCase()}">${verb(row)}<//>`;
+
+export function Switches({ base, rows }) {
+  const columns = [
+    { title: "Switch", cell: (row) => html`<b>${row.id}</b>` },
+    {
+      title: "State",
+      cell: ({ paused }) =>
+        html`<${Badge} tone=${paused ? "bad" : "good"}>${paused ? "paused" : "running"}<//>`,
+    },
+    { title: "While paused", cell: (row) => row.effect },
+    {
+      title: "Actions",
+      kind: "buttons",
+      cell: (row) => html`<${FlipButton} base=${base} row=${row} />`,
+    },
+  ];
+  return html`<${Table} label="Switches" columns=${columns} rows=${rows} />`;
+}

@@ -1,0 +1,149 @@
+// An operator's changes of tenants and clusters.
+import {
+  Badge,
+  Dialog,
+  Field,
+  del,
+  get,
+  go,
+  html,
+  link,
+  post,
+  put,
+  route,
+  session,
+} from "../kit.js";
+import { showKey } from "./keys.js";
+import { FEATURES, LIMITS, planText, termTitle } from "./plan.js";
+
+/** Tone, name and effect. */
+const STATUSES = {
+  active: ["good", "active", "everything works"],
+  grace: ["warn", "grace", "pushes are refused, consumers work"],
+  push_blocked: ["warn", "pushes blocked", "consumers work"],
+  suspended: ["bad", "suspended", "every call is refused"],
+  deleting: ["bad", "being deleted"],
+};
+
+export const Status = ({ of }) => html`<${Badge} tone=${STATUSES[of][0]}>${STATUSES[of][1]}<//>`;
+
+/** The menu's list of clusters follows a creation or a deletion. */
+async function rereadClusters() {
+  session.clusters = (await get("/auth/me").catch(() => session)).clusters;
+}
+
+/** Makes a tenant with its first cluster, or a further cluster of `tenant`. */
+export function Create({ plans, cells, tenant }) {
+  async function create(values) {
+    const body = {
+      tenant_slug: tenant,
+      ...Object.fromEntries(Object.entries(values).filter(([, value]) => value)),
+    };
+    // The call would add the person to a tenant or cluster that has the slug already.
+    const taken = tenant
+      ? route`clusters/${body.cluster_slug}`
+      : route`tenants/${body.tenant_slug}`;
+    const known = await get(`/api/cp/${taken}`).catch((error) =>
+      error.status === 404 ? null : Promise.reject(error),
+    );
+    if (known) throw new Error(`The slug ${known.slug} is taken.`);
+    const made = await post("/api/cp/bootstrap", body);
+    await rereadClusters();
+    if (made.api_key) showKey(made.api_key, body.cluster_slug ?? body.tenant_slug);
+  }
+  const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
+  return html`
+    <${Dialog} title=${tenant ? `New cluster of ${tenant}` : "New tenant"} action="Create" onSubmit=${create}>
+      ${
+        !tenant &&
+        html`
+        <${Field} label="Slug" name="tenant_slug" required ...${slug} hint="Small letters, digits and dashes." />
+        <${Field} label="Name" name="tenant_name" placeholder="the slug" />`
+      }
+      <${Field} label="Cluster" name="cluster_slug" required=${Boolean(tenant)} ...${slug}
+        placeholder=${tenant ? null : "the slug"} hint="The first label of the cluster's host name." />
+      <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value="free" />
+      ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with most room"], ...cells.map((cell) => cell.slug)]} />`}
+      <${Field} label="Admin's email" name="admin_email" type="email" placeholder="no account" />
+      <${Field} label="Admin's password" name="password" type="password" minlength="8" autocomplete="new-password" />
+    <//>`;
+}
+
+/** `of` is a tenant or a cluster, at `path`; `blocked` is its status that stops only pushes. */
+export function SetStatus({ path, of, blocked }) {
+  const options = ["active", blocked, "suspended"].map((status) => [
+    status,
+    STATUSES[status].slice(1).join(": "),
+  ]);
+  return html`
+    <${Dialog} title="Status of ${of.slug}" action="Save" onSubmit=${(body) => put(`${path}/status`, body)}>
+      <${Field} label="Status" name="status" options=${options} value=${of.status}
+        hint="The stricter one of the tenant's and the cluster's status applies, within two seconds." />
+    <//>`;
+}
+
+export const SetPlan = ({ cluster, plans }) => html`
+  <${Dialog} title="Plan of ${cluster.slug}" action="Save" onSubmit=${(body) => put(`/api/cp/clusters/${cluster.id}/plan`, body)}>
+    <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${cluster.plan_code} hint="The plan applies at once. Overrides stay." />
+  <//>`;
+
+/** The values of an override that are no numbers; an empty field removes the override. */
+const WORDS = { "": undefined, unlimited: null, on: true, off: false };
+
+export function Override({ cluster, plan, name }) {
+  const title = termTitle(name);
+  const unit = LIMITS[name]?.[2];
+  async function save({ value }) {
+    // The call replaces all overrides, and somebody else may have changed another one.
+    const { overrides } = await get(`/api/cp/clusters/${cluster.slug}`);
+    overrides[name] = value in WORDS ? WORDS[value] : Number(value);
+    await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
+  }
+  const now = cluster.overrides[name];
+  const value = Object.keys(WORDS).find((word) => WORDS[word] === now) ?? now;
+  const field = FEATURES[name]
+    ? { options: [["", `as the plan: ${planText(plan, name)}`], "on", "off"] }
+    : {
+        pattern: "[0-9]{1,15}|unlimited",
+        hint: `A whole number or “unlimited”. Empty is the plan's limit: ${planText(plan, name)}.`,
+      };
+  return html`
+    <${Dialog} title="Override for ${cluster.slug}" action="Save" onSubmit=${save}>
+      <${Field} label=${unit ? `${title} in ${unit}` : title} name="value" value=${value} ...${field} />
+    <//>`;
+}
+
+const Confirm = ({ slug }) =>
+  html`<${Field} label="Type ${slug} to confirm" required pattern=${slug} />`;
+
+export function Purge({ path, slug }) {
+  async function purge() {
+    await put(`${path}/status`, { status: "deleting" });
+    await post(`${path}/purge`);
+  }
+  return html`
+    <${Dialog} title="Delete ${slug}" action="Purge all messages" danger onSubmit=${purge}>
+      <p>The tenant is shut out, and all its queues and messages are deleted. There is no way back.</p>
+      <p>After the purge, a second step removes its accounts, clusters and keys.</p>
+      <${Confirm} slug=${slug} />
+    <//>`;
+}
+
+export function Forget({ path, slug, force }) {
+  async function forget() {
+    const { clusters } = await del(path, { force });
+    await rereadClusters();
+    go(link("tenants", clusters.includes(session.cluster) ? { cluster: null } : {}));
+    return `The tenant ${slug} is deleted.`;
+  }
+  return html`
+    <${Dialog} title="Remove ${slug}" action="Remove for good" danger onSubmit=${forget}>
+      <p>Accounts, clusters and keys are removed. Usage and the log of actions stay.</p>
+      ${
+        force &&
+        html`
+        <p>The purge is not done, so messages stay at the broker. Do this only for a cell that is gone.</p>
+        <${Confirm} slug=${slug} />`
+      }
+    <//>`;
+}

@@ -1,0 +1,195 @@
+// The whole cell: its last hour as pictures, its switches, its database and spool.
+import {
+  Chart,
+  Empty,
+  Facts,
+  Loaded,
+  MINUTE_MS,
+  Refresh,
+  Screen,
+  Section,
+  Strip,
+  Tabs,
+  Tile,
+  Tiles,
+  UNKNOWN,
+  bytes,
+  count,
+  duration,
+  get,
+  here,
+  html,
+  percent,
+  route,
+  session,
+  some,
+  sum,
+  useLoad,
+  usePoll,
+  useRef,
+} from "../kit.js";
+import { FlipButton, Switches, loadSwitches } from "../parts/switches.js";
+
+const HOUR_MS = 60 * MINUTE_MS;
+
+/** From here on a measured point counts as limited by the cap. */
+const CPU_FULL = 0.9;
+const THROTTLED = 0.2;
+
+const cpus = (n) => n?.toFixed(2) ?? UNKNOWN;
+const millis = (ms) => (ms == null ? UNKNOWN : duration(ms / 1000));
+
+/** The first of a picture's `lines` gives its figure. */
+function pictures(now) {
+  const ofCap = (cap, text) =>
+    now.memory_bytes == null ? "unknown without a control group" : cap ? `of ${text}` : "no cap";
+  return [
+    {
+      label: "CPU",
+      lines: { cpus: "cell", broker_cpus: "broker" },
+      format: cpus,
+      limit: now.cap_cpus,
+      note: ofCap(now.cap_cpus, some(now.cap_cpus, "CPU")),
+      warns: now.cap_cpus && now.cpus >= CPU_FULL * now.cap_cpus,
+    },
+    {
+      label: "Throttling",
+      lines: { throttled_share: "periods that hit the cap" },
+      format: percent,
+      note: ofCap(now.cap_cpus, "the cap's periods"),
+      warns: now.throttled_share >= THROTTLED,
+    },
+    {
+      label: "Memory",
+      lines: { memory_bytes: "cell with page cache", broker_memory_bytes: "broker" },
+      format: bytes,
+      limit: now.cap_memory_bytes,
+      note: ofCap(now.cap_memory_bytes, bytes(now.cap_memory_bytes)),
+    },
+    {
+      label: "Messages",
+      lines: { pushed_per_sec: "in", delivered_per_sec: "out" },
+      note: `in, ${count(now.delivered_per_sec)} out a second`,
+    },
+    {
+      label: "Backlog",
+      lines: { backlog: "unread, counted once a minute" },
+      note: "in all queues",
+    },
+    {
+      label: "Push latency",
+      lines: { push_mean_ms: "mean", push_max_ms: "slowest lately" },
+      format: millis,
+      note: now.push_mean_ms == null ? "no push through the proxy now" : "at the proxy",
+    },
+    { label: "Commits", lines: { commits_per_sec: "commits a second" }, note: "a second" },
+    {
+      label: "Commit time",
+      lines: { commit_ms: "mean" },
+      format: millis,
+      note: now.commit_ms == null ? "no commit now" : "in PostgreSQL",
+    },
+    {
+      label: "Requests per commit",
+      lines: { requests_per_commit: "pushes, pops and acknowledgements" },
+      note: now.commit_ms == null && "no commit now",
+    },
+  ];
+}
+
+function LastHour({ samples }) {
+  const now = samples.at(-1);
+  if (!now)
+    return html`<${Empty} title="The cell has just started">The first sample comes in a few seconds.<//>`;
+  const times = samples.map((sample) => sample.at_ms);
+  const line = ([key, name]) => ({ name, values: samples.map((sample) => sample[key]) });
+  const tile = ({ label, lines, format = count, limit, note, warns }) => html`
+    <${Tile} label=${label} value=${format(now[Object.keys(lines)[0]])} note=${warns ? `${note}: high` : note} tone=${warns ? "warn" : ""}>
+      <${Chart} times=${times} lines=${Object.entries(lines).map(line)} format=${format} limit=${limit} />
+    <//>`;
+  return html`<${Tiles}>${pictures(now).map(tile)}<//>`;
+}
+
+/** A poll asks only for the samples that are new. */
+function useHistory() {
+  const kept = useRef([]);
+  return usePoll(async () => {
+    const known = kept.current;
+    const { cell, samples } = await get("/api/cp/history", { after_ms: known.at(-1)?.at_ms });
+    const all = [...known, ...samples];
+    kept.current = all.filter((sample) => sample.at_ms > all.at(-1).at_ms - HOUR_MS);
+    return { cell, samples: kept.current };
+  });
+}
+
+const storage = ({ database, tables }, spool) => ({
+  Database: `${bytes(database.sizeBytes)} in PostgreSQL ${database.version}`,
+  Rows: `${count(sum(tables, (table) => table.rowsLive))} live, ${count(sum(tables, (table) => table.rowsDead))} dead`,
+  Sessions: `${database.sessions} of ${database.sessionsMax}`,
+  Spool:
+    spool && `${some(spool.pendingCount, "message")} waiting, ${count(spool.failedCount)} failed`,
+});
+
+function Broker({ base, facts, children }) {
+  const switches = useLoad(() => loadSwitches(base), [base], MINUTE_MS / 2);
+  const postgres = useLoad(() => get(`${base}/analytics/postgres-stats`), [base]);
+  const { rows = [], spool } = switches.data ?? {};
+  const strip = (row) => html`
+    <${Strip} tone="bad" title="${row.id}: paused for all tenants" actions=${html`<${FlipButton} base=${base} row=${row} />`}>${row.effect}<//>`;
+  return html`
+    ${rows.filter((row) => row.paused).map(strip)}
+    ${
+      spool?.dbHealthy === false &&
+      html`
+      <${Strip} tone="bad" title="PostgreSQL is away">The spool holds ${some(spool.pendingCount, "message")}.<//>`
+    }
+    ${children}
+    <${Section} title="Pauses">
+      <${Loaded} from=${switches}>${() => html`<${Switches} base=${base} rows=${rows} />`}<//>
+    <//>
+    <${Section} title="Broker and database">
+      <${Loaded} from=${postgres}>${(stats) => html`
+        <div class="card"><${Facts} of=${{ ...facts, ...storage(stats, spool) }} /></div>`}
+      <//>
+    <//>`;
+}
+
+function AtProxy({ cells, query }) {
+  const history = useHistory();
+  function show({ cell: sampled, samples }) {
+    const cell = cells.find(({ slug }) => slug === (query.cell ?? sampled)) ?? cells[0];
+    if (!cell) return html`<${Empty} title="No cell is registered" command="./vm-cell.sh up" />`;
+    const isSampled = cell.slug === sampled;
+    const role = isSampled ? samples.at(-1)?.broker_role : undefined;
+    const tabs = cells.map(({ slug }) => ({
+      title: slug,
+      href: here({ cell: slug }),
+      current: slug === cell.slug,
+    }));
+    const facts = {
+      Cell: cell.slug,
+      Brokers: [cell.base_url, ...cell.standby_urls].join(", "),
+      Clusters: cell.capacity == null ? cell.clusters : `${cell.clusters} of ${cell.capacity}`,
+      Role: role,
+    };
+    return html`
+      ${cells.length > 1 && html`<${Tabs} label="Cells" tabs=${tabs} />`}
+      ${role === null && html`<${Strip} tone="bad" title="The broker does not answer"><code>vm-cell.sh status</code> tells why.<//>`}
+      <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts}>
+        ${isSampled ? html`<${LastHour} samples=${samples} />` : html`<${Strip}>The console on this cell's own machine shows its last hour.<//>`}
+      <//>`;
+  }
+  return html`<${Loaded} from=${history}>${show}<//>`;
+}
+
+export default function Cell({ query }) {
+  const load = useLoad(() => (session.atBroker ? {} : get("/api/cp/cells")));
+  return html`
+    <${Screen} title="Cell" about="Whole cell, all tenants." actions=${html`<${Refresh} />`}>
+      ${
+        session.atBroker
+          ? html`<${Broker} base="/api/v1"><${Strip}>The console at the proxy also shows the cell's last hour.<//><//>`
+          : html`<${Loaded} from=${load}>${({ cells }) => html`<${AtProxy} cells=${cells} query=${query} />`}<//>`
+      }
+    <//>`;
+}

@@ -1,0 +1,20 @@
+// The cluster's API keys, for its admins.
+import { Opens, Screen, del, get, html, post, session } from "../kit.js";
+import { KeyList, MakeKey } from "../parts/keys.js";
+
+const KEYS = "/api/console/keys";
+
+export default function Keys() {
+  const calls = {
+    cluster: session.cluster,
+    list: () => get(KEYS),
+    make: async (body) => (await post(KEYS, body)).key,
+    rotate: async (id, body) => (await post(`${KEYS}/${id}/rotate`, body)).key,
+    revoke: (id) => del(`${KEYS}/${id}`),
+  };
+  return html`
+    <${Screen} title="Keys" about="Programs call this cluster with a key."
+      actions=${html`<${Opens} class="primary" dialog=${MakeKey} of=${{ calls }}>New key<//>`}>
+      <${KeyList} calls=${calls} />
+    <//>`;
+}

@@ -1,0 +1,24 @@
+// The cluster's people and the log of actions, for its admins.
+import { Opens, Refresh, Screen, Section, html, post } from "../kit.js";
+import { AuditLog } from "../parts/audit.js";
+import { Grant, MemberList } from "../parts/members.js";
+
+const path = "/api/console/members";
+const calls = { path, grant: (body) => post(path, body) };
+
+const Add = () => html`
+  <${Grant} calls=${calls}>
+    <small class="quiet">The person needs an account in this tenant. An operator makes accounts, under Tenants.</small>
+  <//>`;
+
+export default function Members({ query }) {
+  return html`
+    <${Screen} title="Members" about="The people who may open this cluster."
+      actions=${html`<${Opens} class="primary" dialog=${Add}>Add member<//>`}>
+      <${MemberList} calls=${calls} />
+      <${Section} title="Log of actions" actions=${html`<${Refresh} />`}
+        about="Changes by people and by the cell, newest first. Calls with a key are not listed.">
+        <${AuditLog} path="/api/console/audit" query=${query} />
+      <//>
+    <//>`;
+}

@@ -1,0 +1,202 @@
+// One tenant, for operators. All calls go to the control plane, so that they also work while the
+// tenant is suspended.
+import {
+  Field,
+  Loaded,
+  Opens,
+  Screen,
+  Section,
+  Strip,
+  Table,
+  Tabs,
+  del,
+  get,
+  here,
+  html,
+  link,
+  post,
+  put,
+  route,
+  some,
+  sum,
+  useLoad,
+  usePoll,
+} from "../kit.js";
+import { AuditLog } from "../parts/audit.js";
+import { KeyList, MakeKey } from "../parts/keys.js";
+import { Grant, MemberList } from "../parts/members.js";
+import {
+  MonthFilter,
+  MonthUsage,
+  TERMS,
+  planText,
+  termText,
+  termTitle,
+  thisMonth,
+} from "../parts/plan.js";
+import {
+  Create,
+  Forget,
+  Override,
+  Purge,
+  SetPlan,
+  SetStatus,
+  Status,
+} from "../parts/tenant-dialogs.js";
+
+/** The broker's namespace without a tenant, which can't be purged. */
+const DEFAULT_NAMESPACE = "00000000-0000-0000-0000-000000000001";
+
+function Limits({ cluster, plans }) {
+  const plan = plans.find(({ code }) => code === cluster.plan_code);
+  const columns = [
+    { title: "Limit", cell: (name) => termTitle(name) },
+    { title: `Plan ${plan.code}`, kind: "number", cell: (name) => planText(plan, name) },
+    {
+      title: "Override",
+      kind: "number",
+      cell: (name) =>
+        name in cluster.overrides
+          ? html`<b>${termText(name, cluster.overrides[name])}</b>`
+          : html`<span class="quiet">none</span>`,
+    },
+    {
+      title: "Actions",
+      kind: "buttons",
+      cell: (name) => html`<${Opens} dialog=${Override} of=${{ cluster, plan, name }}>Override<//>`,
+    },
+  ];
+  return html`
+    <${Section} title="Limits of ${cluster.slug}">
+      <${Table} label="Limits" columns=${columns} rows=${TERMS} id=${String} />
+    <//>`;
+}
+
+function Keys({ cluster }) {
+  const calls = {
+    cluster: cluster.slug,
+    list: () => get(`/api/cp/clusters/${cluster.id}/keys`),
+    make: async (body) => (await post("/api/cp/keys", { ...body, cluster_id: cluster.id })).api_key,
+    rotate: async (id, body) => (await post(`/api/cp/keys/${id}/rotate`, body)).api_key,
+    revoke: (id) => del(`/api/cp/keys/${id}`),
+  };
+  return html`
+    <${Section} title="Keys of ${cluster.slug}" actions=${html`<${Opens} dialog=${MakeKey} of=${{ calls }}>New key<//>`}>
+      <${KeyList} calls=${calls} />
+    <//>`;
+}
+
+const AddMember = ({ calls }) => html`
+  <${Grant} calls=${calls}>
+    <${Field} label="Password" name="password" type="password" minlength="8" autocomplete="new-password"
+      hint="For a new account. An account that exists keeps its password." />
+  <//>`;
+
+function Members({ cluster }) {
+  const path = `/api/cp/clusters/${cluster.id}/members`;
+  async function grant({ email, password, role }) {
+    if (password)
+      await post("/api/cp/users", { tenant_slug: cluster.tenant_slug, email, password });
+    await put(path, { email, role });
+  }
+  const calls = { path, grant };
+  return html`
+    <${Section} title="Members of ${cluster.slug}" actions=${html`<${Opens} dialog=${AddMember} of=${{ calls }}>Add member<//>`}>
+      <${MemberList} calls=${calls} />
+    <//>`;
+}
+
+function Invoice({ cluster, query: { month = thisMonth() } }) {
+  const load = useLoad(() => get(`/api/cp/clusters/${cluster.id}/usage`, { month }), [month]);
+  return html`
+    <${Section} title="Usage of ${cluster.slug} in ${month}" actions=${html`<${MonthFilter} month=${month} />`}
+      about="Take an invoice a day after the month: late counts are added to their month.">
+      <${Loaded} from=${load}>${(usage) => html`<${MonthUsage} usage=${usage} />`}<//>
+    <//>`;
+}
+
+const TABS = { Limits, Keys, Members, Invoice, Log: null };
+
+/** Reads how far the purge is; a look never begins one. */
+function Deletion({ path, slug }) {
+  const purge = usePoll(() => get(`${path}/purge`), [path]);
+  function show({ done, clusters }) {
+    const begun = clusters.every((cluster) => cluster.started);
+    const title = done
+      ? "The messages are purged"
+      : begun
+        ? "The purge is running"
+        : "The purge has not begun";
+    const actions = html`
+      ${!begun && html`<${Opens} dialog=${Purge} of=${{ path, slug }}>Purge<//>`}
+      <${Opens} dialog=${Forget} of=${{ path, slug, force: !done }}>${done ? "Remove tenant" : "Remove without purge"}<//>`;
+    return html`
+      <${Strip} tone="warn" title=${title} actions=${actions}>
+        ${some(
+          sum(clusters, (cluster) => cluster.queues_deleted),
+          "queue",
+        )} deleted. ${clusters.find((cluster) => cluster.last_error)?.last_error}
+      <//>`;
+  }
+  return html`<${Loaded} from=${purge}>${show}<//>`;
+}
+
+function Clusters({ clusters, plans, chosen }) {
+  const buttons = (cluster) =>
+    cluster.tenant_status !== "deleting" &&
+    html`
+    <a class="button" href=${link("overview", { cluster: cluster.slug })}>Open</a>
+    <${Opens} dialog=${SetPlan} of=${{ cluster, plans }}>Change plan<//>
+    <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Cluster status<//>`;
+  const columns = [
+    {
+      title: "Cluster",
+      cell: ({ slug }) =>
+        slug === chosen.slug
+          ? html`<b>${slug}</b>`
+          : html`<a href=${here({ of: slug })}>${slug}</a>`,
+    },
+    { title: "Own status", cell: (cluster) => html`<${Status} of=${cluster.status} />` },
+    { title: "Plan", cell: (cluster) => cluster.plan_code },
+    { title: "Cell", cell: (cluster) => cluster.cell },
+    { title: "Actions", kind: "buttons", cell: buttons },
+  ];
+  return html`<${Table} label="Clusters" columns=${columns} rows=${clusters} marked=${(row) => clusters.length > 1 && row === chosen} />`;
+}
+
+export default function Tenant({ query }) {
+  const path = route`/api/cp/tenants/${query.tenant}`;
+  const load = useLoad(
+    () => Promise.all([get(path), get("/api/cp/plans"), get("/api/cp/cells")]),
+    [path],
+  );
+  function show([tenant, { plans }, { cells }]) {
+    const { slug, name, status, clusters } = tenant;
+    const cluster = clusters.find((each) => each.slug === query.of) ?? clusters[0];
+    const tab = Object.hasOwn(TABS, query.tab) ? query.tab : "Limits";
+    const tabs = Object.keys(TABS).map((title) => ({
+      title,
+      href: here({ tab: title }),
+      current: title === tab,
+    }));
+    const mayDelete = clusters.every((each) => each.broker_tenant_uuid !== DEFAULT_NAMESPACE);
+    const actions =
+      status !== "deleting" &&
+      html`
+      <${Opens} dialog=${Create} of=${{ plans, cells, tenant: slug }}>New cluster<//>
+      <${Opens} dialog=${SetStatus} of=${{ path, of: tenant, blocked: "grace" }}>Tenant status<//>
+      ${mayDelete && html`<${Opens} dialog=${Purge} of=${{ path, slug }}>Delete<//>`}`;
+    return html`
+      <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
+        ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
+        <${Clusters} clusters=${clusters} plans=${plans} chosen=${cluster} />
+        ${cluster && html`<${Tabs} label="Views" tabs=${tabs} />`}
+        ${
+          cluster && TABS[tab]
+            ? html`<${TABS[tab]} key=${cluster.id} cluster=${cluster} plans=${plans} query=${query} />`
+            : html`<${AuditLog} path="/api/cp/audit" filter=${{ tenant_id: tenant.tenant_id }} query=${query} />`
+        }
+      <//>`;
+  }
+  return html`<${Loaded} from=${load}>${show}<//>`;
+}

@@ -1,0 +1,113 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.http.token.Sha256;
+import dev.queencell.testsupport.Await;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Usage, keys and members, as a cluster's own people see them. */
+class ConsoleAccountIT extends ConsoleFixture {
+  @Test
+  void aViewerSeesHowNearTheQuotaIsAndNoScreenOfAdmins() {
+    var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
+    cell.control(
+        "PUT", "/clusters/" + id + "/overrides", Map.of("monthly_msgs_quota", 5, "max_queues", 20));
+    for (int n = 0; n < 4; n++) {
+      cluster.push("orders", "p" + n, n);
+    }
+    Await.until(
+        "the pushes are metered",
+        () -> cluster.get("/api/console/overview").at("/usage/msgs").asInt() == 4);
+
+    open(VIEWER, "usage");
+    assertThat(named(AriaRole.GROUP, "Messages a month")).containsText("4 of 5, near the limit");
+    assertThat(named(AriaRole.GROUP, "Queues")).containsText("1 of 20");
+    assertThat(row("Pushes").locator("[data-title=Messages]")).hasText("4");
+    look("usage");
+    for (var screen : List.of("Keys", "Members", "Cell", "Tenants", "Measured points")) {
+      assertThat(named(AriaRole.LINK, screen)).hasCount(0);
+    }
+    for (var call : Map.of("audit", "GET", "keys/" + id + "/rotate", "POST").entrySet()) {
+      var request =
+          cell.request("/api/console/" + call.getKey())
+              .header("Authorization", "Bearer " + cell.session(VIEWER))
+              .header("x-queen-act-cluster", cluster.slug());
+      assertEquals(
+          403, cell.send(request.method(call.getValue(), BodyPublishers.noBody())).statusCode());
+    }
+
+    open(OPERATOR, "tenants");
+    var warning =
+        page.locator(
+            ".strip",
+            new Page.LocatorOptions().setHasText(cluster.slug() + " is near its monthly quota"));
+    warning.getByRole(AriaRole.BUTTON).click();
+    assertThat(warning).hasCount(0);
+  }
+
+  @Test
+  void anAdminMakesRotatesAndRevokesAKey() {
+    open(ADMIN, "keys");
+    press("New key");
+    field("Name").fill("<b>billing</b>");
+    field("consume").uncheck();
+    confirm("Make key");
+    look("key-shown");
+    var first = takeKey();
+    assertThat(row("<b>billing</b>")).containsText("produce, read");
+
+    press("Rotate");
+    confirm("Rotate key");
+    var second = takeKey();
+    assertThat(row("ends 2")).hasCount(1);
+    look("keys");
+    assertEquals(List.of(true, true), List.of(isLive(first), isLive(second)));
+
+    pressIn("ends 2", "Revoke");
+    confirm("Revoke key");
+    assertEquals(List.of(false, true), List.of(isLive(first), isLive(second)));
+    assertThat(named(AriaRole.LINK, "Tenants")).hasCount(0);
+  }
+
+  @Test
+  void anAdminChangesMembersAndFindsItInTheLog() {
+    cluster.configure("orders", Map.of("retryLimit", 5));
+    open(ADMIN, "members");
+    pressIn(VIEWER, "Remove");
+    confirm("Remove member");
+    assertThat(row("member removed")).containsText(ADMIN);
+    press("Add member");
+    field("Email").fill(VIEWER);
+    confirm("Save");
+    pressIn(VIEWER, "Change role");
+    field("Role").selectOption("producer");
+    confirm("Save");
+    assertThat(row("looks and pushes")).containsText(VIEWER);
+    assertThat(row("POST /api/v1/configure")).containsText(ADMIN);
+    look("members");
+
+    expectRefusal(400);
+    pressIn(ADMIN, "Remove");
+    press("Remove member");
+    sees("cannot remove the last admin");
+  }
+
+  private String takeKey() {
+    var key = front().locator("pre").first().textContent();
+    press("Close");
+    return key;
+  }
+
+  private boolean isLive(String key) {
+    return cell.control("POST", "/keys/check", Map.of("key_hashes", List.of(Sha256.hex(key))))
+        .at("/results/0/valid")
+        .asBoolean();
+  }
+}

@@ -1,0 +1,216 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Cell, tenants and measured points, as an operator sees them. */
+class ConsoleOperatorIT extends ConsoleFixture {
+  private static final Duration RUN_DEADLINE = Duration.ofMinutes(3);
+  private static final String SWITCHES = "/cells/bench/broker/system/";
+
+  @Test
+  void theCellShowsItsTrafficAndLeavesUnknownNumbersOpen() {
+    Await.until(
+        "a sample has pushes",
+        () -> {
+          cluster.push("orders", "a", 1);
+          return read("/history")
+              .get("samples")
+              .valueStream()
+              .anyMatch(
+                  one -> one.get("push_mean_ms").isNumber() && one.get("commit_ms").isNumber());
+        });
+    open(OPERATOR, "cell");
+    for (var picture : List.of("Messages", "Backlog", "Push latency", "Commit time")) {
+      assertThat(named(AriaRole.GROUP, picture)).containsText("peak");
+    }
+    assertThat(named(AriaRole.GROUP, "CPU")).containsText("– unknown without a control group");
+    sees("0 messages waiting");
+    look("cell");
+  }
+
+  @Test
+  void everySwitchPausesAndResumesAtTheBroker() {
+    open(OPERATOR, "cell");
+    flip("pushes", "maintenance", "maintenanceMode");
+    flip("pops", "maintenance/pop", "popMaintenanceMode");
+    flip("key-values", "kv-timers", "kvEnabled");
+    flip("new timers", "kv-timers", "timersScheduleEnabled");
+    flip("firing of timers", "kv-timers", "timersFireEnabled");
+    flip("streams", "kv-timers", "streamsEnabled");
+    flip("reads by offset", "fetch", "fetchEnabled");
+    flip("ephemeral queues", "ephemeral", "ephemeralEnabled");
+    follow("Tenants");
+    follow("Log of actions");
+    assertThat(row("POST /api/v1/system/maintenance/pop").first()).containsText(OPERATOR);
+    look("audit");
+
+    page.navigate(cell.processes.brokerUrl() + "/console/cell");
+    flip("pops", "maintenance/pop", "popMaintenanceMode");
+  }
+
+  private void flip(String name, String path, String flag) {
+    boolean usual = read(SWITCHES + path).get(flag).asBoolean();
+    press("Pause " + name);
+    confirm("Pause for all tenants");
+    boolean paused = read(SWITCHES + path).get(flag).asBoolean();
+    press("Resume " + name);
+    confirm("Resume for all tenants");
+    assertThat(button("Pause " + name)).isVisible();
+    assertEquals(
+        List.of(!usual, usual), List.of(paused, read(SWITCHES + path).get(flag).asBoolean()), name);
+  }
+
+  @Test
+  void anOperatorTakesATenantFromItsFirstKeyToItsDeletion() {
+    open(OPERATOR, "tenants");
+    press("New tenant");
+    field("Slug").fill("acme");
+    press("Create");
+    sees("The slug acme is taken");
+    expectRefusal(404);
+    field("Slug").fill("globex");
+    look("tenant-new");
+    confirm("Create");
+    sees("Host: globex.localhost");
+    press("Close");
+    assertThat(row("globex")).containsText("free");
+    look("tenants");
+
+    follow("globex");
+    changeTerms();
+    changeKeysAndMembers();
+    follow("Invoice");
+    sees("No usage in this month");
+    follow("Log");
+    assertThat(row("free → pro")).containsText(OPERATOR);
+    assertThat(row("acme")).hasCount(0);
+
+    press("Delete");
+    field("Type globex to confirm").fill("globex");
+    confirm("Purge all messages");
+    press("Remove tenant");
+    confirm("Remove for good");
+    sees("The tenant globex is deleted");
+    assertFalse(read("/tenants").findValuesAsString("slug").contains("globex"));
+  }
+
+  private void changeTerms() {
+    choose("Change plan", "Plan", "pro");
+    pressIn("Stored data", "Override");
+    field("Stored data in bytes").fill("4096");
+    confirm("Save");
+    pressIn("Waiting consumers", "Override");
+    field("Waiting consumers").fill("unlimited");
+    confirm("Save");
+    pressIn("Traces", "Override");
+    field("Traces").selectOption("off");
+    confirm("Save");
+    choose("Cluster status", "Status", "push_blocked");
+    choose("Tenant status", "Status", "suspended");
+    var made = read("/clusters/globex");
+    assertEquals(
+        Json.object()
+            .put("max_retained_bytes", 4096)
+            .putNull("max_parked_pops")
+            .put("traces", false),
+        made.get("overrides"));
+    assertEquals("push_blocked", made.get("status").asString());
+    sees("Tenant globex suspended");
+    look("tenant");
+  }
+
+  private void changeKeysAndMembers() {
+    follow("Keys");
+    press("Rotate");
+    field("The old key ends").selectOption("0");
+    confirm("Rotate key");
+    sees("qk_bench_");
+    press("Close");
+    assertThat(row("ended")).hasCount(1);
+    follow("Members");
+    press("Add member");
+    field("Email").fill("viewer@globex.example");
+    field("Password").fill(ConsoleCell.PASSWORD);
+    confirm("Save");
+    assertThat(row("viewer@globex.example")).containsText("looks at queues");
+  }
+
+  @Test
+  void anOperatorSwitchesTheLimitsOfAllProxies() {
+    open(OPERATOR, "tenants?tab=plans");
+    sees("Limits are enforced");
+    look("plans");
+    choose("Change", "A call over a limit", "false");
+    sees("Limits are in shadow mode");
+    choose("Change", "A call over a limit", "null");
+    sees("Limits are enforced");
+  }
+
+  @Test
+  void anOperatorComparesTwoPointsAndOpensTheirReport() {
+    open(OPERATOR, "points");
+    sees("No measured points yet");
+    var out = cell.folder.resolve("points/first try").toString();
+    for (var rate : List.of("10", "20")) {
+      run(
+          "loader.LoaderMain",
+          "-mode",
+          "openloop",
+          "-url",
+          cell.processes.brokerUrl(),
+          "-rate",
+          rate,
+          "-duration",
+          "1",
+          "-out",
+          out,
+          "-run-id",
+          "rate-" + rate);
+      run("measure.MeasureMain", "summary", "--out", out, "--run-id", "rate-" + rate);
+    }
+    run("measure.ReportMain", out);
+
+    press("Refresh");
+    assertThat(row("rate-").first()).containsText("rate-20");
+    field("rate-10").click();
+    sees("Tick a second point");
+    field("rate-20").click();
+    assertThat(row("Offered")).containsText("+100%");
+    look("points");
+
+    var report = page.context().waitForPage(() -> follow("Open report"));
+    assertThat(report.locator("body")).containsText("first try");
+    assertThat(report.locator("[_echarts_instance_]").first()).isVisible();
+    assertEquals("null", report.evaluate("window.origin"));
+  }
+
+  private void choose(String button, String label, String option) {
+    press(button);
+    field(label).selectOption(option);
+    confirm("Save");
+  }
+
+  private JsonNode read(String path) {
+    return cell.control("GET", path, Map.of());
+  }
+
+  private static void run(String main, String... arguments) {
+    var launch = JavaProcess.ofClass("dev.queencell." + main);
+    List.of(arguments).forEach(launch::argument);
+    try (var process = launch.start()) {
+      assertEquals(0, process.exitCode(RUN_DEADLINE), () -> main + ": " + process.output());
+    }
+  }
+}
