@@ -33,7 +33,8 @@
     <!-- Error Prone, for those who change the code; a build that only wants jars says -proc:none.
          ArrayRecordComponent: slices of shared bytes are the point; nobody compares them. -->
     <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF</javac.checks>
-    <test.jvmFlags>-XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED</test.jvmFlags>
+    <!-- Tests and javac end before the optimising compiler has paid for itself. -->
+    <test.jvmFlags>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED</test.jvmFlags>
     <!-- embedded (default) or testcontainers: which PostgreSQL the integration tests run on. -->
     <queencell.pg>embedded</queencell.pg>
     <!-- Leaves out all tests, integration tests too: failsafe reads the option only where it is named. -->
@@ -391,6 +392,8 @@
               <arg>-Xlint:all,-processing,-classfile,-path</arg>
               <arg>-Werror</arg>
               <arg>${javac.checks}</arg>
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>

@@ -29,10 +29,13 @@ own() {
   QUEENCELL_AOT=${OWN_AOT:-0} "$ROOT/vm-cell.sh" "$command" --home "$OWN_HOME" "$@" 3>&-
 }
 
+# free_port_base: the first of 12 free ports that no other test of this run gets. They lie above those
+# of the Java tests and below those that Linux gives out.
 free_port_base() {
   local base port
   while :; do
-    base=$((20000 + RANDOM % 10000))
+    base=$((22000 + RANDOM % 500 * 20))
+    if ! mkdir -- "${TAKEN_PORTS:-$BATS_RUN_TMPDIR}/$base" 2>/dev/null; then continue; fi
     for ((port = base; port < base + 12; port++)); do
       if (exec 4<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then continue 2; fi
     done

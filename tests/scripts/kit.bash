@@ -5,6 +5,8 @@ ROOT=$(cd -- "${BATS_TEST_DIRNAME}/../.." && pwd -P)
 
 # What else this machine does is no matter of the tests but of those that look at it.
 export QUEENCELL_FORCE_POINT=1
+# The loads of tests are too small for the optimising compiler to pay.
+export LOADER_JAVA_OPTS=-XX:TieredStopAtLevel=1
 
 # A folder of this test that the services' user can enter and write to, whoever runs the tests.
 open_folder() {

@@ -158,7 +158,7 @@ ends_with() {
     build_unit pg; echo "$UNIT_READY_DEADLINE_MS $UNIT_STOP_STEPS ${UNIT_SYSTEMD[*]} ${STATUS_OPTIONS[*]}"'
   exits 0
   [[ $output == '180000 INT:60 QUIT:15 KILL:5 KillMode=mixed KillSignal=SIGINT TimeoutStopSec=75 --answer-seconds 15' ]]
-  run kit_shell 'echo "$UNIT_READY_DEADLINE_MS${STATUS_OPTIONS[*]}"'
+  QUEENCELL_PATIENCE='' run kit_shell 'echo "$UNIT_READY_DEADLINE_MS${STATUS_OPTIONS[*]}"'
   [[ $output == 60000 ]]
 }
 

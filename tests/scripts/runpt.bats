@@ -154,7 +154,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
 @test "a run leaves every file and a summary, and prints it" {
   loader < <(
     record_line
-    echo 'sleep 2.5'
+    echo "until ((\$(grep -c ,loader,proc, '$RECORD/p1.cpu.csv') >= 2 || SECONDS > 60)); do sleep 0.2; done"
   )
   runpt "$RECORD" p1 -- -mode max
   exits 0

@@ -51,7 +51,7 @@ restarts_at_least() { (($(cat "$RUN/unit.restarts") >= $1)); }
 @test "it waits longer after each failure" {
   # shellcheck disable=SC2016 # expanded by the process
   supervise "TERM:5 KILL:1" bash -c 'printf "%s\n" "$EPOCHREALTIME" >>"$0/starts"; exit 3' "$RUN"
-  eventually 10 restarts_at_least 3
+  eventually 10 awk 'END {exit NR < 4}' "$RUN/starts"
   mapfile -t at < <(sed 's/[.,]//; s/...$//' "$RUN/starts")
   ((at[1] - at[0] >= 200))
   ((at[2] - at[1] >= 400))
@@ -90,7 +90,8 @@ runs_sleep() { [[ $(cat "/proc/$(running_pid)/comm" 2>/dev/null) == sleep ]]; }
 }
 
 @test "it sends the next signal when one is ignored" {
-  supervise "INT:1 TERM:1 KILL:5" bash -c 'trap "" INT TERM; while :; do sleep 0.1; done'
+  supervise "INT:1 TERM:1 KILL:5" bash -c 'trap "" INT TERM; exec sleep 600'
+  eventually 5 runs_sleep
   eventually 5 test -s "$RUN/unit.pid"
   pid=$(running_pid)
   kill -TERM "$SUPERVISOR"

@@ -5,8 +5,8 @@
 load kit
 
 @test "what the caller has set for himself reaches no program of the kit" {
-  # The one variable of Java that the kit keeps.
-  unset JAVA_HOME
+  # The variables of Java that the kit keeps.
+  unset JAVA_HOME LOADER_JAVA_OPTS
   cd() { echo 'the caller has his own cd'; }
   export -f cd
   export CDPATH=/ POSIXLY_CORRECT=1 PGHOST=elsewhere PGOPTIONS=-cx=y JAVA_TOOL_OPTIONS=-Dx JDK_JAVA_OPTIONS=-Dx _JAVA_OPTIONS=-Dx \

@@ -6,6 +6,8 @@
 load kit
 
 setup() {
+  # The tests read the usual deadlines in the units.
+  export -n QUEENCELL_PATIENCE
   open_folder
   fake systemctl <<<'case "$*" in *ControlGroup*) echo /queencell.slice ;; esac'
   fake systemd-run </dev/null
