@@ -17,9 +17,7 @@ class TidyTest {
       Map.of(
           "proxy/src/test/java/dev/queencell/proxy/route/RouteClassifierTest.java"
               + "#everyListedRouteHasItsClass",
-          "a table: every route with its class, a line each",
-          "state-db/src/test/java/dev/queencell/state/ControlPlaneIT.java",
-          "one set-up serves the cases of every call of the control plane");
+          "a table: every route with its class, a line each");
 
   /** Files that may hold what is forbidden elsewhere. */
   private static final Map<String, String> STRAY_WORDS_WITH_REASON =

@@ -1,0 +1,128 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Bootstrap and provision make a tenant in one call that can be repeated. */
+class BootstrapIT extends ControlPlaneFixture {
+  @Test
+  void bootstrapMakesEverythingAndShowsTheKeyOnce() throws Exception {
+    var made = bootstrap("acme");
+    assertEquals(200, made.status(), made.body()::toString);
+    var key = made.text("api_key");
+    assertTrue(key.matches("qk_bench_[A-Za-z0-9_-]{43}"), key);
+    assertEquals("free", made.text("plan_code"));
+    assertTrue(made.body().at("/created/key").booleanValue());
+
+    var checked =
+        client.post("/api/cp/keys/check", "{\"key_hashes\": [\"%s\"]}".formatted(sha256(key)));
+    assertTrue(checked.body().at("/results/0/valid").booleanValue());
+    assertEquals("acme", checked.body().at("/results/0/cluster_slug").stringValue());
+    assertEquals(0, count("SELECT count(*) FROM queen_proxy.api_keys WHERE key_hash LIKE 'qk%'"));
+
+    var again = bootstrap("acme");
+    assertEquals(made.text("tenant_id"), again.text("tenant_id"));
+    assertEquals(made.text("cluster_id"), again.text("cluster_id"));
+    assertEquals(made.text("broker_tenant_uuid"), again.text("broker_tenant_uuid"));
+    assertEquals(made.text("key_id"), again.text("key_id"));
+    assertTrue(again.body().get("api_key").isNull());
+    assertFalse(again.body().at("/created/cluster").booleanValue());
+  }
+
+  @Test
+  void manyBootstrapsOfOneSlugAtOnceGiveTheSameIdsAndOneKey() throws Exception {
+    var calls = new ArrayList<Callable<StateClient.Answer>>();
+    // Each with a password, whose hash is slow.
+    var body =
+        "{\"tenant_slug\": \"acme\", \"admin_email\": \"ann@acme.test\", \"password\":"
+            + " \"longenough\"}";
+    IntStream.range(0, 40).forEach(i -> calls.add(() -> client.post("/api/cp/bootstrap", body)));
+    var answers = new ArrayList<StateClient.Answer>();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var future : threads.invokeAll(calls)) {
+        answers.add(future.get());
+      }
+    }
+    assertEquals(
+        List.of(200), answers.stream().map(StateClient.Answer::status).distinct().toList());
+    assertEquals(1, answers.stream().map(answer -> answer.text("cluster_id")).distinct().count());
+    assertEquals(1, answers.stream().map(answer -> answer.text("key_id")).distinct().count());
+    assertEquals(
+        1, answers.stream().filter(answer -> !answer.body().get("api_key").isNull()).count());
+    assertEquals(1, count("SELECT count(*) FROM queen_proxy.api_keys"));
+    assertEquals(
+        1,
+        count("SELECT count(*) FROM queen_proxy.operations WHERE action = 'tenant_bootstrapped'"));
+  }
+
+  @Test
+  void aClusterSlugOfAnotherTenantIsRefusedAndLeavesNothingBehind() throws Exception {
+    bootstrap("acme");
+    var refused =
+        client.post(
+            "/api/cp/bootstrap", "{\"tenant_slug\": \"other\", \"cluster_slug\": \"acme\"}");
+    assertEquals(409, refused.status());
+    assertEquals("conflict", refused.code());
+    assertTrue(refused.error().contains("cluster_slug"), refused.error());
+    assertEquals(0, count("SELECT count(*) FROM queen_proxy.tenants WHERE slug = 'other'"));
+  }
+
+  @Test
+  void bootstrapMakesAnAdminWhoCanLogInOnlyWithAPassword() throws Exception {
+    var without =
+        client.post(
+            "/api/cp/bootstrap",
+            "{\"tenant_slug\": \"acme\", \"admin_email\": \"Ann@Example.org\"}");
+    assertFalse(without.body().get("can_login").booleanValue());
+    var with =
+        client.post(
+            "/api/cp/bootstrap",
+            """
+            {"tenant_slug": "acme", "admin_email": "ann@example.org", "password": "correct horse"}\
+            """);
+    assertEquals(without.text("user_id"), with.text("user_id"));
+    assertTrue(with.body().get("password_set").booleanValue());
+    assertTrue(with.body().get("can_login").booleanValue());
+    assertEquals(
+        1, count("SELECT count(*) FROM queen_proxy.users WHERE password_hash LIKE '$2a$10$%'"));
+    var again =
+        client.post(
+            "/api/cp/bootstrap",
+            """
+            {"tenant_slug": "acme", "admin_email": "ann@example.org", "password": "another one"}\
+            """);
+    assertFalse(again.body().get("password_set").booleanValue(), "a set password stays");
+    var foreign =
+        client.post(
+            "/api/cp/bootstrap",
+            "{\"tenant_slug\": \"other\", \"admin_email\": \"ann@example.org\"}");
+    assertEquals(409, foreign.status());
+  }
+
+  @Test
+  void provisionIsDeclarative() throws Exception {
+    var body =
+        """
+        {"tenant_slug": "acme", "cluster_slug": "acme-eu", "plan": "%s", "email": "a@b.c",
+         "role": "viewer", "key_name": "k", "key_hash": "%s", "scopes": ["read"],
+         "overrides": {"max_queues": null, "max_payload_bytes": 10}}\
+        """;
+    var first = client.post("/api/cp/provision", body.formatted("dev", sha256("x")));
+    assertEquals(200, first.status(), first.body()::toString);
+    assertEquals("dev", first.text("plan_code"));
+    assertEquals(10, first.body().at("/overrides/max_payload_bytes").intValue());
+    var second = client.post("/api/cp/provision", body.formatted("pro", sha256("x")));
+    assertEquals(first.text("cluster_id"), second.text("cluster_id"));
+    assertEquals(first.text("key_id"), second.text("key_id"));
+    assertEquals("pro", second.text("plan_code"));
+    assertFalse(second.body().at("/created/key").booleanValue());
+  }
+}

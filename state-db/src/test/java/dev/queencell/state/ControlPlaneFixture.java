@@ -1,0 +1,98 @@
+package dev.queencell.state;
+
+
+import dev.queencell.http.Settings;
+import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.TestDatabase;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.sql.SQLException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** A new tenant state with one cell for each test of the control plane. */
+abstract class ControlPlaneFixture {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
+
+  StateMain service;
+  StateClient client;
+
+  @BeforeEach
+  void startServiceWithOneCell() throws Exception {
+    DATABASE.reset();
+    service = StateMain.start(config());
+    client = new StateClient(service.port());
+    client.post(
+        "/api/cp/cells",
+        """
+        {"slug": "bench", "base_url": "http://127.0.0.1:6632", "cell_secret": "s3cret"}\
+        """);
+  }
+
+  @AfterEach
+  void stopService() {
+    client.close();
+    service.close();
+  }
+
+  static StateConfig config() {
+    return StateConfig.read(
+        new Settings(
+            Map.of(
+                "QUEENCELL_STATE_PORT", "0",
+                "QUEENCELL_ADMIN_TOKEN", StateClient.ADMIN_TOKEN,
+                "QUEENCELL_EDGE_TOKEN", StateClient.EDGE_TOKEN,
+                "PXDB_HOST", DATABASE.host(),
+                "PXDB_PORT", Integer.toString(DATABASE.port()),
+                "PXDB_USER", DATABASE.user(),
+                "PXDB_PASSWORD", DATABASE.password(),
+                "PXDB_DB", DATABASE.database())));
+  }
+
+  StateClient.Answer bootstrap(String slug) {
+    return client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug));
+  }
+
+  JsonNode changesAfter(JsonNode page, long waitMs) {
+    return client
+        .edge(
+            "/api/edge/changes?epoch=%s&after=%d&waitMs=%d"
+                .formatted(page.get("epoch").stringValue(), page.get("next").longValue(), waitMs))
+        .body();
+  }
+
+  static List<String> kinds(JsonNode page) {
+    return page.get("changes")
+        .valueStream()
+        .map(change -> change.get("kind").stringValue())
+        .toList();
+  }
+
+  static long count(String sql) throws SQLException {
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement();
+        var result = statement.executeQuery(sql)) {
+      result.next();
+      return result.getLong(1);
+    }
+  }
+
+  static void execute(String sql) throws SQLException {
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  static String sha256(String text) throws Exception {
+    return HexFormat.of()
+        .formatHex(
+            MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+  }
+}
