@@ -1,5 +1,6 @@
 package dev.queencell.measure.page;
 
+import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Measured;
 import java.util.ArrayList;
@@ -18,20 +19,14 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
   /** What is to be said of a point. */
   public record Note(String point, String text) {}
 
-  private static final String PASS = "PASS";
-  private static final String FAIL = "FAIL";
   private static final double MUCH_THROTTLED = 0.2;
   private static final String SERIES = "the series";
   private static final int REASONS_SHOWN = 3;
 
   static Findings of(Measured measured) {
     var points = measured.points();
-    var failed = points.stream().filter(point -> point.text("verdict").equals(FAIL)).toList();
-    var open =
-        points.stream()
-            .filter(point -> !point.text("verdict").startsWith(PASS))
-            .filter(point -> !point.text("verdict").equals(FAIL))
-            .toList();
+    var failed = points.stream().filter(point -> point.verdict() == LoaderVerdict.FAIL).toList();
+    var open = points.stream().filter(point -> point.verdict() == LoaderVerdict.NONE).toList();
     var notes = new ArrayList<Note>();
     for (var problem : measured.problems()) {
       notes.add(new Note(SERIES, problem + "; what it would tell is told by the points"));
@@ -74,7 +69,7 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
   /** The reservations of one point, the gravest first. */
   static List<String> of(Point point) {
     var notes = new ArrayList<String>();
-    if (point.text("verdict").equals(FAIL)) {
+    if (point.verdict() == LoaderVerdict.FAIL) {
       notes.add(
           "failed: missing %s, duplicate %s, other tenant’s %s"
               .formatted(
@@ -151,8 +146,11 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
     if (verdict.isEmpty()) {
       return Units.UNKNOWN;
     }
-    var sign = verdict.startsWith(PASS) ? "✓ " : verdict.equals(FAIL) ? "✗ " : "? ";
-    return sign + verdict;
+    return switch (point.verdict()) {
+      case PASS -> "✓ " + verdict;
+      case FAIL -> "✗ " + verdict;
+      case NONE -> "? " + verdict;
+    };
   }
 
   /** What kept the point from going faster, with how much the cap held it back. */

@@ -40,7 +40,6 @@ public record Point(
     Shape shape,
     Map<String, Double> metrics,
     List<String> problems) {
-  private static final String PASS = "PASS";
 
   /** A point of which only this is known. */
   public Point(
@@ -128,7 +127,11 @@ public record Point(
 
   /** Whether every message is accounted for; without that no number of the point counts. */
   public boolean isVerified() {
-    return text("verdict").equals(PASS) || text("verdict").startsWith(PASS + " (");
+    return verdict() == LoaderVerdict.PASS;
+  }
+
+  public LoaderVerdict verdict() {
+    return LoaderVerdict.of(text("verdict"));
   }
 
   /** How often each process was started again during the run, of those that were. */
