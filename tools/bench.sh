@@ -15,12 +15,12 @@ Measures the standard shapes, each at a rate, in turn and over several rounds, a
 messages/s, CPU per message of every process and of the loader, commits and WAL per message,
 latencies, memory, allocation. Leaves the points, bench.json and bench.csv.
 
-  s1  4 tenants × 8 lanes through the proxy, one message a push, explicit acknowledgement
+  s1  4 tenants × 8 partitions through the proxy, one message a push, explicit acknowledgement
   s2  the same straight at the broker
-  s3  batches of 100 over 100 lanes at the broker, leased, acknowledged asynchronously
+  s3  batches of 100 over 100 partitions at the broker, leased, acknowledged asynchronously
   s4  the same, acknowledged by the pop
   s5  the pipeline cm over 1,000 properties (the rate is of events); 12,000 connections
-  s6  a million lanes, made during the run
+  s6  a million partitions, made during the run
   s7  no load: 10,000 parked consumers
 
   --cases A:R,B:R     shape and messages/s of each column; s7 goes without a rate

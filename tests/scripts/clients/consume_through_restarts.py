@@ -27,7 +27,7 @@ URL, KEY, HOST, FOLDER = sys.argv[1:5]
 RUN = "restarts%d" % time.time_ns()
 
 
-class Lane:
+class Account:
     """The messages of one partition: how many were pushed, and which came, in the order of their first delivery."""
 
     def __init__(self, queue, partition):
@@ -58,23 +58,23 @@ class Lane:
             yield "%s/%s came out of order" % (self.queue, self.partition)
 
 
-async def produce(queen, lane, stopping):
+async def produce(queen, account, stopping):
     """One message at a time, each again and again until it is stored, as a careful program does."""
     while not stopping.is_set():
-        item = {"transactionId": "%s-%d" % (lane.partition, lane.pushed), "data": {"n": lane.pushed}}
+        item = {"transactionId": "%s-%d" % (account.partition, account.pushed), "data": {"n": account.pushed}}
         try:
-            await queen.queue(lane.queue).partition(lane.partition).push([item])
+            await queen.queue(account.queue).partition(account.partition).push([item])
         except Exception as error:  # noqa: BLE001 - whatever the library throws, the message is still to be stored
             print("push again:", type(error).__name__, error, flush=True)
             continue
-        lane.pushed += 1
+        account.pushed += 1
         await asyncio.sleep(PAUSE_S)
 
 
-async def consume(queen, queue, lanes):
+async def consume(queen, queue, accounts):
     async def handler(messages):
         for message in messages if isinstance(messages, list) else [messages]:
-            lanes[message["partition"]].take(message["data"]["n"])
+            accounts[message["partition"]].take(message["data"]["n"])
 
     await queen.queue(queue).batch(10).consume(handler)
     raise RuntimeError("consume() of %s came back" % queue)
@@ -84,25 +84,25 @@ async def main():
     queen = Queen(URL, bearer_token=KEY, headers={"Host": HOST})
     stopping = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
-    lanes, producers, consumers = [], [], []
+    accounts, producers, consumers = [], [], []
     for number in range(CONSUMERS):
         queue = "%s.%d" % (RUN, number)
         await queen.queue(queue).config({"leaseTime": LEASE_S}).create()
-        of_queue = {partition: Lane(queue, partition) for partition in PARTITIONS}
-        lanes += of_queue.values()
-        producers += [asyncio.create_task(produce(queen, lane, stopping)) for lane in of_queue.values()]
+        of_queue = {partition: Account(queue, partition) for partition in PARTITIONS}
+        accounts += of_queue.values()
+        producers += [asyncio.create_task(produce(queen, account, stopping)) for account in of_queue.values()]
         consumers.append(asyncio.create_task(consume(queen, queue, of_queue)))
     stopped = asyncio.create_task(stopping.wait())
     await asyncio.wait([stopped, *consumers], return_when=asyncio.FIRST_COMPLETED)
     stopping.set()
     await asyncio.gather(*producers)
     deadline = time.monotonic() + REST_S_MAX
-    while time.monotonic() < deadline and any(len(lane.came) < lane.pushed for lane in lanes):
+    while time.monotonic() < deadline and any(len(account.came) < account.pushed for account in accounts):
         await asyncio.sleep(0.1)
     faults = [str(task.exception()) for task in consumers if task.done()]
     faults = ["consume() ended: %s" % fault for fault in faults]
-    faults += [fault for lane in lanes for fault in lane.faults()]
-    pushed, repeated = sum(lane.pushed for lane in lanes), sum(lane.repeated for lane in lanes)
+    faults += [fault for account in accounts for fault in account.faults()]
+    pushed, repeated = sum(account.pushed for account in accounts), sum(account.repeated for account in accounts)
     print(
         "queen-mq %s: %d messages, %d came again; %s"
         % (version("queen-mq"), pushed, repeated, "; ".join(faults) or "none lost, all in order"),

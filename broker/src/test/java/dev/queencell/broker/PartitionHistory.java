@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * What concurrent clients did to the lanes of one queue and what they were answered, and the rules
- * that every such history must obey, whatever the order in which the broker took the requests.
+ * What concurrent clients did to the partitions of one queue and what they were answered, and the
+ * rules that every such history must obey, whatever the order in which the broker took the
+ * requests.
  *
  * <p>Each operation has the instants of its request and of its answer: it took effect somewhere
  * between them. A rule is broken only when no choice of these moments can explain the answers. An
@@ -212,8 +213,8 @@ final class PartitionHistory {
 
   /** What a pop brings follows what the group has been given before. */
   private void nothingIsSkipped(List<String> found) {
-    for (var lane : lanes().values()) {
-      for (var pop : lane) {
+    for (var ofCursor : popsByCursor().values()) {
+      for (var pop : ofCursor) {
         long next = pop.messages().getFirst().offset();
         for (var message : pop.messages()) {
           if (message.offset() != next++) {
@@ -222,7 +223,7 @@ final class PartitionHistory {
         }
         long before = pop.messages().getFirst().offset();
         var given = new HashSet<Long>();
-        for (var other : lane) {
+        for (var other : ofCursor) {
           if (other.start() <= pop.end()) {
             other.messages().forEach(message -> given.add(message.offset()));
           }
@@ -236,16 +237,16 @@ final class PartitionHistory {
     }
   }
 
-  /** While one consumer surely holds a lane, nobody else is given anything of it. */
+  /** While one consumer surely holds a partition, nobody else is given anything of it. */
   private void leasesExclude(List<String> found) {
-    for (var lane : lanes().values()) {
-      for (var holder : lane) {
-        for (var other : lane) {
+    for (var ofCursor : popsByCursor().values()) {
+      for (var holder : ofCursor) {
+        for (var other : ofCursor) {
           if (holder.isLeased()
               && holder.end() < other.start()
               && other.end() < surelyUntil(holder)
               && !mayBeReleased(holder, other.end())) {
-            found.add("%s was served while %s held the lane".formatted(other, holder));
+            found.add("%s was served while %s held the partition".formatted(other, holder));
           }
         }
       }
@@ -298,9 +299,9 @@ final class PartitionHistory {
         }
       }
     }
-    for (var lane : lanes().values()) {
+    for (var ofCursor : popsByCursor().values()) {
       var once = new HashSet<Long>();
-      for (var pop : lane) {
+      for (var pop : ofCursor) {
         for (var message : pop.messages()) {
           if (!pop.isLeased() && !once.add(message.offset())) {
             found.add("%s came twice though it was acknowledged at once".formatted(message));
@@ -318,13 +319,13 @@ final class PartitionHistory {
       }
       var own = popOf(ack);
       for (var pop : pops) {
-        boolean sameLane =
+        boolean sameCursor =
             pop.group().equals(ack.group()) && pop.partition().equals(ack.partition());
-        if (pop.lease().equals(ack.lease()) && sameLane && ack.start() > possiblyUntil(pop)) {
+        if (pop.lease().equals(ack.lease()) && sameCursor && ack.start() > possiblyUntil(pop)) {
           found.add("%s succeeded after its lease %s".formatted(ack, pop));
         }
         if (own != null
-            && sameLane
+            && sameCursor
             && !pop.lease().equals(ack.lease())
             && pop.start() > own.end()
             && pop.end() < ack.start()) {
@@ -352,12 +353,14 @@ final class PartitionHistory {
         .orElse(null);
   }
 
-  private Map<String, List<Pop>> lanes() {
-    Map<String, List<Pop>> lanes = new HashMap<>();
+  private Map<String, List<Pop>> popsByCursor() {
+    Map<String, List<Pop>> byCursor = new HashMap<>();
     for (var pop : pops) {
-      lanes.computeIfAbsent(pop.group() + "/" + pop.partition(), key -> new ArrayList<>()).add(pop);
+      byCursor
+          .computeIfAbsent(pop.group() + "/" + pop.partition(), key -> new ArrayList<>())
+          .add(pop);
     }
-    lanes.values().forEach(lane -> lane.sort(Comparator.comparingLong(Pop::start)));
-    return lanes;
+    byCursor.values().forEach(ofCursor -> ofCursor.sort(Comparator.comparingLong(Pop::start)));
+    return byCursor;
   }
 }

@@ -69,9 +69,9 @@ class PartitionHistoryIT {
   private final Tenant neighbour = new Tenant(UUID.randomUUID());
 
   @Test
-  void everyHistoryObeysTheRulesOfALane() throws Exception {
+  void everyHistoryObeysTheRulesOfAPartition() throws Exception {
     seed = Long.getLong("queencell.seed", System.nanoTime());
-    System.out.println("LaneHistoryIT seed " + seed);
+    System.out.println("PartitionHistoryIT seed " + seed);
     var tenants = List.of(tenant, neighbour);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var running = new ArrayList<Future<?>>();
@@ -93,7 +93,7 @@ class PartitionHistoryIT {
     }
     for (var each : tenants) {
       each.drain();
-      System.out.println("LaneHistoryIT: " + each.history.summary());
+      System.out.println("PartitionHistoryIT: " + each.history.summary());
       assertEquals(List.of(), each.history.violations(), "seed " + seed);
       for (var group : GROUPS) {
         assertEquals(List.of(), each.history.undelivered(group), "seed " + seed);
@@ -300,7 +300,7 @@ class PartitionHistoryIT {
               end));
     }
 
-    /** Completes a batch and stores a message, most often of another lane: both or neither. */
+    /** Completes a batch and stores a message, most often of another partition: both or neither. */
     private void transact(Random random) {
       var pop = anyHeld(random, true);
       if (pop == null) {

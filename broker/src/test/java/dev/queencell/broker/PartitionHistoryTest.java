@@ -97,7 +97,7 @@ class PartitionHistoryTest {
   void twoHoldersAtOnceAreFound() {
     pop("a", 0, 0, 10, 11);
     pop("b", 0, 0, 20, 21);
-    mustBeFound("held the lane");
+    mustBeFound("held the partition");
   }
 
   @Test
@@ -105,7 +105,7 @@ class PartitionHistoryTest {
     pop("a", 0, 0, 10, 11);
     history.add(new Renewal("a", LEASE, 100, 101));
     pop("b", 0, 0, 150, 151);
-    mustBeFound("held the lane");
+    mustBeFound("held the partition");
   }
 
   @Test

@@ -158,7 +158,7 @@ class PlanLimitIT extends EdgeFixture {
     assertRefused(403, "quota_exceeded", push(tenant, item("q1", "c")));
     assertEquals(201, push(tenant, item("q2", "a")).status());
     assertRefused(403, "quota_exceeded", push(tenant, item("q3", "a")));
-    assertEquals(201, push(tenant, item("q1", "a")).status(), "existing lanes keep working");
+    assertEquals(201, push(tenant, item("q1", "a")).status(), "existing partitions keep working");
     client
         .call("DELETE", "/api/v1/resources/queues/q2")
         .host(tenant.host())

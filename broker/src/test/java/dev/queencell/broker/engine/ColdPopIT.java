@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Pops over lanes whose messages all have to be read back are as full as if they were in memory. A
- * second tenant has the same lanes, of which nothing may come.
+ * Pops over partitions whose messages all have to be read back are as full as if they were in
+ * memory. A second tenant has the same partitions, of which nothing may come.
  */
 @Timeout(120)
 class ColdPopIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
-  private static final int LANES = 30;
+  private static final int PARTITIONS = 30;
   private static final int EACH = 3;
 
   private static EngineFixture cell;
@@ -49,16 +49,16 @@ class ColdPopIT {
     fill(queue);
   }
 
-  /** Every lane's messages in segments of their own; then all of it out of memory. */
+  /** Every partition's messages in segments of their own; then all of it out of memory. */
   private static void fill(String queue) {
     for (int message = 0; message < EACH; message++) {
       var items = new ArrayList<PushItem>();
-      for (int lane = 0; lane < LANES; lane++) {
-        var text = "\"" + lane + "/" + message + "\"";
-        items.add(new PushItem(queue, "lane" + lane, null, null, Slice.utf8(text)));
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        var text = "\"" + partition + "/" + message + "\"";
+        items.add(new PushItem(queue, "partition" + partition, null, null, Slice.utf8(text)));
       }
       cell.engine.push(TENANT, items);
-      cell.neighbour.push(queue, "lane" + message);
+      cell.neighbour.push(queue, "partition" + message);
     }
     cell.restart();
   }
@@ -75,34 +75,34 @@ class ColdPopIT {
   }
 
   @Test
-  void aPopTakesAllThatIsInColdLanes() throws Exception {
-    assertWhole(cell.pop(request(LANES * EACH + 10, 0, 0)), LANES * EACH);
+  void aPopTakesAllThatIsInColdPartitions() throws Exception {
+    assertWhole(cell.pop(request(PARTITIONS * EACH + 10, 0, 0)), PARTITIONS * EACH);
   }
 
   @Test
-  void aPopOfColdLanesFillsItsBatchAndLeavesTheRest() throws Exception {
+  void aPopOfColdPartitionsFillsItsBatchAndLeavesTheRest() throws Exception {
     assertWhole(cell.pop(request(50, 0, 0)), 50);
-    assertWhole(cell.pop(request(LANES * EACH, 0, 0)), LANES * EACH - 17 * EACH);
+    assertWhole(cell.pop(request(PARTITIONS * EACH, 0, 0)), PARTITIONS * EACH - 17 * EACH);
   }
 
   @Test
   void noMorePartitionsAreTakenThanAskedFor() throws Exception {
-    assertWhole(cell.pop(request(LANES * EACH, 10, 0)), 10 * EACH);
+    assertWhole(cell.pop(request(PARTITIONS * EACH, 10, 0)), 10 * EACH);
   }
 
   @Test
   void aWaitingPopIsAsFullAsOneThatDoesNotWait() throws Exception {
-    assertWhole(cell.pop(request(LANES * EACH, 0, 20_000)), LANES * EACH);
+    assertWhole(cell.pop(request(PARTITIONS * EACH, 0, 20_000)), PARTITIONS * EACH);
   }
 
   @Test
   void whatIsInMemoryDoesNotKeepAPopFromReadingTheRest() throws Exception {
     cell.push(queue, "warm", "a", "b");
-    assertWhole(cell.pop(request(LANES * EACH + 2, 0, 0)), LANES * EACH + 2);
+    assertWhole(cell.pop(request(PARTITIONS * EACH + 2, 0, 0)), PARTITIONS * EACH + 2);
   }
 
   @Test
-  void aDiscoveringPopTakesAllThatIsInTheColdLanesOfItsQueues() throws Exception {
+  void aDiscoveringPopTakesAllThatIsInTheColdPartitionsOfItsQueues() throws Exception {
     var second = "second." + queue;
     fill(second);
     for (var name : List.of(queue, second)) {
@@ -110,12 +110,12 @@ class ColdPopIT {
     }
     var discovery =
         new PopRequest(TENANT, null, null, "found", null, "d", 500, 0, false, 0, 0, false, null);
-    assertEquals(2 * LANES * EACH, cell.pop(discovery).size());
+    assertEquals(2 * PARTITIONS * EACH, cell.pop(discovery).size());
     assertEquals(0, cell.pop(discovery).size());
   }
 
   @Test
-  void oneLaneIsReadUntilTheBatchIsFull() throws Exception {
+  void onePartitionIsReadUntilTheBatchIsFull() throws Exception {
     int segments = 700;
     for (int i = 0; i < segments; i++) {
       cell.push(queue, "long", "m" + i);
@@ -129,17 +129,17 @@ class ColdPopIT {
   }
 
   @Test
-  void consumersThatCompeteForColdLanesGetEveryMessageOnce() throws Exception {
+  void consumersThatCompeteForColdPartitionsGetEveryMessageOnce() throws Exception {
     var tickets = new ArrayList<PopTicket>();
     for (int i = 0; i < 5; i++) {
-      tickets.add(cell.engine.pop(request(LANES * EACH / 5, 0, 20_000)));
+      tickets.add(cell.engine.pop(request(PARTITIONS * EACH / 5, 0, 20_000)));
     }
     var all = new ArrayList<Got>();
     for (var ticket : tickets) {
       var got = EngineFixture.got(ticket.result().get(20, TimeUnit.SECONDS));
-      assertEquals(LANES * EACH / 5, got.size());
+      assertEquals(PARTITIONS * EACH / 5, got.size());
       all.addAll(got);
     }
-    assertWhole(all, LANES * EACH);
+    assertWhole(all, PARTITIONS * EACH);
   }
 }

@@ -99,7 +99,7 @@ class DiscoveryPopsIT {
     for (var group : List.of("g", "h")) {
       assertEquals(List.of("first"), texts(park("fair", group).result()));
     }
-    // A lease holds what is taken, so that the next message needs a lane of its own.
+    // A lease holds what is taken, so that the next message needs a partition of its own.
     var waiting = new ArrayList<CompletableFuture<PopResult>>();
     for (var group : List.of("g", "h", "g", "h")) {
       waiting.add(park("fair", group).result());

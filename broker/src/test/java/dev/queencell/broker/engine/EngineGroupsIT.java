@@ -44,7 +44,7 @@ class EngineGroupsIT {
         TENANT, queue, null, null, null, queue, 100, 0, false, 0, 0, fromNew, from);
   }
 
-  /** Pops until nothing comes: lanes that have to be read come one by one. */
+  /** Pops until nothing comes: partitions that have to be read come one by one. */
   private List<Got> pop(PopRequest request) throws Exception {
     var all = new ArrayList<Got>();
     for (var got = cell.pop(request); !got.isEmpty(); got = cell.pop(request)) {

@@ -264,13 +264,13 @@ class EngineModelIT {
           // While the lease lives, its last message is not completed.
           var message = got.getLast();
           for (var each : GROUPS) {
-            for (var lane : PARTITIONS) {
-              if (where.equals(each + lane) && model.isHeld(each, lane, message.leaseId())) {
+            for (var name : PARTITIONS) {
+              if (where.equals(each + name) && model.isHeld(each, name, message.leaseId())) {
                 var item = EngineFixture.item(message, AckStatus.RETRY, message.leaseId());
                 assertTrue(cell.engine.ack(TENANT, each, List.of(item)).getFirst().success());
                 model.ack(
                     each,
-                    lane,
+                    name,
                     message.leaseId(),
                     List.of(message.transactionId()),
                     List.of(AckStatus.RETRY));

@@ -231,7 +231,7 @@ class EnginePopIT {
   }
 
   @Test
-  void aFailedLaneRestsWhileOthersAreServed() throws Exception {
+  void aFailedPartitionRestsWhileOthersAreServed() throws Exception {
     configure("{\"retryDelay\":3600000}");
     cell.push(queue, "p", "1");
     var got = pop(0);
@@ -268,7 +268,7 @@ class EnginePopIT {
   }
 
   @Test
-  void aDeadLetteredPoisonDoesNotHaveItsLaneRest() throws Exception {
+  void aDeadLetteredPoisonDoesNotHaveItsPartitionRest() throws Exception {
     configure("{\"retryDelay\":3600000,\"retryLimit\":0}");
     cell.push(queue, "p", "poison", "next");
     var got = pop(0);

@@ -52,7 +52,7 @@ class OwnerEngineIT {
   }
 
   @Test
-  void aLeasedLaneIsNotGivenToAnotherConsumer() throws Exception {
+  void aLeasedPartitionIsNotGivenToAnotherConsumer() throws Exception {
     cell.push("exclusive", "p", "a", "b");
     assertEquals(List.of("a"), texts(cell.pop("exclusive", 1)));
     assertEquals(List.of(), cell.pop("exclusive", 1));
@@ -171,7 +171,7 @@ class OwnerEngineIT {
   }
 
   @Test
-  void theFourthFailureDeadLettersAndTheLaneGoesOn() throws Exception {
+  void theFourthFailureDeadLettersAndThePartitionGoesOn() throws Exception {
     cell.push("poison", "p", "bad", "good");
     for (int failure = 1; failure <= 4; failure++) {
       var got = cell.pop("poison", 1);

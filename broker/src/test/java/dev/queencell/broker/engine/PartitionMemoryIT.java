@@ -12,58 +12,63 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a lane costs that is caught up and to which nothing happens. */
+/** What a partition costs that is caught up and to which nothing happens. */
 @Timeout(300)
 class PartitionMemoryIT {
-  private static final int LANES = 50_000;
+  private static final int PARTITIONS = 50_000;
   private static final int BYTES_MAX = 512;
 
-  /** Less than any lane takes, and far more than nothing. */
+  /** Less than any partition takes, and far more than nothing. */
   private static final int BYTES_MIN = 128;
 
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
   @Test
-  void anIdleResidentLaneKeepsItsBudget() throws Exception {
-    // A cache of one byte: what recent messages cost is the cache's, not the lane's.
+  void anIdleResidentPartitionKeepsItsBudget() throws Exception {
+    // A cache of one byte: what recent messages cost is the cache's, not the partition's.
     try (var cell = new EngineFixture(DATABASE, 1)) {
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
-      pushToEveryLane(cell);
+      pushToEveryPartition(cell);
       long before = usedAfterCollection();
       cell.engine.close();
       long without = usedAfterCollection();
-      long perLane = (before - without) / LANES;
-      System.out.printf("%d idle lanes without a group: %d bytes each%n", LANES, perLane);
+      long perPartition = (before - without) / PARTITIONS;
+      System.out.printf(
+          "%d idle partitions without a group: %d bytes each%n", PARTITIONS, perPartition);
       cell.start();
-      popFromEveryLane(cell);
+      popFromEveryPartition(cell);
       long busy = usedAfterCollection();
       cell.engine.close();
-      long perConsumedLane = (busy - usedAfterCollection()) / LANES;
-      System.out.printf("%d idle lanes with one group: %d bytes each%n", LANES, perConsumedLane);
+      long perConsumedPartition = (busy - usedAfterCollection()) / PARTITIONS;
+      System.out.printf(
+          "%d idle partitions with one group: %d bytes each%n", PARTITIONS, perConsumedPartition);
       cell.start();
-      assertTrue(perConsumedLane <= BYTES_MAX, perConsumedLane + " bytes");
-      assertTrue(perLane >= BYTES_MIN, "an ended term gives back " + perLane + " bytes a lane");
+      assertTrue(perConsumedPartition <= BYTES_MAX, perConsumedPartition + " bytes");
+      assertTrue(
+          perPartition >= BYTES_MIN,
+          "an ended term gives back " + perPartition + " bytes a partition");
     }
   }
 
   @Test
-  void aDeletedLaneGivesItsMemoryBack() throws Exception {
+  void aDeletedPartitionGivesItsMemoryBack() throws Exception {
     try (var cell = new EngineFixture(DATABASE, 1)) {
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
-      pushToEveryLane(cell);
-      popFromEveryLane(cell);
+      pushToEveryPartition(cell);
+      popFromEveryPartition(cell);
       long made = usedAfterCollection();
       cell.engine.deleteQueue(TENANT, "idle");
-      long perLane = (made - usedAfterCollection()) / LANES;
-      System.out.printf("%d deleted lanes gave back %d bytes each%n", LANES, perLane);
-      assertTrue(perLane >= BYTES_MIN, perLane + " bytes");
+      long perPartition = (made - usedAfterCollection()) / PARTITIONS;
+      System.out.printf(
+          "%d deleted partitions gave back %d bytes each%n", PARTITIONS, perPartition);
+      assertTrue(perPartition >= BYTES_MIN, perPartition + " bytes");
     }
   }
 
-  private static void pushToEveryLane(EngineFixture cell) {
-    for (int from = 0; from < LANES; from += 1_000) {
+  private static void pushToEveryPartition(EngineFixture cell) {
+    for (int from = 0; from < PARTITIONS; from += 1_000) {
       var items = new ArrayList<PushItem>();
       for (int i = from; i < from + 1_000; i++) {
         items.add(new PushItem("idle", "partition-" + i, null, null, Slice.utf8("1")));
@@ -72,8 +77,8 @@ class PartitionMemoryIT {
     }
   }
 
-  private static void popFromEveryLane(EngineFixture cell) throws Exception {
-    int left = LANES;
+  private static void popFromEveryPartition(EngineFixture cell) throws Exception {
+    int left = PARTITIONS;
     while (left > 0) {
       var pop =
           new PopRequest(

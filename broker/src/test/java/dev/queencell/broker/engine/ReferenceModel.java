@@ -11,7 +11,7 @@ import java.util.Map;
  * database, no threads, no clock. Partitions are popped by name; a group starts at the beginning.
  */
 final class ReferenceModel {
-  private final Map<String, Partition> lanes = new LinkedHashMap<>();
+  private final Map<String, Partition> partitions = new LinkedHashMap<>();
   int retryLimit = 3;
   boolean deadLetters = true;
 
@@ -40,42 +40,43 @@ final class ReferenceModel {
   }
 
   private Cursor cursor(String group, String partition) {
-    var lane = lanes.computeIfAbsent(partition, key -> new Partition());
-    return lane.cursors.computeIfAbsent(
+    var stored = partitions.computeIfAbsent(partition, key -> new Partition());
+    return stored.cursors.computeIfAbsent(
         group,
         key -> {
           var cursor = new Cursor();
-          cursor.committed = lane.first - 1;
+          cursor.committed = stored.first - 1;
           return cursor;
         });
   }
 
   /** True when it is stored, false for a duplicate. */
   boolean push(String partition, String transactionId) {
-    var lane = lanes.computeIfAbsent(partition, key -> new Partition());
-    if (lane.offsets.containsKey(transactionId)) {
+    var stored = partitions.computeIfAbsent(partition, key -> new Partition());
+    if (stored.offsets.containsKey(transactionId)) {
       return false;
     }
-    lane.offsets.put(transactionId, lane.messages.size());
-    lane.messages.add(transactionId);
+    stored.offsets.put(transactionId, stored.messages.size());
+    stored.messages.add(transactionId);
     return true;
   }
 
   /** What a pop of this partition must deliver. */
   List<String> pop(String group, String partition, int batch, boolean autoAck) {
-    var lane = lanes.get(partition);
-    if (lane == null || !cursor(group, partition).lease.isEmpty()) {
+    var stored = partitions.get(partition);
+    if (stored == null || !cursor(group, partition).lease.isEmpty()) {
       return List.of();
     }
-    int from = Math.max(cursor(group, partition).committed + 1, lane.first);
+    int from = Math.max(cursor(group, partition).committed + 1, stored.first);
     int most = !autoAck && from <= cursor(group, partition).singlyUpTo ? 1 : batch;
-    return List.copyOf(lane.messages.subList(from, Math.min(lane.messages.size(), from + most)));
+    return List.copyOf(
+        stored.messages.subList(from, Math.min(stored.messages.size(), from + most)));
   }
 
   /** It was delivered and acknowledged at once. */
   void taken(String group, String partition, int count) {
     var cursor = cursor(group, partition);
-    cursor.committed = Math.max(cursor.committed + 1, lanes.get(partition).first) + count - 1;
+    cursor.committed = Math.max(cursor.committed + 1, partitions.get(partition).first) + count - 1;
     cursor.attempts = 0;
     cursor.retries = 0;
     cursor.unanswered = 0;
@@ -84,7 +85,7 @@ final class ReferenceModel {
   /** It was delivered under this lease; returns the attempt that it must have been. */
   int leased(String group, String partition, int count, String lease) {
     var cursor = cursor(group, partition);
-    int from = Math.max(cursor.committed + 1, lanes.get(partition).first);
+    int from = Math.max(cursor.committed + 1, partitions.get(partition).first);
     cursor.attempts = cursor.attemptBase == from ? cursor.attempts + 1 : 1;
     cursor.unanswered = cursor.attemptBase == from ? cursor.unanswered : 0;
     cursor.attemptBase = from;
@@ -95,22 +96,22 @@ final class ReferenceModel {
 
   /** Moves a group to the end or the beginning of what is kept; false without such a partition. */
   boolean seek(String group, String partition, boolean toEnd) {
-    var lane = lanes.get(partition);
-    if (lane == null) {
+    var stored = partitions.get(partition);
+    if (stored == null) {
       return false;
     }
     var cursor = new Cursor();
-    cursor.committed = toEnd ? lane.messages.size() - 1 : lane.first - 1;
-    lane.cursors.put(group, cursor);
+    cursor.committed = toEnd ? stored.messages.size() - 1 : stored.first - 1;
+    stored.cursors.put(group, cursor);
     return true;
   }
 
   /** Everything has become too old. */
   void retain() {
-    lanes.values().forEach(lane -> lane.first = lane.messages.size());
+    partitions.values().forEach(stored -> stored.first = stored.messages.size());
   }
 
-  /** Whether this is the lease that holds the lane. */
+  /** Whether this is the lease that holds the partition. */
   boolean isHeld(String group, String partition, String lease) {
     return cursor(group, partition).lease.equals(lease);
   }
@@ -124,10 +125,10 @@ final class ReferenceModel {
 
   /** The lease has ended without a word. */
   void expire(String group, String partition) {
-    var lane = lanes.get(partition);
+    var stored = partitions.get(partition);
     var cursor = cursor(group, partition);
     cursor.lease = "";
-    boolean single = cursor.leaseEnd == Math.max(cursor.committed + 1, lane.first);
+    boolean single = cursor.leaseEnd == Math.max(cursor.committed + 1, stored.first);
     boolean all = "deliveries".equals(counts);
     boolean wide = "".equals(counts) && deadLetters;
     int most = Math.max(6, 2 * retryLimit + 2);
@@ -136,15 +137,15 @@ final class ReferenceModel {
       cursor.singlyUpTo =
           all || (wide && cursor.unanswered >= most - 1) ? cursor.leaseEnd : cursor.singlyUpTo;
     } else if (all ? cursor.retries >= retryLimit : wide && cursor.unanswered == most) {
-      giveUp(lane, cursor, cursor.leaseEnd, deadLetters);
+      giveUp(stored, cursor, cursor.leaseEnd, deadLetters);
     } else {
       cursor.retries += all ? 1 : 0;
     }
   }
 
-  private static void giveUp(Partition lane, Cursor cursor, int offset, boolean files) {
+  private static void giveUp(Partition stored, Cursor cursor, int offset, boolean files) {
     if (files) {
-      lane.dead.add(lane.messages.get(offset));
+      stored.dead.add(stored.messages.get(offset));
     }
     cursor.committed = offset;
     cursor.retries = 0;
@@ -154,8 +155,8 @@ final class ReferenceModel {
 
   /** What was in memory only is gone. */
   void restart() {
-    for (var lane : lanes.values()) {
-      for (var cursor : lane.cursors.values()) {
+    for (var stored : partitions.values()) {
+      for (var cursor : stored.cursors.values()) {
         cursor.unanswered = 0;
         cursor.singlyUpTo = -1;
       }
@@ -165,7 +166,7 @@ final class ReferenceModel {
   /** What each acknowledgement of one call must answer: "ok", "noop", or the error. */
   List<String> ack(
       String group, String partition, String lease, List<String> ids, List<AckStatus> statuses) {
-    var lane = lanes.get(partition);
+    var stored = partitions.get(partition);
     var cursor = cursor(group, partition);
     if (!lease.isEmpty() && !lease.equals(cursor.lease)) {
       return ids.stream().map(id -> AckOutcome.LEASE_INVALID).toList();
@@ -174,7 +175,7 @@ final class ReferenceModel {
     var signal = AckStatus.COMPLETED;
     int ok = cursor.committed;
     for (int i = 0; i < ids.size(); i++) {
-      int offset = lane.offsets.getOrDefault(ids.get(i), -1);
+      int offset = stored.offsets.getOrDefault(ids.get(i), -1);
       boolean above = !lease.isEmpty() && offset > cursor.leaseEnd;
       if (offset <= cursor.committed || above || statuses.get(i) == AckStatus.COMPLETED) {
         continue;
@@ -186,7 +187,7 @@ final class ReferenceModel {
     }
     var answers = new ArrayList<String>();
     for (int i = 0; i < ids.size(); i++) {
-      int offset = lane.offsets.getOrDefault(ids.get(i), -1);
+      int offset = stored.offsets.getOrDefault(ids.get(i), -1);
       boolean above = !lease.isEmpty() && offset > cursor.leaseEnd;
       boolean behind = offset > signalAt;
       answers.add(answer(cursor, offset, above, behind, statuses.get(i)));
@@ -194,7 +195,7 @@ final class ReferenceModel {
         ok = Math.max(ok, offset);
       }
     }
-    settle(lane, cursor, signal, signalAt, ok);
+    settle(stored, cursor, signal, signalAt, ok);
     return answers;
   }
 
@@ -210,7 +211,7 @@ final class ReferenceModel {
     return status == AckStatus.COMPLETED ? "noop" : AckOutcome.ALREADY_COMMITTED;
   }
 
-  private void settle(Partition lane, Cursor cursor, AckStatus signal, int signalAt, int ok) {
+  private void settle(Partition stored, Cursor cursor, AckStatus signal, int signalAt, int ok) {
     boolean all = "deliveries".equals(counts);
     cursor.retries = all && ok > cursor.committed ? 0 : cursor.retries;
     cursor.unanswered = 0;
@@ -228,21 +229,21 @@ final class ReferenceModel {
     if (charged && cursor.retries < retryLimit) {
       cursor.retries++;
     } else if (charged || signal == AckStatus.DLQ) {
-      giveUp(lane, cursor, signalAt, signal == AckStatus.DLQ || deadLetters);
+      giveUp(stored, cursor, signalAt, signal == AckStatus.DLQ || deadLetters);
     }
   }
 
   List<String> deadLetters() {
-    return lanes.values().stream().flatMap(lane -> lane.dead.stream()).sorted().toList();
+    return partitions.values().stream().flatMap(stored -> stored.dead.stream()).sorted().toList();
   }
 
   /** What is left for a group on the partitions that it has met, and all of the others. */
   long pending(String group) {
     long pending = 0;
-    for (var lane : lanes.values()) {
-      var cursor = lane.cursors.get(group);
-      int from = cursor == null ? lane.first : Math.max(cursor.committed + 1, lane.first);
-      pending += lane.messages.size() - from;
+    for (var stored : partitions.values()) {
+      var cursor = stored.cursors.get(group);
+      int from = cursor == null ? stored.first : Math.max(cursor.committed + 1, stored.first);
+      pending += stored.messages.size() - from;
     }
     return pending;
   }

@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * What pops leave to the broker with {@code autopilot=true}, in each of its modes, over HTTP on the
- * real engine. A second tenant has more lanes under the same names, which must change nothing.
+ * real engine. A second tenant has more partitions under the same names, which must change nothing.
  */
 @Timeout(120)
 class AutopilotIT {

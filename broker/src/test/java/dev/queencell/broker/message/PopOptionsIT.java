@@ -320,7 +320,7 @@ class PopOptionsIT {
   }
 
   @Test
-  void aFailedLaneRestsOnlyWhereThatWasAskedFor() {
+  void aFailedPartitionRestsOnlyWhereThatWasAskedFor() {
     client.push(queue, "p", "1");
     ackAs(popAnswer(GROUP).get("messages").get(0), "failed");
     assertEquals(List.of("1"), data(popAnswer(GROUP + "&leaseSeconds=1")));
@@ -382,7 +382,7 @@ class PopOptionsIT {
   }
 
   @Test
-  void aLaneWaitsForItsDelayedHead() {
+  void aPartitionWaitsForItsDelayedHead() {
     var body = Json.object();
     var items = body.putArray("items");
     items.addObject().put("queue", queue).put("payload", "now");

@@ -132,7 +132,7 @@ class TransactionIT {
   }
 
   @Test
-  void everyQueueOfEveryLaneGetsItsMessageAndItsCursorOrNone() {
+  void everyQueueGetsItsMessageAndItsCursorOrNone() {
     for (int i = 0; i < QUEUES; i++) {
       client.push(queue + i, "p", "in" + i);
     }
@@ -172,7 +172,7 @@ class TransactionIT {
   }
 
   @Test
-  void aTransactionOverLanesSurvivesARestartWhole() {
+  void aTransactionOverQueuesSurvivesARestartWhole() {
     for (int i = 0; i < QUEUES; i++) {
       client.push(queue + i, "p", "in" + i);
     }
@@ -360,7 +360,7 @@ class TransactionIT {
   }
 
   @Test
-  void transactionsOverTheSameLanesAtOnceAllHappenInOneOrder() throws Exception {
+  void transactionsOverTheSameQueuesAtOnceAllHappenInOneOrder() throws Exception {
     var threads = new ArrayList<Thread>();
     var failed = new ArrayList<String>();
     for (int t = 0; t < 6; t++) {

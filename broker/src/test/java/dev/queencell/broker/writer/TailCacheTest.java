@@ -14,8 +14,8 @@ class TailCacheTest {
   private static final long BUDGET_BYTES = 80_000;
   private static final int FRAME_BYTES = 904;
   private static final int SEGMENTS = 200;
-  private final AtomicLong lanes = new AtomicLong();
-  private final TailCache cache = new TailCache(BUDGET_BYTES, lanes::get);
+  private final AtomicLong partitions = new AtomicLong();
+  private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get);
   private final Partition partition = new Partition(null, 1, "p", 0, Contents.NONE);
   private int added;
 
@@ -40,24 +40,24 @@ class TailCacheTest {
   }
 
   @Test
-  void manyLanesTakeTheirRoomFromItAndLeaveAnEighth() {
-    lanes.set(200);
+  void manyPartitionsTakeTheirRoomFromItAndLeaveAnEighth() {
+    partitions.set(200);
     addSome();
     assertEquals(BUDGET_BYTES, cache.bytes());
-    lanes.set(300);
+    partitions.set(300);
     addSome();
     assertEquals(2 * BUDGET_BYTES - 300 * 400, cache.bytes());
-    lanes.set(1_000_000);
+    partitions.set(1_000_000);
     addSome();
     assertEquals(BUDGET_BYTES / 8, cache.bytes());
-    lanes.set(0);
+    partitions.set(0);
     addSome();
     assertEquals(BUDGET_BYTES, cache.bytes());
   }
 
   @Test
-  void theOnlySegmentStaysWhateverItsSizeAndALaneWithoutOneTakesMore() {
-    lanes.set(1_000_000);
+  void theOnlySegmentStaysWhateverItsSizeAndAPartitionWithoutOneTakesMore() {
+    partitions.set(1_000_000);
     cache.add(partition, new Segment(0, 1, 0, new byte[(int) BUDGET_BYTES]));
     assertNotNull(partition.cachedAt(0));
     partition.uncacheBelow(1);

@@ -189,7 +189,7 @@ class WriterPartsTest {
   }
 
   @Test
-  void aLaneIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
+  void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
     var inbox = new Inbox(new WorkMeters());
     var taken = new ArrayList<Work>();
     var writer =

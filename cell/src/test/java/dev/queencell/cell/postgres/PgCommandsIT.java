@@ -40,9 +40,9 @@ class PgCommandsIT {
       statement.execute("CREATE TABLE customers AS SELECT 1 AS id");
       statement.execute("SET application_name = 'queencell-journal'");
       open.setAutoCommit(false);
-      statement.execute("SELECT * FROM queen.lanes");
+      statement.execute("SELECT * FROM queen.partitions");
       assertEquals(0, pg(connected("empty", "postgres", "--check")).exitCode);
-      assertTrue(sql("postgres", "SELECT id FROM queen.lanes").out.contains("(1 row)"));
+      assertTrue(sql("postgres", "SELECT id FROM queen.partitions").out.contains("(1 row)"));
       var emptied = pg(connected("empty", "postgres"));
       assertEquals(0, emptied.exitCode, emptied.err);
       assertTrue(emptied.out.matches("emptied in \\d+ ms\n"), emptied.out);
@@ -55,7 +55,7 @@ class PgCommandsIT {
   @Test
   void emptyRefusesBeforeItTouchesAnythingWhereMoreThanTheBrokersOwnWouldGo() {
     brokersSchema();
-    sql("postgres", "CREATE VIEW report AS SELECT id FROM queen.lanes");
+    sql("postgres", "CREATE VIEW report AS SELECT id FROM queen.partitions");
     var used = pg(connected("empty", "postgres", "--check"));
     assertEquals(1, used.exitCode);
     assertTrue(used.err.contains("report"), used.err);
@@ -63,7 +63,7 @@ class PgCommandsIT {
     var others = pg(connected("empty", "postgres"));
     assertEquals(1, others.exitCode);
     assertTrue(others.err.contains("was not made by the broker"), others.err);
-    assertTrue(sql("postgres", "SELECT id FROM queen.lanes").out.contains("(1 row)"));
+    assertTrue(sql("postgres", "SELECT id FROM queen.partitions").out.contains("(1 row)"));
     sql("postgres", "DROP SCHEMA queen CASCADE");
   }
 
@@ -74,7 +74,7 @@ class PgCommandsIT {
             "postgres",
             "CREATE SCHEMA queen",
             "CREATE TABLE queen.flyway_schema_history (installed_rank int PRIMARY KEY)",
-            "CREATE TABLE queen.lanes AS SELECT 1 AS id");
+            "CREATE TABLE queen.partitions AS SELECT 1 AS id");
     assertEquals(0, made.exitCode, made.err);
   }
 

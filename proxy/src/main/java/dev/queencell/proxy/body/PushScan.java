@@ -45,7 +45,7 @@ public final class PushScan {
     }
   }
 
-  /** A lane that the body pushes to. */
+  /** A partition that the body pushes to. */
   public record Pair(String queue, String partition) {}
 
   /**
@@ -55,7 +55,8 @@ public final class PushScan {
    * @param largestIndex index of the message with the largest payload; -1 without messages
    * @param largestBytes size of that payload
    * @param payloadBytes of all payloads together
-   * @param pairs the lanes, each once per run of equal ones; empty when they were not asked for
+   * @param pairs the partitions, each once per run of equal ones; empty when they were not asked
+   *     for
    */
   public record Found(
       long items,
@@ -112,7 +113,7 @@ public final class PushScan {
   /**
    * Scans a body.
    *
-   * @param wantsPairs whether the lanes are needed; leaving them out saves their strings
+   * @param wantsPairs whether the partitions are needed; leaving them out saves their strings
    * @return what was found, or null when the body is not JSON and the broker has to say so
    * @throws UnreadableBodyException for a body that the broker might read where this can't
    */

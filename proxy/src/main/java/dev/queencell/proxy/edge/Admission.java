@@ -83,7 +83,7 @@ final class Admission {
         exchange.route() == Route.PUSH
             ? quota.look(exchange.pass(), body, PushScan.Shape.PUSH)
             : null;
-    if (found == null || LimitCheck.lanesAreKnown(exchange.pass(), found)) {
+    if (found == null || LimitCheck.partitionsAreKnown(exchange.pass(), found)) {
       take(found, true);
       forward.begin(body);
     } else {
@@ -100,8 +100,8 @@ final class Admission {
     }
   }
 
-  private void take(PushScan.Found found, boolean lanesAreKnown) {
-    quota.take(exchange.pass(), found, lanesAreKnown);
+  private void take(PushScan.Found found, boolean partitionsAreKnown) {
+    quota.take(exchange.pass(), found, partitionsAreKnown);
     if (found != null) {
       exchange.pushes(found);
     }

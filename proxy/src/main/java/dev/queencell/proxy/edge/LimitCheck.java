@@ -58,8 +58,8 @@ final class LimitCheck {
     return found;
   }
 
-  /** True when all lanes that a body names are known, so that nobody has to be asked. */
-  static boolean lanesAreKnown(Pass pass, PushScan.Found found) {
+  /** True when all partitions that a body names are known, so that nobody has to be asked. */
+  static boolean partitionsAreKnown(Pass pass, PushScan.Found found) {
     for (var pair : found.pairs()) {
       if (!pass.use().queues().isKnown(pair.queue(), pair.partition(), pass.cluster().limits())) {
         return false;
@@ -69,12 +69,12 @@ final class LimitCheck {
   }
 
   /**
-   * Takes room, lanes and messages.
+   * Takes room, partitions and messages.
    *
    * @param found from {@link #look}
-   * @param lanesAreKnown from {@link #lanesAreKnown}; false may ask the broker
+   * @param partitionsAreKnown from {@link #partitionsAreKnown}; false may ask the broker
    */
-  void take(Pass pass, PushScan.Found found, boolean lanesAreKnown) {
+  void take(Pass pass, PushScan.Found found, boolean partitionsAreKnown) {
     if (found == null) {
       return;
     }
@@ -87,7 +87,7 @@ final class LimitCheck {
       throw Refusals.storageExceeded();
     }
     try {
-      if (!lanesAreKnown) {
+      if (!partitionsAreKnown) {
         admit(pass, found.pairs());
       }
       takeMessages(pass, found.items());
@@ -117,7 +117,7 @@ final class LimitCheck {
         : inventory.partitions(pass.cluster(), queue);
   }
 
-  /** Lanes that a request is about to create. */
+  /** Partitions that a request is about to create. */
   void admit(Pass pass, List<PushScan.Pair> pairs) {
     var limits = pass.cluster().limits();
     for (var pair : pairs) {

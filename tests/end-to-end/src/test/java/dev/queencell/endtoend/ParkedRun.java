@@ -154,7 +154,7 @@ final class ParkedRun {
         links.stream().mapToLong(link -> link.failed.sum()).sum());
   }
 
-  /** Pushes to lanes of their own, so that each message wakes one consumer. */
+  /** Pushes to partitions of their own, so that each message wakes one consumer. */
   @SuppressWarnings("SystemOut")
   private void wake() {
     for (int round = 0; round < ROUNDS; round++) {
@@ -163,12 +163,12 @@ final class ParkedRun {
       long startedNs = System.nanoTime();
       var batch = new PushBatch();
       for (int i = round * WOKEN_PER_ROUND; i < expected; i++) {
-        batch.add("parked-" + i % QUEUES, "lane-" + i / QUEUES, ascii("\"woken-" + i + "\""));
+        batch.add("parked-" + i % QUEUES, "partition-" + i / QUEUES, ascii("\"woken-" + i + "\""));
       }
       client.push(batch);
       Await.until("all have come", DEADLINE, () -> messages.get() >= expected);
       System.out.printf(
-          "%d messages to as many lanes came after %.1f ms, for %d ms of the broker's CPU%n",
+          "%d messages to as many partitions came after %.1f ms, for %d ms of the broker's CPU%n",
           WOKEN_PER_ROUND,
           (System.nanoTime() - startedNs) / 1e6,
           cpu().minus(cpuBefore).toMillis());

@@ -45,7 +45,7 @@ public class ScanBench {
   }
 
   @Benchmark
-  public PushScan.Found withLanes() {
+  public PushScan.Found withPartitions() {
     return PushScan.scan(body, PushScan.Shape.PUSH, true);
   }
 }
