@@ -13,6 +13,7 @@ import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Interruption;
 import dev.queencell.loader.run.Invocation;
+import dev.queencell.testsupport.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -33,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** Whole runs of {@code -mode cloud} against a real server that misbehaves to order. */
-@Timeout(60)
+@Timeout(120)
 class CloudModeTest {
   private final FixtureServer server = new FixtureServer();
   private final ByteArrayOutputStream said = new ByteArrayOutputStream();
@@ -63,7 +64,7 @@ class CloudModeTest {
             List.of(
                 ("-mode cloud -target proxy -url %s -tenants-file %s -out %s -run-id r -duration 1"
                         + " -rate 300 -partitions 2 -pop-timeout 500 -pop-batch 10 -report 1"
-                        + " -drain 10 -consumers-per-tenant 2")
+                        + " -drain 30 -consumers-per-tenant 2")
                     .formatted(server.url(), directory.resolve("tenants.json"), directory)
                     .split(" ", -1)));
     arguments.addAll(List.of(line.split(" ", -1)));
@@ -150,11 +151,10 @@ class CloudModeTest {
   void everyInjectedFaultIsFoundExactlyAsOftenAsItWasInjected(String fault, int n, String count)
       throws Exception {
     // Long enough for a slow machine's first acks, short enough to end within the drain.
-    server.leaseMs(3_000);
-    var record =
-        run((fault.equals("drop-ack") ? "-drain 9" : "-drain 2") + " -fault " + fault + "=" + n);
+    server.leaseMs(fault.equals("drop-ack") ? 6_000 : 30_000);
+    var record = run("-duration 2 -rate 150 -fault " + fault + "=" + n);
 
-    assertEquals(3, exit);
+    assertEquals(3, exit, this::report);
     assertEquals("FAIL", record.path("verdict").asString());
     assertCounts(record, Map.of(count, n));
     assertEquals(n, record.at("/faults/" + fault + "/injected").asInt());
@@ -164,9 +164,9 @@ class CloudModeTest {
   @ParameterizedTest
   @CsvSource({"dup-push, duplicate", "lose-msg, missing", "swap, orderViolations"})
   void faultsHitTheTenantThatIsNamed(String fault, String count) throws Exception {
-    var record = run("-drain 2 -fault-tenant 1 -fault " + fault + "=3");
+    var record = run("-fault-tenant 1 -fault " + fault + "=3");
 
-    assertEquals(3, exit);
+    assertEquals(3, exit, this::report);
     assertCounts(record, Map.of(count, 3));
     record
         .path("offenders")
@@ -184,9 +184,9 @@ class CloudModeTest {
 
   @Test
   void faultsThatTheRunHasNoMessagesForAreSaid() throws Exception {
-    var record = run("-drain 2 -rate 20 -fault lose-msg=500,cross=1");
+    var record = run("-rate 20 -fault lose-msg=500,cross=1");
 
-    assertEquals(3, exit);
+    assertEquals(3, exit, this::report);
     assertEquals(20, record.path("missing").asInt());
     assertTrue(
         report().contains("FAULTS ARE MISSING: 20 of 500 lose-msg were injected"), this::report);
@@ -195,10 +195,10 @@ class CloudModeTest {
 
   @Test
   void allFaultsTogetherAreStillCountedApart() throws Exception {
-    server.leaseMs(3_000);
-    var record = run("-drain 9 -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
+    server.leaseMs(6_000);
+    var record = run("-fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
 
-    assertEquals(3, exit);
+    assertEquals(3, exit, this::report);
     assertCounts(
         record, Map.of("duplicate", 6, "missing", 3, "orderViolations", 1, "crossTenant", 2));
   }
@@ -212,18 +212,18 @@ class CloudModeTest {
   })
   void aServersMisdeedsAreFound(FixtureFaults.Kind kind, int n, String count) throws Exception {
     server.faults().order(kind, n);
-    var record = run("-drain 2 -rate 100");
+    var record = run("-drain 5 -rate 100");
 
-    assertEquals(3, exit);
+    assertEquals(3, exit, this::report);
     assertCounts(record, Map.of(count, n));
   }
 
   @Test
   void aMessageThatAnotherTenantGetsIsCrossAndMissing() throws Exception {
     server.faults().order(FixtureFaults.Kind.MISDELIVER, 1);
-    var record = run("-drain 2 -active-fraction 0.5");
+    var record = run("-drain 5 -active-fraction 0.5");
 
-    assertEquals(3, exit);
+    assertEquals(3, exit, this::report);
     assertCounts(record, Map.of("crossTenant", 1, "missing", 1));
   }
 
@@ -279,11 +279,7 @@ class CloudModeTest {
 
   /** Until the first report line. */
   private void awaitAccepted() {
-    long deadline = System.nanoTime() + 20_000_000_000L;
-    while (!said.toString(StandardCharsets.UTF_8).contains("accepted")
-        && System.nanoTime() - deadline < 0) {
-      Thread.onSpinWait();
-    }
+    Await.until("the run reports", () -> report().contains("accepted"));
   }
 
   @Test

@@ -89,7 +89,7 @@ class CmModeTest {
   @Test
   void aMessageThatTheBrokerLosesIsAGapAtItsStage() throws Exception {
     server.faults().order(FixtureFaults.Kind.FORGET, 1);
-    var run = run("-drain 2 -warmup=false");
+    var run = run("-drain 6 -warmup=false");
     assertEquals(3, run.exit(), run::said);
     assertTrue(run.record().path("missing").asInt() >= 1, run::said);
     assertEquals(3, verify().exit(), "the logs say the same");

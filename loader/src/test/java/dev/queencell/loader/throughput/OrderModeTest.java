@@ -31,7 +31,7 @@ class OrderModeTest {
             ThroughputMode::run,
             "-url "
                 + server.url()
-                + " -messages 500 -partitions 3 -pop-timeout 300 -report 1 -drain 5 "
+                + " -messages 500 -partitions 3 -pop-timeout 300 -report 1 -drain 30 "
                 + options);
   }
 

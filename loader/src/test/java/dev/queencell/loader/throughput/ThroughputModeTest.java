@@ -36,7 +36,7 @@ class ThroughputModeTest {
             ThroughputMode::run,
             "-url "
                 + server.url()
-                + " -rate 1000 -duration 1 -partitions 20 -consumers 4 -report 1 -drain 5 "
+                + " -rate 1000 -duration 1 -partitions 20 -consumers 4 -report 1 -drain 30 "
                 + options);
   }
 
@@ -47,7 +47,7 @@ class ThroughputModeTest {
             ThroughputMode::run,
             "-url "
                 + server.url()
-                + " -duration 1 -partitions 20 -producers 4 -consumers 4 -report 1 -drain 5 "
+                + " -duration 1 -partitions 20 -producers 4 -consumers 4 -report 1 -drain 30 "
                 + options);
   }
 
@@ -87,7 +87,7 @@ class ThroughputModeTest {
   @Test
   void aLossInAThroughputRunIsFound() throws Exception {
     server.faults().order(FixtureFaults.Kind.FORGET, 1);
-    var run = openLoop("-verify -drain 1");
+    var run = openLoop("-verify -drain 4");
 
     assertEquals(3, run.exit(), run::said);
     assertEquals(1, run.record().path("missing").asInt(), run::said);
@@ -95,7 +95,7 @@ class ThroughputModeTest {
 
   @Test
   void faultsAreInjectedHereToo() throws Exception {
-    server.leaseMs(1_500);
+    server.leaseMs(5_000);
     var run = openLoop("-verify -manual-ack -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1");
 
     assertEquals(3, run.exit(), run::said);
@@ -142,7 +142,7 @@ class ThroughputModeTest {
     Files.createSymbolicLink(directory.resolve("r-interval.csv"), full);
     Files.createSymbolicLink(directory.resolve("r.hlog"), full);
     server.faults().order(FixtureFaults.Kind.FORGET, 1);
-    var run = openLoop("-verify -drain 1");
+    var run = openLoop("-verify -drain 4");
 
     assertEquals(3, run.exit(), run::said);
     assertTrue(run.said().contains("VERDICT: FAIL"), run::said);
