@@ -1,6 +1,5 @@
 package dev.queencell.state;
 
-
 import dev.queencell.http.Settings;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;

@@ -10,13 +10,10 @@ import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.http.Waits;
 import dev.queencell.http.selector.ClientWatch;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -37,8 +34,6 @@ public final class Pops implements AutoCloseable {
   static final String CACHE_CONTROL = "Cache-Control";
 
   static final String NO_STORE = "no-store";
-
-  private static final long LOOK_INTERVAL_MS = 250;
 
   /** The engine is asked to end a wait this much before the client's deadline. */
   private static final long ENGINE_MARGIN_MS = 25;
@@ -63,12 +58,7 @@ public final class Pops implements AutoCloseable {
   private final PayloadCipher cipher;
   private final ApiConfig config;
   private final HttpCounters counters;
-  private final Queue<Pop> fresh = new ConcurrentLinkedQueue<>();
-
-  /** Seen by the looking thread alone. */
-  private final List<Pop> waiting = new ArrayList<>();
-
-  private final Thread looking;
+  private final Waits parked = new Waits("parked-pops");
 
   public Pops(
       Engine engine,
@@ -81,7 +71,6 @@ public final class Pops implements AutoCloseable {
     this.cipher = cipher;
     this.config = config;
     this.counters = counters;
-    this.looking = Thread.ofPlatform().daemon().name("parked-pops").start(this::look);
   }
 
   PopQuery query(Query query) {
@@ -138,7 +127,7 @@ public final class Pops implements AutoCloseable {
     private final Runnable endWait;
     private Runnable onGone;
 
-    /** Opens the watch of a long wait. */
+    /** Opens the watch of a long wait; null after the first look. */
     private Function<Runnable, ClientWatch> longWatch;
 
     /** Of the thread that parks and answers. */
@@ -179,7 +168,7 @@ public final class Pops implements AutoCloseable {
       this.longWatch = longWatch;
       this.onGone = onGone;
       first = watch.apply(this::gone);
-      fresh.add(this);
+      parked.add(this::look);
     }
 
     /** Waits on the request's own thread until there is a result, or the client has left. */
@@ -194,6 +183,17 @@ public final class Pops implements AutoCloseable {
         }
       }
       ended.await();
+    }
+
+    private boolean look(long nanoTime) {
+      if (longWatch != null) {
+        waitsForLong();
+        longWatch = null;
+      }
+      if (!over.get() && nanoTime - deadlineNanos >= 0) {
+        endWait.run();
+      }
+      return over.get();
     }
 
     private synchronized void waitsForLong() {
@@ -259,32 +259,9 @@ public final class Pops implements AutoCloseable {
     }
   }
 
-  private void look() {
-    while (true) {
-      try {
-        Thread.sleep(LOOK_INTERVAL_MS);
-      } catch (InterruptedException e) {
-        return;
-      }
-      for (var pop = fresh.poll(); pop != null; pop = fresh.poll()) {
-        if (!pop.over.get()) {
-          pop.waitsForLong();
-          waiting.add(pop);
-        }
-      }
-      waiting.removeIf(pop -> pop.over.get());
-      long now = System.nanoTime();
-      for (var pop : waiting) {
-        if (now - pop.deadlineNanos >= 0) {
-          pop.endWait.run();
-        }
-      }
-    }
-  }
-
   /** Ends the looking; what is parked is answered by the engine's end. */
   @Override
   public void close() {
-    looking.interrupt();
+    parked.close();
   }
 }

@@ -1,0 +1,57 @@
+package dev.queencell.http;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * Waits that one thread looks at four times a second. A timer for each would wake a thread at
+ * nearly every request, to be cancelled a millisecond later. So a deadline may be noticed late by
+ * one look, and a wait that has ended is remembered until the next. Thread-safe.
+ */
+public final class Waits implements AutoCloseable {
+  private static final long LOOK_INTERVAL_MS = 250;
+
+  /** Something that waits. */
+  @FunctionalInterface
+  public interface Wait {
+    /** Does what is due at this time, without blocking; true when the wait is over. */
+    boolean look(long nanoTime);
+  }
+
+  private final Queue<Wait> fresh = new ConcurrentLinkedQueue<>();
+  private final Thread looking;
+
+  /** Seen by the looking thread alone. */
+  private final List<Wait> waiting = new ArrayList<>();
+
+  /** Starts a daemon thread. */
+  public Waits(String threadName) {
+    looking = Thread.ofPlatform().daemon().name(threadName).start(this::lookAtAll);
+  }
+
+  public void add(Wait wait) {
+    fresh.add(wait);
+  }
+
+  private void lookAtAll() {
+    while (true) {
+      try {
+        Thread.sleep(LOOK_INTERVAL_MS);
+      } catch (InterruptedException e) {
+        return;
+      }
+      for (var wait = fresh.poll(); wait != null; wait = fresh.poll()) {
+        waiting.add(wait);
+      }
+      long now = System.nanoTime();
+      waiting.removeIf(wait -> wait.look(now));
+    }
+  }
+
+  @Override
+  public void close() {
+    looking.interrupt();
+  }
+}
