@@ -26,6 +26,10 @@ public final class Terms {
   private static final int HEAP_PER_REQUEST_BYTES = 64 * 1024;
 
   private static final String LOADING = "the broker is loading";
+
+  /** Consumers of the published client libraries go on only after a refusal that says timeout. */
+  private static final String WAITED = "timeout: " + LOADING;
+
   private static final String STOPPING = "the broker is stopping";
   private static final String FULL = "too many requests wait for the broker";
 
@@ -105,7 +109,7 @@ public final class Terms {
    */
   public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
     var next = enter(new Waiter(tenant, false));
-    WriterCalls.TIMEOUTS.limit(next, deadlineNanos, () -> refusal(LOADING));
+    WriterCalls.TIMEOUTS.limit(next, deadlineNanos, () -> refusal(WAITED));
     return next;
   }
 
