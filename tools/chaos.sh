@@ -2,15 +2,17 @@
 # Verified load while faults are brought on, one after the other; ends with the loader's verdict.
 # shellcheck disable=SC2153,SC2317 # parts set variables; traps and wait_until call functions by name
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd down faults
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd down faults pair witnesses
 
 SLOT_S_DEFAULT=30
 HOLD_S_DEFAULT=5
+LONG_S_DEFAULT=70
 RECOVERY_S_DEFAULT=120
 SETTLE_S=3
 LOAD_BEGIN_MS=300000
 TAIL_S=15
 DISK_MIB=3072
+# The relay, or the two servers of --standby.
 RELAY_PORT_OFFSET=6
 RUN_ID=chaos
 
@@ -21,11 +23,13 @@ Usage: tools/chaos.sh [--home DIR] [--out DIR] [OPTIONS]
 Loads a cell and accounts for every message while faults happen to it: kill -9 and pauses of every
 process, crashes of PostgreSQL, a slow, dead or cut way between broker and PostgreSQL, a full disk.
 After each it waits until the cell is well and delivers again, and says how long that took. The end is
-the loader's verdict.
+the verdicts: of the loader, of consumers that don't retry, and of a queue that nobody read.
 
   --cell-cpus N, --cell-mem G, --cap HOW, --port-base N
                    bring up a cell for this run, as vm-cell.sh up does, and remove it afterwards; without
                    any of these the running cell of --home is used as it is
+  --standby HOW    sync or async: bring up a cell on a primary and such a standby; the faults are then
+                   failovers, unless --faults names others
   --home DIR       the cell's home   (default $QUEENCELL_HOME, else .cell; for an own cell a temporary one)
   --out DIR        where records go  (default chaos-UNIXTIME here)
   --modes LIST     loads that run side by side: cloud (through the proxy), order, app (straight to the
@@ -36,6 +40,7 @@ the loader's verdict.
   --seed N         of the random schedule                            (default: drawn, and printed)
   --slot S         seconds of load per fault of the fixed order                         (default 30)
   --hold S         how long a pause, cut, stall, delay or full disk lasts                (default 5)
+  --long S         the same for long-* and freeze-primary; twice for standby-away       (default 70)
   --recovery S     longest wait until the cell is well again                           (default 120)
   --no-build       as of vm-cell.sh up
   --list           names the faults
@@ -43,8 +48,8 @@ the loader's verdict.
 
 Leaves in --out what runpt.sh leaves for the run chaos, and events.csv and events.json.
 Exit codes: 0 nothing lost and the cell well after every fault; 1 set-up failed, a fault from which the
-cell did not recover, or one for which no time was left; 2 bad options; 3 the verdict is FAIL; 130
-interrupted.
+cell did not recover, or one of the fixed order for which no time was left; 2 bad options; 3 a verdict is
+FAIL; 130 interrupted.
 
 Example: tools/chaos.sh --cell-cpus 1 --cell-mem 4
 MESSAGE
@@ -52,21 +57,21 @@ MESSAGE
 
 parse_options() {
   local one
-  take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= recovery= cell-cpus= cell-mem= cap= port-base= no-build list' 0 "$@"
+  take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= long= standby= recovery= cell-cpus= cell-mem= cap= port-base= no-build list' 0 "$@"
   if [[ -n $OPT_LIST ]]; then
     printf '%s\n' "${FAULTS[@]}"
     exit 0
   fi
-  : "${OPT_MODES:=cloud,order}" "${OPT_RATE:=50}" "${OPT_SLOT:=$SLOT_S_DEFAULT}" "${OPT_HOLD:=$HOLD_S_DEFAULT}" "${OPT_RECOVERY:=$RECOVERY_S_DEFAULT}"
+  : "${OPT_MODES:=cloud,order}" "${OPT_RATE:=50}" "${OPT_SLOT:=$SLOT_S_DEFAULT}" "${OPT_HOLD:=$HOLD_S_DEFAULT}" "${OPT_LONG:=$LONG_S_DEFAULT}" "${OPT_RECOVERY:=$RECOVERY_S_DEFAULT}"
   CELL_OPTIONS=()
   for one in cell-cpus cell-mem cap port-base; do add_given CELL_OPTIONS "$one"; done
-  OWN_CELL=${CELL_OPTIONS[*]}
+  OWN_CELL=${CELL_OPTIONS[*]}$OPT_STANDBY
   check_options
 }
 
 check_options() {
   local one name
-  for name in rate minutes slot hold recovery; do
+  for name in rate minutes slot hold long recovery; do
     one=OPT_${name^^}
     if [[ -n ${!one} ]]; then check_whole "--$name" "${!one}" 1 99999; fi
   done
@@ -77,7 +82,12 @@ check_options() {
   for one in "${MODES[@]}"; do
     case $one in cloud | order | app) ;; *) wrong_use "--modes has '$one'; it takes cloud, order and app, by commas" ;; esac
   done
-  IFS=, read -r -a WANTED <<<"${OPT_FAULTS:-$(IFS=, && printf '%s' "${FAULTS[*]}")}"
+  case $OPT_STANDBY in
+    '') WANTED=("${FAULTS[@]}") ;;
+    sync | async) WANTED=("${FAILOVERS[@]}") ;;
+    *) wrong_use "--standby is '$OPT_STANDBY'; it takes sync or async" ;;
+  esac
+  if [[ -n $OPT_FAULTS ]]; then IFS=, read -r -a WANTED <<<"$OPT_FAULTS"; fi
   for one in "${WANTED[@]}"; do
     if [[ " ${FAULTS[*]} " != *" $one "* ]]; then wrong_use "--faults has '$one'; it takes ${FAULTS[*]}, by commas"; fi
   done
@@ -99,7 +109,7 @@ event() {
   EVENTS_JSON+=("{\"epochMs\":$at,\"fault\":\"$1\",\"event\":\"$2\",\"ms\":${3:-null},\"note\":\"$4\"}")
 }
 
-# bring_up_own_cell: with a relay on the way to PostgreSQL, and its home on a disk of its own.
+# bring_up_own_cell: with a relay on the way to PostgreSQL or on two servers, and its home on a disk of its own.
 bring_up_own_cell() {
   local home=$OPT_HOME
   if [[ -z $home ]]; then
@@ -119,8 +129,14 @@ bring_up_own_cell() {
   chmod 0755 -- "$QUEENCELL_HOME" "$QUEENCELL_HOME"/{log,conf}
   : >"$QUEENCELL_HOME/.lock"
   step 'build the jars' need_jars
-  start_relay "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" "127.0.0.1:$OPT_PORT_BASE"
-  printf 'PG_PORT=%d\n' "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" >"$QUEENCELL_HOME/conf/broker.local.env"
+  if [[ -n $OPT_STANDBY ]]; then
+    find_account
+    step "start a primary and its standby ($OPT_STANDBY)" pair_up "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" "$OPT_STANDBY"
+    local -x QUEENCELL_PG=$PAIR_URL QUEENCELL_STATE_PG=$PAIR_URL
+  else
+    start_relay "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" "127.0.0.1:$OPT_PORT_BASE"
+    printf 'PG_PORT=%d\n' "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" >"$QUEENCELL_HOME/conf/broker.local.env"
+  fi
   say "bringing up a cell in $QUEENCELL_HOME"
   "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --no-build "${CELL_OPTIONS[@]}" </dev/null >"$OUT/up.txt" 2>&1 ||
     die_with_log 'the cell does not come up' "$OUT/up.txt" "$(quoted cat "$OUT/up.txt")"
@@ -130,7 +146,7 @@ find_port_base() {
   local port taken=1
   while [[ -n $taken ]]; do
     taken='' OPT_PORT_BASE=$((20000 + RANDOM % 10000))
-    for ((port = OPT_PORT_BASE; port <= OPT_PORT_BASE + RELAY_PORT_OFFSET; port++)); do
+    for ((port = OPT_PORT_BASE; port <= OPT_PORT_BASE + RELAY_PORT_OFFSET + 1; port++)); do
       if port_taken "$port"; then taken=1; fi
     done
   done
@@ -169,10 +185,11 @@ take_cell() {
 # choose_faults: of the wanted ones those that can happen here; the others are named with the reason.
 choose_faults() {
   local one why
-  CHOSEN=()
+  CHOSEN=() SKIPPED=()
   for one in "${WANTED[@]}"; do
     why=$(fault_missing "$one")
     if [[ -n $why ]]; then
+      SKIPPED+=("$one")
       event "$one" skipped '' "$why"
     else
       CHOSEN+=("$one")
@@ -182,9 +199,9 @@ choose_faults() {
 }
 
 # load_options MODE: sets LOAD, the loader's options. Leases end soon, so that what a dead consumer
-# or a lost answer held comes again within the drain.
+# or a lost answer held comes again within the drain, into which a random schedule's last fault may reach.
 load_options() {
-  LOAD=(-mode "$1" -duration "$DURATION_S" -drain "$((OPT_RECOVERY > 60 ? OPT_RECOVERY : 60))" -report 1 -lease-time 10 -timeout 15000 -partitions 8)
+  LOAD=(-mode "$1" -duration "$DURATION_S" -drain "$(((OPT_RECOVERY > 60 ? OPT_RECOVERY : 60) + (OPT_MINUTES > 0 ? 2 * OPT_LONG : 0)))" -report 1 -lease-time 10 -timeout 15000 -partitions 8)
   case $1 in
     cloud) LOAD+=(-rate "$OPT_RATE" -tenants 3) ;;
     app) LOAD+=(-rate "$OPT_RATE") ;;
@@ -238,9 +255,19 @@ all_deliver() {
   done
 }
 
+# hold_of FAULT USUAL-S: how long it lasts.
+hold_of() {
+  case $1 in
+    long-* | freeze-primary) printf '%s' "$OPT_LONG" ;;
+    standby-away) printf '%s' $((2 * OPT_LONG)) ;;
+    *) printf '%s' "$2" ;;
+  esac
+}
+
 # bring_on FAULT HOLD-S: the fault, its end, and the wait until nothing is left of it.
 bring_on() {
-  local fault=$1 hold_s=$2 from well id
+  local fault=$1 hold_s from well id
+  hold_s=$(hold_of "$1" "$2")
   FAULT=$fault
   fault_begin "$fault"
   from=$(now_ms)
@@ -305,13 +332,23 @@ fixed_schedule() {
   done
 }
 
+# random_schedule: every kind comes once before any comes again.
 random_schedule() {
-  LEFT_OUT=()
+  local one i
+  LEFT_OUT=("${CHOSEN[@]}")
   while (($(now_ms) < LOAD_END_MS)) && load_runs; do
-    bring_on "${CHOSEN[RANDOM % ${#CHOSEN[@]}]}" "$((1 + RANDOM % (2 * OPT_HOLD)))"
+    one=${CHOSEN[RANDOM % ${#CHOSEN[@]}]}
+    if ((${#LEFT_OUT[@]} > 0)); then
+      i=$((RANDOM % ${#LEFT_OUT[@]}))
+      one=${LEFT_OUT[i]} LEFT_OUT=("${LEFT_OUT[@]:0:i}" "${LEFT_OUT[@]:i+1}")
+    fi
+    bring_on "$one" "$((1 + RANDOM % (2 * OPT_HOLD)))"
     sleep "$((1 + RANDOM % (2 * SETTLE_S)))"
   done
+  for one in "${LEFT_OUT[@]}"; do event "$one" left-out '' 'the time is over'; done
 }
+
+witness_event() { event "$1" verdict '' "$2"; }
 
 # finish_loads: waits for their ends; sets WORST to the worst of their statuses, by what they mean.
 finish_loads() {
@@ -330,12 +367,14 @@ finish_loads() {
 clean_up() {
   local pid
   trap - EXIT
-  if [[ -n $FAULT && -n ${FAULT_HELD:-} ]]; then fault_end "$FAULT" || true; fi
+  if [[ -n $FAULT && -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
+  stop_witnesses
   for pid in "${LOAD_PIDS[@]}"; do
     if kill -0 "$pid" 2>/dev/null; then kill -TERM -- "-$pid" 2>/dev/null || true; fi
   done
   for pid in "${LOAD_PIDS[@]}"; do wait "$pid" 2>/dev/null || true; done
   if [[ -n $MADE_CELL ]]; then remove_own_cell; fi
+  pair_down
   if [[ -n $RELAY_PID ]]; then kill "$RELAY_PID" 2>/dev/null || true; fi
   # The same events for programs that read JSON.
   (IFS=, && printf '[%s]\n' "${EVENTS_JSON[*]}" >"$OUT/events.json")
@@ -371,14 +410,18 @@ if [[ -n $OPT_MINUTES ]]; then
   say "random faults for $OPT_MINUTES min, seed $OPT_SEED: ${CHOSEN[*]}"
 else
   DURATION_S=$((${#CHOSEN[@]} * OPT_SLOT + TAIL_S))
+  for one in "${CHOSEN[@]}"; do DURATION_S=$((DURATION_S + $(hold_of "$one" 0))); done
   say "${#CHOSEN[@]} faults in $DURATION_S s: ${CHOSEN[*]}"
 fi
+WAYS=(broker)
 if [[ " ${MODES[*]} " == *' cloud '* ]]; then
+  WAYS+=(proxy)
   "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants 3 </dev/null >"$OUT/tenants.txt" 2>&1 ||
     die_with_log 'no tenants' "$OUT/tenants.txt" "$(quoted cat "$OUT/tenants.txt")"
 fi
 say "starting the loads ${MODES[*]}, and waiting until messages come through"
 start_loads
+start_witnesses "${WAYS[@]}"
 LOAD_END_MS=$(($(now_ms) + (DURATION_S - TAIL_S) * 1000))
 if [[ -n $OPT_MINUTES ]]; then
   RANDOM=$OPT_SEED
@@ -388,12 +431,14 @@ else
 fi
 say 'the faults are over; waiting for the end of the load'
 finish_loads
+judge_witnesses $((OPT_RECOVERY * 1000)) witness_event || WORST=3
 STATUS=$WORST
 if ! fault_over; then
   NOT_RECOVERED+=(end)
   event end not-well '' "$(unwell)"
 fi
-if ((STATUS == 0)) && ((${#NOT_RECOVERED[@]} + ${#LEFT_OUT[@]} > 0)); then STATUS=1; fi
+if ((STATUS == 0)) && [[ -n ${NOT_RECOVERED[*]} || (-z $OPT_MINUTES && -n ${LEFT_OUT[*]}) ]]; then STATUS=1; fi
 if ((STATUS != 0)); then KEEP_LOGS=1; fi
+say "$((${#CHOSEN[@]} - ${#LEFT_OUT[@]})) of ${#WANTED[@]} kinds of fault were brought on; not possible here: ${SKIPPED[*]:-none}"
 say "not recovered from: ${NOT_RECOVERED[*]:-none}; left out: ${LEFT_OUT[*]:-none}; verdict status $WORST"
 exit "$STATUS"

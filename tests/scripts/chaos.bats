@@ -29,9 +29,11 @@ wrong() {
   has "--faults has 'kill-them-all'; it takes kill-proxy kill-broker"
   wrong --modes cloud,max
   has "--modes has 'max'; it takes cloud, order and app"
+  wrong --standby two
+  has 'it takes sync or async'
   wrong --seed 7
   has '--seed goes with --minutes'
-  for option in --rate --minutes --slot --hold --recovery; do
+  for option in --rate --minutes --slot --hold --long --recovery; do
     wrong "$option" 0
     has "$option is '0'; it takes a whole number from 1 to 99999"
     wrong "$option=1.5"
@@ -43,9 +45,16 @@ wrong() {
 @test "it names its faults" {
   run "$CHAOS" --list
   exits 0
-  for fault in kill-{proxy,broker,state,statepg,pg} pause-{proxy,broker,state,statepg,pg} kill-backend stop-pg delay stall cut full-disk; do
+  for fault in kill-{proxy,broker,state,statepg,pg} pause-{proxy,broker,state,statepg,pg} kill-backend stop-pg delay stall cut full-disk long-stall kill-primary; do
     has "$fault"
   done
+}
+
+@test "pushes that were answered and not found are named with their times" {
+  printf '%s\n' 1000 2000 3000 4000 5000 >"$BATS_TEST_TMPDIR/unread-answered.txt"
+  printf '%s\n' 1000 4000 4000 >"$BATS_TEST_TMPDIR/unread-found.txt"
+  OUT=$BATS_TEST_TMPDIR BEGAN_MS=0 run bash -c "source '$ROOT/tools/lib/witnesses.sh'; unread_verdict"
+  has 'FAIL: 5 answered, 3 missing, 1 double; lost 2 sent from 2.0 s to 3.0 s; lost 1 sent from 5.0 s to 5.0 s'
 }
 
 @test "without a cell it ends with 1 and leaves nothing" {
@@ -60,13 +69,16 @@ wrong() {
   open_folder
   out=$BATS_TEST_TMPDIR/out
   QUEENCELL_AOT=0 run "$CHAOS" --no-build --cell-cpus 0 --cell-mem 0 --cap none --port-base "$(free_port_base)" \
-    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut --rate 20 --slot 60 --hold 3 3>&-
+    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut,switchover --rate 20 --slot 60 --hold 3 3>&-
   exits 0
   has 'kill-broker    well'
   has 'kill-broker    delivering'
   has 'cut            ended'
   has 'cut            delivering'
   has 'VERDICT: PASS'
+  has 'consumer-proxy verdict      PASS'
+  has 'answered, 0 missing, 0 double'
+  has '2 of 3 kinds of fault were brought on; not possible here: switchover'
   has 'not recovered from: none; left out: none; verdict status 0'
   [[ $(grep -c ',began,' "$out/events.csv") == 2 ]]
   grep -q '"fault":"cut","event":"well","ms":[0-9]' "$out/events.json"

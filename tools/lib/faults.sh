@@ -2,12 +2,19 @@
 # The faults that chaos.sh brings on, each with its end, and what a cell must have for it. Sourced
 # after units.sh, caps.sh and the backends, with the settings of a running cell.
 
+# The faults of a primary with a standby; see pair.sh.
+FAILOVERS=(switchover kill-primary freeze-primary standby-away stale-standby)
+
 # Every fault, in the order of the fixed schedule.
 FAULTS=(
   kill-proxy kill-broker kill-state kill-statepg kill-pg
   pause-proxy pause-broker pause-state pause-statepg pause-pg
   kill-backend stop-pg delay stall cut full-disk
+  long-pause-broker long-pause-statepg long-pause-pg long-stall long-cut
+  "${FAILOVERS[@]}"
 )
+
+is_failover() { [[ " ${FAILOVERS[*]} " == *" $1 "* ]]; }
 
 # What a cell on a slow way to its database still bears.
 FAULT_DELAY_MS=50
@@ -19,12 +26,16 @@ fault_ballast() { printf '%s/chaos.ballast' "$QUEENCELL_HOME"; }
 
 # fault_missing FAULT: why it can't be brought on here; nothing when it can.
 fault_missing() {
-  case $1 in
+  if is_failover "$1" && [[ -z $PAIR ]]; then printf 'there is no standby; --standby brings up a cell on two servers'; fi
+  case ${1#long-} in
+    *-statepg)
+      if [[ ${QUEENCELL_STATEPG_MODE:-} == external ]]; then printf 'this cell does not run that PostgreSQL itself'; fi
+      ;;
     *-pg | kill-backend)
       if [[ $QUEENCELL_PG_MODE == external ]]; then printf 'this cell does not run its PostgreSQL itself'; fi
       ;;
     delay | stall | cut)
-      if [[ -z ${RELAY_PID:-} ]]; then printf 'there is no relay between broker and PostgreSQL; chaos.sh puts one into a cell that it brings up itself'; fi
+      if [[ -z ${RELAY_PID:-} ]]; then printf 'there is no relay between broker and PostgreSQL; chaos.sh puts one into a cell that it brings up itself without --standby'; fi
       ;;
     full-disk)
       if [[ -z ${DISK_MOUNTED:-} ]]; then printf 'the home has no disk of its own; chaos.sh mounts one, as root, for a cell that it brings up itself'; fi
@@ -74,6 +85,11 @@ relay() {
 fault_begin() {
   local pid signal
   FAULT_NOTE='' FAULT_UNIT='' FAULT_PID='' FAULT_HELD=''
+  if is_failover "$1"; then
+    failover_begin "$1"
+    return
+  fi
+  set -- "${1#long-}"
   case $1 in
     kill-backend) kill_a_backend ;;
     kill-* | stop-pg | pause-*)
@@ -110,7 +126,8 @@ fault_begin() {
 
 # fault_end FAULT: takes back what lasts.
 fault_end() {
-  case $1 in
+  if is_failover "$1"; then failover_end "$1"; fi
+  case ${1#long-} in
     pause-*) signal_tree CONT "$FAULT_HELD" ;;
     delay | stall | cut) relay pass ;;
     full-disk) rm -f -- "$(fault_ballast)" ;;

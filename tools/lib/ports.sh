@@ -47,6 +47,7 @@ HTTP_TIMEOUT_S=$((10 * PATIENCE))
 
 # http METHOD PORT PATH [HEADER] [BODY]: one call to 127.0.0.1. Sets HTTP_STATUS (0: no answer) and
 # HTTP_BODY. Only for the cell's own services, which end the connection after their answer.
+# HTTP_HOST names a cluster to the proxy.
 http() {
   # Lengths count bytes.
   local LC_ALL=C body=${5:-} answer='' connection
@@ -55,7 +56,7 @@ http() {
   # A service that dies in between is "no answer", not a broken pipe.
   (
     trap '' PIPE
-    printf '%s %s HTTP/1.1\r\nHost: 127.0.0.1:%s\r\nConnection: close\r\n%s' "$1" "$3" "$2" "${4:+$4$'\r\n'}"
+    printf '%s %s HTTP/1.1\r\nHost: %s:%s\r\nConnection: close\r\n%s' "$1" "$3" "${HTTP_HOST:-127.0.0.1}" "$2" "${4:+$4$'\r\n'}"
     printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body"
   ) 2>/dev/null 1>&"$connection" || true
   IFS= read -r -d '' -t "$HTTP_TIMEOUT_S" answer <&"$connection" || true

@@ -20,12 +20,14 @@ write_secret() {
   own "$1"
 }
 
+random_secret() { od -An -v -tx1 -N "$SECRET_BYTES" /dev/urandom | tr -d ' \n'; }
+
 # make_secrets: writes the ones that are missing; those that exist stay, since databases know them.
 make_secrets() {
   local name file
   for name in "${SECRET_NAMES[@]}"; do
     file=$(secret_file "$name")
     if [[ -s $file ]]; then continue; fi
-    od -An -v -tx1 -N "$SECRET_BYTES" /dev/urandom | tr -d ' \n' | write_secret "$file"
+    random_secret | write_secret "$file"
   done
 }
