@@ -141,7 +141,8 @@ public final class BrokerApi implements AutoCloseable {
             },
             new HttpServer.Async(async, async, null));
     replays.start();
-    return new BrokerApi(server, pops::close, ephemeral::close, replays::close, state::close);
+    return new BrokerApi(
+        server, pops::close, ephemeral::close, replays::close, state::close, analytics::close);
   }
 
   /** The port that is listened on. */

@@ -8,6 +8,7 @@ import java.util.UUID;
  *
  * @param leaseId of the live lease; null when there is none
  * @param completed positions at or below the cursor, counted from the partition's beginning
+ * @param nextOffset of the first message that is left
  * @param lag messages behind the cursor
  * @param lagSeconds how long the oldest of them has been due; 0 when there is none
  * @param oldestAt when that one was, or is, due; null when there is none
@@ -20,6 +21,7 @@ public record CursorView(
     UUID partitionId,
     UUID leaseId,
     long completed,
+    long nextOffset,
     long lag,
     long lagSeconds,
     Instant oldestAt,

@@ -55,7 +55,7 @@ final class GroupDocuments {
     if (group.head() == null) {
       entry.putNull("head");
     } else {
-      delivery(entry.putObject("head"), group.head());
+      delivery(entry.putObject("head"), group.head()).put("offset", group.head().nextOffset());
     }
   }
 

@@ -138,6 +138,7 @@ public final class Groups {
         position.partitionId(),
         position.leaseId(),
         position.committed() + 1,
+        position.nextWanted(),
         position.lag(),
         lagSeconds(position, times),
         oldest == null ? null : instant(oldest),

@@ -27,7 +27,7 @@ import java.util.UUID;
  * <p>Reads history beside the writer and adds what it has not written yet. A write between the two
  * readings would make a minute count twice or not at all: then both are done again.
  */
-public final class Analytics {
+public final class Analytics implements AutoCloseable {
   /**
    * A queue at this moment, by watermark arithmetic.
    *
@@ -81,9 +81,16 @@ public final class Analytics {
   private static final int ATTEMPTS_MAX = 4;
 
   private final WriterCalls calls;
+  final BacklogHistory backlogs;
 
   public Analytics(WriterCalls calls) {
     this.calls = calls;
+    this.backlogs = new BacklogHistory(calls);
+  }
+
+  @Override
+  public void close() {
+    backlogs.close();
   }
 
   private record IntervalKey(int minute, String key) implements Comparable<IntervalKey> {
@@ -183,6 +190,7 @@ public final class Analytics {
   /** Writes what is counted so far, though the minute is not over. */
   Refreshed refresh() {
     int queues = calls.onWriter(null, writer -> writer.history.flush());
+    backlogs.sample();
     return new Refreshed(queues, calls.term().partitionCount());
   }
 }

@@ -183,6 +183,16 @@ public final class AnalyticsRoutes {
           }
           row.set("now", StatusDocuments.now(queues));
         });
+    var backlog = document.putArray("backlog");
+    analytics
+        .backlogs
+        .of(question.scope(), CountDocuments.span(window))
+        .forEach(
+            (minute, pending) ->
+                backlog
+                    .addObject()
+                    .put("bucket", CountDocuments.time(minute))
+                    .put("pending", pending));
     Answer.send(ctx, 200, document.put("tenant", question.scope().tenant().toString()));
   }
 

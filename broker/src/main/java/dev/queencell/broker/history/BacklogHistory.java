@@ -1,0 +1,115 @@
+package dev.queencell.broker.history;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.history.HistoryReader.Scope;
+import dev.queencell.broker.history.HistoryReader.Span;
+import dev.queencell.broker.writer.QueueTasks;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterCalls;
+import java.time.Instant;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backlog of each queue over the last hour, sampled once a minute and kept in memory. It can't
+ * be derived from the stored counts: seeks, purges and new groups change it too. A cell beyond the
+ * bounds gets no sample, and never a partial one. Thread-safe.
+ */
+final class BacklogHistory implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BacklogHistory.class);
+  private static final int MINUTES_KEPT = 60;
+
+  /** A sample walks over every partition on the writer's thread. */
+  private static final int PARTITIONS_MAX = 50_000;
+
+  /** Queues with a backlog in one sample; each takes 16 bytes. */
+  private static final int QUEUES_MAX = 5_000;
+
+  private record Sample(long[] queueIds, long[] pending) {
+    long sum(Set<Long> wanted) {
+      long sum = 0;
+      for (int i = 0; i < queueIds.length; i++) {
+        sum += wanted.contains(queueIds[i]) ? pending[i] : 0;
+      }
+      return sum;
+    }
+  }
+
+  private final WriterCalls calls;
+  private final NavigableMap<Integer, Sample> byMinute = new ConcurrentSkipListMap<>();
+  private final ScheduledExecutorService clock =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("backlog-history").factory());
+
+  BacklogHistory(WriterCalls calls) {
+    this.calls = calls;
+    // In the middle of each minute, so that a late sample still falls into its own.
+    long firstSeconds = 90 - Instant.now().getEpochSecond() % 60;
+    var _ = clock.scheduleAtFixedRate(this::sample, firstSeconds, 60, TimeUnit.SECONDS);
+  }
+
+  void sample() {
+    int minute = (int) (Instant.now().getEpochSecond() / 60);
+    byMinute.headMap(minute - MINUTES_KEPT).clear();
+    var term = calls.termNow();
+    if (term == null || term.partitionCount() > PARTITIONS_MAX) {
+      return;
+    }
+    try {
+      var sample = WriterCalls.joined(term.ask(null, BacklogHistory::take));
+      if (sample.queueIds().length <= QUEUES_MAX) {
+        byMinute.put(minute, sample);
+      }
+    } catch (EngineUnavailableException | IllegalStateException e) {
+      LOG.debug("backlogs can't be sampled now: {}", e.getMessage());
+    }
+  }
+
+  private static Sample take(Writer writer) {
+    var ids = LongStream.builder();
+    var backlogs = LongStream.builder();
+    for (var queue : writer.directory.queues()) {
+      long pending = QueueTasks.view(queue, null, false).pending();
+      if (pending > 0) {
+        ids.add(queue.id);
+        backlogs.add(pending);
+      }
+    }
+    return new Sample(ids.build().toArray(), backlogs.build().toArray());
+  }
+
+  /** The largest backlog of a scope in each interval that has a sample, oldest first. */
+  Map<Integer, Long> of(Scope scope, Span span) {
+    Set<Long> ids =
+        calls.onWriter(
+            scope.tenant(),
+            writer ->
+                writer.directory.queues().stream()
+                    .filter(queue -> AnalyticsTasks.matches(queue, scope))
+                    .map(queue -> queue.id)
+                    .collect(Collectors.toSet()));
+    var backlogs = new TreeMap<Integer, Long>();
+    byMinute.forEach(
+        (minute, sample) -> {
+          if (span.holds(minute)) {
+            backlogs.merge(span.intervalOf(minute), sample.sum(ids), Math::max);
+          }
+        });
+    return backlogs;
+  }
+
+  @Override
+  public void close() {
+    clock.shutdownNow();
+  }
+}
