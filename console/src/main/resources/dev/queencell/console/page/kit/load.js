@@ -5,6 +5,10 @@ import { Strip } from "./layout.js";
 export const POLL_MS = 5_000;
 export const MINUTE_MS = 60_000;
 
+/** A slow answer lengthens the pause, so that open pages do not keep a large cell busy. */
+const REST_FACTOR = 10;
+const REST_MS_MAX = 30_000;
+
 /** Repeats every load of the page, as after an action. */
 export const refresh = () => dispatchEvent(new Event("refresh"));
 
@@ -20,6 +24,7 @@ export function useLoad(load, inputs = [], everyMs = 0) {
     let newest = 0;
     async function run() {
       clearTimeout(timer);
+      const began = performance.now();
       const turn = ++newest;
       const outcome = { key, error: null };
       try {
@@ -29,7 +34,8 @@ export function useLoad(load, inputs = [], everyMs = 0) {
       }
       if (turn !== newest) return;
       setState((last) => (last.key === key ? { ...last, ...outcome } : outcome));
-      if (everyMs) timer = setTimeout(poll, everyMs);
+      const restMs = Math.min(REST_MS_MAX, REST_FACTOR * (performance.now() - began));
+      if (everyMs) timer = setTimeout(poll, Math.max(everyMs, restMs));
     }
     const poll = () => everyMs && !document.hidden && run();
     addEventListener("refresh", run);

@@ -9,11 +9,19 @@ const ROWS_MAX = 200;
  * `columns` are { title, cell(row), kind }, or false for none; a kind is "number", "wide" or
  * "buttons". `id(row)` keeps a row and its focus through a refresh. `empty` stands in for no rows.
  */
-export function Table({ label, columns, rows, id = (row) => row.id, empty, marked }) {
+export function Table({
+  label,
+  columns,
+  rows,
+  id = (row) => row.id,
+  empty,
+  marked,
+  size = ROWS_MAX,
+}) {
   const [wanted, setFirst] = useState(0);
   if (rows.length === 0) return empty ?? html`<p class="card quiet">None.</p>`;
   const first = wanted < rows.length ? wanted : 0;
-  const end = Math.min(rows.length, first + ROWS_MAX);
+  const end = Math.min(rows.length, first + size);
   const shown = columns.filter(Boolean);
   const head = ({ title, kind }) => html`<th scope="col" class=${kind}><span>${title}</span></th>`;
   const line = (row) => html`
@@ -31,11 +39,11 @@ export function Table({ label, columns, rows, id = (row) => row.id, empty, marke
       </table>
     </div>
     ${
-      rows.length > ROWS_MAX &&
+      rows.length > size &&
       html`
       <div class="actions">
         <span class="quiet">${count(first + 1)} to ${count(end)} of ${count(rows.length)}</span>
-        <button disabled=${first === 0} onClick=${() => setFirst(first - ROWS_MAX)}>Previous</button>
+        <button disabled=${first === 0} onClick=${() => setFirst(first - size)}>Previous</button>
         <button disabled=${end === rows.length} onClick=${() => setFirst(end)}>Next</button>
       </div>`
     }`;

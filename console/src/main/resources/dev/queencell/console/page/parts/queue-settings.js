@@ -29,7 +29,7 @@ const OPTIONS = {
   Failures: [
     ["retryLimit", "Retries", 3],
     ["retryDelay", "Rest before a retry, ms", OFF],
-    ["retryLimitCounts", "Retries count", "", [["", "not set"], "failures", "deliveries"]],
+    ["retryLimitCounts", "What counts as a retry", "", [["", "not set"], "failures", "deliveries"]],
     ["deadLetterQueue", "Keep dead letters", true],
     ["dlqAfterMaxRetries", "Dead letter after the last retry", true],
   ],

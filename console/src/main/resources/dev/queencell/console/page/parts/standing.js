@@ -1,5 +1,5 @@
 // Why a group stands still, in a sentence, and what to do about it.
-import { Badge, Strip, duration, html, link, relative, some } from "../kit.js";
+import { Badge, Strip, duration, html, link, relative, session, some } from "../kit.js";
 
 export const QUEUE_MODE = "__QUEUE_MODE__";
 export const groupName = (name) => (name === QUEUE_MODE ? "(no group)" : name);
@@ -7,6 +7,7 @@ export const groupName = (name) => (name === QUEUE_MODE ? "(no group)" : name);
 /** Work on a message that has waited longer counts as slow. */
 const SLOW_SECONDS = 60;
 
+const times = (n) => (n === 1 ? "once" : some(n, "time"));
 const headOf = ({ head }) => `the first message of partition ${head.partition}`;
 const behind = (group) =>
   `The backlog is ${some(group.totalLag, "message")}; the oldest has waited ${duration(group.maxTimeLag)}.`;
@@ -23,19 +24,21 @@ function consuming(group) {
   };
 }
 
-const retrying = (group) => ({
-  tone: "bad",
-  word: "Failing",
-  why: `Consumers do not complete ${headOf(group)}, and the rest of the partition waits behind it. It was delivered ${some(group.head.attempts, "time")} and failed ${some(group.head.failures, "time")}.${group.head.retryAt ? ` The next attempt is ${relative(group.head.retryAt)}.` : ""}`,
-  advice:
-    group.head.failures > 0
-      ? "Look at the message and at the consumer's log. The partition goes on when the queue's retry limit is reached."
-      : "The consumer may crash on the message, or need longer than its lease. Look at its log, or raise the queue's lease time.",
-  showsHead: true,
-});
+function retrying(group) {
+  const { attempts, failures, retryAt } = group.head;
+  const why = [
+    `Consumers do not complete ${headOf(group)}, and the rest waits behind it.`,
+    failures > 0 ? `It failed ${times(failures)}.` : `It was delivered ${times(attempts)}.`,
+    retryAt ? `The next attempt is ${relative(retryAt)}.` : "",
+  ].join(" ");
+  const advice =
+    failures > 0
+      ? "Read the consumer's log. The partition goes on at the queue's retry limit."
+      : "The consumer may crash on it, or need a longer lease. Read the consumer's log.";
+  return { tone: "bad", word: "Failing", why, advice, showsHead: true };
+}
 
 function leased(group) {
-  if (group.head.attempts > 1) return retrying(group);
   const acknowledges =
     group.lastAckAt && Date.now() - new Date(group.lastAckAt) < SLOW_SECONDS * 1000;
   const isSlow = group.maxTimeLag >= SLOW_SECONDS;
@@ -83,7 +86,10 @@ const BY_REASON = {
   }),
   delayed: (group) => ({
     word: "Delayed",
-    why: `Nothing is due: ${headOf(group)} is delayed, and becomes due ${relative(group.head.dueAt)}.`,
+    why:
+      new Date(group.head.dueAt) > Date.now()
+        ? `Nothing is due: ${headOf(group)} is delayed, and comes ${relative(group.head.dueAt)}.`
+        : `The setting windowBuffer holds ${headOf(group)} back, to gather more.`,
     advice: "Wait. The delay comes from the push or from the queue's settings.",
     showsHead: true,
   }),
@@ -115,10 +121,14 @@ export const groupLink = (group) => link("group", { group: group.name, queue: gr
 
 export function Why({ group }) {
   const { why, advice, showsHead } = group.standing;
-  const messages = link("messages", { queue: group.queueName, partition: group.head?.partition });
+  const { partition, offset } = group.head ?? {};
+  const place = { queue: group.queueName, partition };
+  const head = session.may("consume")
+    ? html`<a href=${link("partition", { ...place, offset })}>Show the message</a>`
+    : html`<a href=${link("messages", place)}>Show the partition</a>`;
   return html`
     <p>${why}</p>
-    <p class="quiet">${advice} ${showsHead && html`<a href=${messages}>Show the partition</a>`}</p>`;
+    <p class="quiet">${advice} ${showsHead && head}</p>`;
 }
 
 export const Standing = ({ group, actions }) => html`

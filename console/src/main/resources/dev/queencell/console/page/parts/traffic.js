@@ -27,8 +27,11 @@ export function perMinute(series, name, now) {
 }
 
 async function loadHour(queue) {
-  const { rows, timeRange } = await get("/api/v1/analytics/workload", { groupBy: "all", queue });
-  return { series: rows[0]?.series ?? [], now: timeRange.to };
+  const { rows, backlog, timeRange } = await get("/api/v1/analytics/workload", {
+    groupBy: "all",
+    queue,
+  });
+  return { series: rows[0]?.series ?? [], backlog, now: timeRange.to };
 }
 
 /** Of the whole cluster, unless `queue` names one. */
@@ -45,20 +48,26 @@ export function Traffic({ queue, queues, groups }) {
   });
   const chart = (lines, format) =>
     html`<${Chart} times=${times} lines=${lines} format=${format} />`;
-  const rate = (field) => count(hour && perMinute(hour.series, field, hour.now));
+  const rate = (field) => hour && perMinute(hour.series, field, hour.now);
   const held = (field) => sum(queues, ({ messages }) => messages[field]);
-  const pushed = line("pushed", "pushMessages", 0);
-  const delivered = line("delivered", "popMessages", 0);
+  // The running minute is not full: its own count would look like a fall.
+  const endingIn = (now, { name, values }) => ({ name, values: values.with(-1, now) });
+  const flow = (name, field) => chart([endingIn(rate(field), line(name, field, 0))]);
+  const samples = new Map(hour?.backlog.map((row) => [Date.parse(row.bucket), row.pending]));
+  const backlog = { name: "not completed", values: times.map((time) => samples.get(time)) };
   return html`
     <${Tiles}>
-      <${Tile} label="In" value=${rate("pushMessages")} note="a minute">${chart([pushed])}<//>
-      <${Tile} label="Out" value=${rate("popMessages")} note="a minute">
-        ${chart([delivered, line("failed", "ackFailed", 0)])}
+      <${Tile} label="In" value=${count(rate("pushMessages"))} note="a minute">
+        ${flow("pushed", "pushMessages")}
       <//>
-      <${Tile} label="Backlog" value=${count(held("pending"))} note="${count(held("processing"))} under lease">
-        ${chart([pushed, delivered])}
+      <${Tile} label="Out" value=${count(rate("popMessages"))} note="a minute">
+        ${flow("delivered", "popMessages")}
       <//>
-      <${Tile} label="Oldest unread" value=${duration(oldestUnread(groups))} note="old">
+      <${Tile} label="Backlog" value=${count(held("pending"))}
+        note="with ${count(held("processing"))} under lease">
+        ${chart([endingIn(held("pending"), backlog)])}
+      <//>
+      <${Tile} label="Oldest unread" value=${duration(oldestUnread(groups))}>
         ${chart([line("longest wait at a pop", "maxLagMs")], (ms) => duration(ms && ms / 1000))}
       <//>
       <${Tile} label="Dead letters" value=${count(held("deadLetter"))} note="kept"

@@ -34,6 +34,7 @@ import { ReplayAll, Replays, causeText } from "../parts/replay.js";
 import { groupName } from "../parts/standing.js";
 
 const PAGE = 25;
+const CAUSES_AT_ONCE = 6;
 const ERROR_CHARS = 120;
 
 const None = () => html`
@@ -80,7 +81,8 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
     <${Section} title=${title} actions=${actions}
       about="Errors that differ only in numbers and ids are one cause.${cutOff}">
       <${Table} label="Causes" columns=${columns} rows=${signatures} id=${({ text }) => text}
-        marked=${({ text }) => text === filter.signature} empty=${html`<${None} />`} />
+        size=${CAUSES_AT_ONCE} marked=${({ text }) => text === filter.signature}
+        empty=${html`<${None} />`} />
     <//>`;
 }
 

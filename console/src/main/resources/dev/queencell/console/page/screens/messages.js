@@ -76,7 +76,8 @@ export function Message({ partitionId, transactionId }) {
       <${Facts} of=${facts} />
       <${Payload} value=${message.data} actions=${actions} />
       <${Section} title="Groups">
-        <${Table} columns=${GROUP_COLUMNS} rows=${message.consumerGroups} id=${(group) => group.name} />
+        <${Table} columns=${GROUP_COLUMNS} rows=${message.consumerGroups} id=${(group) => group.name}
+          empty=${html`<p class="quiet">No group reads this partition.</p>`} />
       <//>
       ${traces.length > 0 && html`<${Section} title="Traces"><${Steps} traces=${traces} /><//>`}`;
   }

@@ -1,0 +1,186 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Recovery from the page. */
+class ConsoleDeadLettersIT extends ConsoleFixture {
+  private static final int MANY = 10_000;
+  private static final Duration REPLAY_DEADLINE = Duration.ofMinutes(5);
+
+  @Test
+  void aViewerSeesTheCausesAndAnAdminReplaysAndDeletes() {
+    cluster.deadLetters("orders", 30, "payment gateway timed out after 3000 ms");
+    cluster.deadLetters("orders", 12, "payment gateway timed out after 5000 ms");
+    cluster.deadLetters("orders", 5, "address has no postcode");
+    open(VIEWER, "dead-letters");
+    sees("47 dead letters, 2 causes");
+    assertThat(page.locator("button:has-text('Replay'), button:has-text('Delete')")).hasCount(0);
+    follow("Next page");
+    assertThat(letters()).hasCount(22);
+
+    open(ADMIN, "dead-letters");
+    follow("address has no postcode");
+    assertThat(letters()).hasCount(5);
+    look("dead-letters");
+    letters().first().click();
+    look("dead-letter");
+    press("Replay this one");
+    field("To queue").fill("repairs");
+    press("Replay");
+    assertThat(letters()).hasCount(4);
+    assertEquals(1, cluster.count("repairs", "pending"));
+    letters().first().click();
+    press("Delete this one");
+    press("Delete");
+    assertThat(letters()).hasCount(3);
+    press("Delete these");
+    field("Type the queue's name").fill("orders");
+    press("Delete");
+    sees("42 dead letters, 1 cause");
+  }
+
+  @Test
+  void aStoppedReplayLeavesEachMessageInOnePlace() {
+    cluster.deadLetters("orders", 500, "out of stock");
+    open(OPERATOR, "queue?queue=orders&tab=dead-letters");
+    press("Replay 500");
+    field("Messages a second").fill("1");
+    look("replay-dialog");
+    press("Start the replay");
+    assertThat(front()).containsText(Pattern.compile("Replaying: [1-9]"));
+    look("replay");
+    press("Stop");
+    sees("Replay stopped");
+    int moved = cluster.count("orders", "pending");
+    sees("Replay stopped: " + moved + " of 500");
+    sees((500 - moved) + " dead letters, 1 cause");
+  }
+
+  @Test
+  void anExportHasEveryLetterAndItsCsvNoFormula() throws IOException {
+    cluster.deadLetters("orders", 520, "out of stock");
+    cluster.push("orders", "@SUM(1)", -9_007_199_254_740_993L);
+    cluster.giveUp("orders", "=1+1 \"Grüße\";=2+2\n+3");
+    open(VIEWER, "dead-letters");
+    var csv = export("csv");
+    assertEquals(1 + 521, csv.split("\r\n", 0).length);
+    for (var cell : List.of("'@SUM(1)", "'-9007199254740993", "'=1+1 \"\"Grüße\"\";'=2+2\n'+3")) {
+      assertTrue(csv.contains(",\"" + cell + "\""), cell);
+    }
+    var lines = export("jsonl").lines().map(Json.mapper()::readTree).toList();
+    assertEquals(521, lines.size());
+    assertEquals("@SUM(1)", lines.getFirst().get("partition").stringValue());
+    assertEquals(-9_007_199_254_740_993L, lines.getFirst().get("data").longValue());
+  }
+
+  @Test
+  void tenThousandOfOneCauseComeOnceMoreThoughBrowserAndBrokerEnd() throws Exception {
+    cluster.deadLetters("orders", MANY, "database is away");
+    cluster.deadLetters("orders", 3, "address has no postcode");
+    Set<String> completed = ConcurrentHashMap.newKeySet();
+    var orderOfMessage = new ConcurrentHashMap<String, Integer>();
+    var working = new AtomicBoolean(true);
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Runnable consumer =
+          () -> {
+            while (working.get()) {
+              consume(orderOfMessage, completed);
+            }
+          };
+      var consumers = List.of(threads.submit(consumer), threads.submit(consumer));
+      try {
+        replayWithInterruptions(completed);
+      } finally {
+        working.set(false);
+      }
+      for (var ended : consumers) {
+        ended.get();
+      }
+    }
+    assertEquals(
+        IntStream.range(0, MANY).boxed().toList(),
+        orderOfMessage.values().stream().sorted().toList());
+    assertEquals(2 * MANY + 3, cluster.count("orders", "total"));
+    open(VIEWER, "dead-letters");
+    sees("Replay done: 10,000 of 10,000");
+    sees("3 dead letters, 1 cause");
+  }
+
+  private void replayWithInterruptions(Set<String> completed) {
+    open(ADMIN, "dead-letters");
+    press("Replay 10,000");
+    field("Messages a second").fill("500");
+    press("Start the replay");
+    sees("Replaying: ");
+    closeBrowser();
+    Await.until("a tenth is consumed", REPLAY_DEADLINE, () -> completed.size() >= MANY / 10);
+    cell.processes.broker.kill9();
+    var killedAt = Instant.now();
+    cell.processes.startBroker();
+    var job =
+        Await.value(
+            "the replay ends",
+            REPLAY_DEADLINE,
+            () -> cluster.get("/api/v1/dlq/replay").at("/jobs/0"),
+            seen -> seen.hasNonNull("endedAt"));
+    assertTrue(Instant.parse(job.get("endedAt").stringValue()).isAfter(killedAt), job::toString);
+    Await.until("all is consumed", REPLAY_DEADLINE, () -> cluster.count("orders", "pending") == 0);
+  }
+
+  /** A message may come again only when the broker did not confirm its acknowledgement. */
+  private void consume(Map<String, Integer> orderOfMessage, Set<String> completed) {
+    var pop =
+        ConsoleCluster.popPath("orders", "workers") + "&wait=true&timeout=500&leaseSeconds=15";
+    var messages = Json.mapper().readTree(cluster.send("GET", pop, "").body()).path("messages");
+    if (messages.isEmpty()) {
+      return;
+    }
+    for (var message : messages) {
+      var id = message.get("id").stringValue();
+      assertFalse(completed.contains(id), () -> "came twice: " + message);
+      orderOfMessage.put(id, message.at("/data/order").intValue());
+    }
+    var acks = ConsoleCluster.acks("workers", messages, "completed", null).toString();
+    var results = Json.mapper().readTree(cluster.send("POST", "/api/v1/ack/batch", acks).body());
+    for (int i = 0; i < messages.size(); i++) {
+      if (results.path(i).path("success").booleanValue(false)) {
+        completed.add(messages.get(i).get("id").stringValue());
+      }
+    }
+  }
+
+  private Locator letters() {
+    return named(AriaRole.TABLE, "Dead letters").getByRole(AriaRole.BUTTON);
+  }
+
+  private String export(String format) throws IOException {
+    assertThat(page.getByRole(AriaRole.DIALOG)).hasCount(0);
+    press("Export");
+    field("Format").selectOption(format);
+    var file = Path.of("target", "console", "export." + format);
+    page.waitForDownload(() -> press("Export")).saveAs(file);
+    return Files.readString(file);
+  }
+}

@@ -1,0 +1,111 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.http.Json;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Pushing and looking at messages, and their traces. */
+class ConsoleMessagesIT extends ConsoleFixture {
+  @Test
+  void aPushSaysWhatBecameOfItAndNumbersKeepTheirDigits() {
+    var payload = "{\"id\":12345678901234567890123,\"price\":1.10,\"by\":\"O'Neil\"}";
+    open(ADMIN, "messages");
+    press("Push a message");
+    field("Queue").fill("orders");
+    field("Transaction id").fill("order/1");
+    field("Payload").fill("{");
+    press("Push");
+    sees("The payload is not JSON");
+    field("Payload").fill(payload);
+    sees("O'\\''Neil");
+    look("push");
+    press("Push");
+    sees("Queued");
+    row(payload).getByRole(AriaRole.BUTTON).click();
+    sees("id: 12345678901234567890123");
+    page.context().grantPermissions(List.of("clipboard-read", "clipboard-write"));
+    press("Copy");
+    sees("Copied");
+    assertEquals(payload, page.evaluate("navigator.clipboard.readText()"));
+    press("Push a copy");
+    field("Transaction id").fill("order/1");
+    press("Push");
+    sees("Duplicate");
+    field("Transaction id").fill("order/2");
+    press("Push");
+    assertThat(row(payload)).hasCount(2);
+  }
+
+  @Test
+  void aPayloadWithMarkupQuotesAndAMegabyteIsFoundAndShownAsText() {
+    var markup = "<img src=x onerror=console.error('ran')></pre><script>\"quoted\"</script>";
+    var text = markup + "All work and no play. ".repeat(47_000) + "needle";
+    cluster.push("orders", "<i>eu</i>", Map.of("<u>note</u>", text));
+    cluster.push("orders", "asia", Map.of("order", 2, "items", List.of("tea", "cups")));
+    open(VIEWER, "messages");
+    assertThat(row("orders")).hasCount(2);
+    look("messages");
+    field("Payload contains").fill("needle");
+    press("Search");
+    assertThat(row("orders")).hasCount(1);
+    row("<i>eu</i>").getByRole(AriaRole.BUTTON).click();
+    sees("<u>note</u>");
+    look("message");
+    page.getByText("Show all").click();
+    assertThat(page.locator(".json button")).hasCount(0);
+    assertEquals(
+        text, Json.mapper().readTree(page.locator(".json .string").textContent()).stringValue());
+    assertThat(page.locator(":is(main, dialog) :is(img, script, u, i)")).hasCount(0);
+    page.keyboard().press("Escape");
+    assertThat(row("orders").getByRole(AriaRole.BUTTON)).isFocused();
+    assertEquals(0, cluster.count("orders", "processing"));
+  }
+
+  @Test
+  void aPartitionIsReadByOffset() {
+    List.of("first", "second", "third").forEach(word -> cluster.push("orders", "eu", word));
+    open(ADMIN, "queue?queue=orders&tab=partitions");
+    follow("Read");
+    sees("the offsets 0 to 2");
+    look("partition");
+    field("From offset").fill("2");
+    press("Read");
+    assertThat(row("#")).containsText(new String[] {"third"});
+    assertThat(row("#")).hasCount(1);
+    field("From offset").fill("9");
+    press("Read");
+    sees("No message has this offset");
+  }
+
+  @Test
+  void aTraceShowsItsStepsOverQueues() {
+    var queues = new String[] {"orders", "payments", "parcels"};
+    for (var queue : queues) {
+      cluster.push(queue, "eu", 1);
+      var message = cluster.pop(queue, "workers").get(0);
+      cluster.post(
+          "/api/v1/traces",
+          Map.of(
+              "partitionId",
+              message.get("partitionId"),
+              "transactionId",
+              message.get("transactionId"),
+              "traceNames",
+              "order-17",
+              "data",
+              Map.of("done", queue)));
+    }
+    open(VIEWER, "traces");
+    follow("order-17");
+    assertThat(row("done")).containsText(queues);
+    look("traces");
+    follow("Messages");
+    named(AriaRole.TABLE, "Messages").getByRole(AriaRole.BUTTON).first().click();
+    assertThat(named(AriaRole.TABLE, "Steps")).containsText("parcels");
+  }
+}

@@ -1,0 +1,164 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.http.Json;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Overview, queues and groups. */
+class ConsoleQueuesIT extends ConsoleFixture {
+  @Test
+  void aViewerLearnsWhyEachConsumerStandsStill() {
+    cluster.configure("orders", Map.of("retryDelay", 3_600_000, "leaseTime", 3_600));
+    cluster.configure("reminders", Map.of("delayedProcessing", 3_600));
+    List.of("orders", "reminders", "mails").forEach(queue -> cluster.push(queue, "eu", 1));
+    cluster.ack("billing", cluster.pop("orders", "billing"), "failed", "card declined");
+    cluster.pop("orders", "shipping");
+    cluster.post(
+        "/api/v1/consumer-groups/archive/queues/orders/seek",
+        Map.of("timestamp", "2000-01-01T00:00:00Z"));
+    cluster.get("/api/v1/pop/queue/orders?consumerGroup=latecomer");
+    cluster.pop("odrers", "mistyped");
+    cluster.pop("reminders", "notifier");
+    cluster.ack("sender", cluster.pop("mails", "sender"), "retry", null);
+    cluster.configure("mails", Map.of("paused", Map.of("pops", true)));
+    cluster.deadLetters("webhooks", 12, "connection refused");
+
+    open(VIEWER, "");
+    assertThat(named(AriaRole.GROUP, "Dead letters"))
+        .containsText(Pattern.compile("12 kept.*peak [1-9]"));
+    look("overview");
+    follow("See why");
+    assertThat(row("billing")).containsText("failed once. The next attempt is in");
+    assertThat(row("shipping")).containsText("has not acknowledged");
+    assertThat(row("archive")).containsText("No consumer asks for messages");
+    assertThat(row("latecomer")).containsText("began at the end of the queue");
+    assertThat(row("mistyped")).containsText("No such queue");
+    assertThat(row("notifier")).containsText("is delayed");
+    assertThat(row("sender")).containsText("Pops are paused for this queue");
+    assertThat(row("workers")).containsText("dead letters");
+    look("groups");
+    follow("Queues");
+    assertThat(named(AriaRole.TABLE, "Queues").getByRole(AriaRole.LINK).first()).hasText("orders");
+    look("queues");
+    field("Search").pressSequentially("ord");
+    assertThat(row("")).hasCount(1);
+    page.reload();
+    assertThat(row("")).hasCount(1);
+    follow("orders");
+    sees("billing: Failing");
+    assertThat(page.locator("main button")).hasCount(0);
+    look("queue");
+  }
+
+  @Test
+  void anAdminTakesAQueueWithAnOddNameThroughItsLife() {
+    var name = "Grüße an/alle?#50%+<b>";
+    var path = "Gr%C3%BC%C3%9Fe%20an%2Falle%3F%2350%25%2B%3Cb%3E";
+    open(ADMIN, "queues");
+    press("Create a queue");
+    field("Name").fill(name);
+    press("Create");
+    field("Retries").fill("7");
+    field("Keep dead letters").selectOption("false");
+    look("settings");
+    var sent = page.waitForRequest("**/configure", () -> press("Save changes"));
+    assertEquals(
+        "{\"retryLimit\":7,\"deadLetterQueue\":false}",
+        Json.mapper().readTree(sent.postData()).get("options").toString());
+    sees("Saved retryLimit, deadLetterQueue");
+
+    List.of("eu", "eu", "asia").forEach(partition -> cluster.push(name, partition, 1));
+    follow("Partitions");
+    assertThat(row("")).hasCount(2);
+    press("Pause");
+    assertThat(field("Pause pops")).isChecked();
+    press("Pause");
+    sees("This queue's pops are paused");
+    assertEquals(0, cluster.pop(path, "workers").size());
+    look("partitions");
+    press("Resume");
+    sees("work again");
+    press("Resume");
+    assertThat(button("Pause")).isFocused();
+    assertEquals(3, cluster.pop(path, "workers").size());
+
+    row("asia").getByText("Purge").click();
+    confirm("another", "Purge");
+    sees("to go on");
+    assertEquals(3, cluster.count(path, "total"));
+    confirm(name, "Purge");
+    sees("Purged 1 message.");
+    press("Purge");
+    confirm(name, "Purge");
+    sees("Purged 2 messages.");
+    press("Delete");
+    confirm(name, "Delete");
+    sees("No queues yet");
+  }
+
+  @Test
+  void anOperatorMovesAndDeletesAGroup() {
+    List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
+    cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
+    open(OPERATOR, "queue?queue=orders&tab=groups");
+    follow("billing");
+    var backlog = named(AriaRole.GROUP, "Backlog").locator("b");
+    press("Move the group");
+    field("Move to").selectOption("start");
+    press("Move");
+    assertThat(backlog).hasText("3");
+    look("group");
+    row("asia").getByText("Move").click();
+    field("Move to").selectOption("end");
+    press("Move");
+    assertThat(backlog).hasText("2");
+    press("Move the group");
+    field("Time").fill("2000-01-01T00:00");
+    press("Move");
+    assertThat(backlog).hasText("3");
+    press("Delete");
+    sees("loses its place");
+    press("Delete");
+    sees("No consumer has asked for messages");
+  }
+
+  @Test
+  void anAdminIsLedToTheMessageThatHoldsAGroupUp() {
+    cluster.configure("orders", Map.of("retryDelay", 3_600_000));
+    cluster.push("orders", "eu", "harmless");
+    cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
+    cluster.push("orders", "eu", "poison");
+    cluster.ack("billing", cluster.pop("orders", "billing"), "failed", "card declined");
+    cluster.push("orders", "eu", "later");
+    open(ADMIN, "groups");
+    follow("Show the message");
+    assertThat(row("#").first()).containsText("poison");
+  }
+
+  @Test
+  void theHistoryOfTheBacklogCountsTheQueuesAskedForAndNoNeighbour() {
+    List.of("orders", "orders", "mails").forEach(queue -> cluster.push(queue, "eu", 1));
+    cell.newCluster().push("orders", "eu", 1);
+    var refresh = URI.create(cell.processes.brokerUrl() + "/api/v1/stats/refresh");
+    cell.send(HttpRequest.newBuilder(refresh).POST(HttpRequest.BodyPublishers.noBody()));
+    Map.of("groupBy=all", 3, "queue=orders", 2)
+        .forEach(
+            (query, pending) -> {
+              var samples = cluster.get("/api/v1/analytics/workload?" + query).get("backlog");
+              assertEquals(pending, samples.findValues("pending").getLast().intValue(), query);
+            });
+  }
+
+  private void confirm(String name, String action) {
+    field("Type the queue's name").fill(name);
+    press(action);
+  }
+}

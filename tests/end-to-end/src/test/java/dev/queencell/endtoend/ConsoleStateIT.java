@@ -1,0 +1,101 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.http.Json;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Key-values, timers, ephemeral queues and streams. */
+class ConsoleStateIT extends ConsoleFixture {
+  @Test
+  void theCommandOfEachEmptyScreenFillsIt() throws IOException, InterruptedException {
+    var scopes = List.of("produce", "consume");
+    var key =
+        cluster
+            .post("/api/console/keys", Map.of("name", "shell", "scopes", scopes))
+            .get("key")
+            .stringValue();
+    for (var screen :
+        List.of("queues", "groups", "key-values", "ephemeral", "streams", "timers?queue=orders")) {
+      open(VIEWER, screen);
+      var shell = new ProcessBuilder("sh", "-c", page.locator(".empty pre").textContent());
+      shell.environment().put("KEY", key);
+      assertEquals(0, shell.start().waitFor());
+      page.reload();
+      assertThat(row("")).hasCount(1);
+      if (screen.equals("streams") || screen.equals("ephemeral")) {
+        look(screen);
+      }
+    }
+  }
+
+  @Test
+  void keysAreFoundByTheirPrefix() {
+    for (var key : List.of("cart/1", "cart/2", "session/1")) {
+      var put =
+          Map.of(
+              "op",
+              "put",
+              "ns",
+              "shop",
+              "key",
+              key,
+              "value",
+              Map.of("id", Long.MAX_VALUE),
+              "forever",
+              true);
+      cluster.post("/api/v1/kv", Map.of("operations", List.of(put)));
+    }
+    open(VIEWER, "key-values");
+    field("Key begins with").fill("cart/");
+    press("Show");
+    assertThat(row("never")).hasCount(2);
+    look("key-values");
+    press("cart/2");
+    sees("id: " + Long.MAX_VALUE);
+  }
+
+  @Test
+  void aTimerIsLookedAtAndCancelled() {
+    var timer =
+        Map.of(
+            "op",
+            "schedule",
+            "queue",
+            "mails",
+            "timerKey",
+            "trial/7",
+            "delayMs",
+            86_400_000,
+            "txn",
+            "t",
+            "payload",
+            Json.bytes(Json.object().put("say", "Grüße")));
+    cluster.post("/api/v1/timers", Map.of("operations", List.of(timer)));
+    open(ADMIN, "timers");
+    field("Queue").fill("mails");
+    press("Show");
+    press("trial/7");
+    sees("Grüße");
+    press("Close");
+    look("timers");
+    press("Cancel");
+    press("Cancel the timer");
+    sees("No timers for mails");
+  }
+
+  @Test
+  void anEphemeralQueueShowsItsPartitions() {
+    cluster.post(
+        "/api/v1/ephemeral/push",
+        Map.of(
+            "queue", "presence", "partition", "lobby", "messages", List.of(Map.of("payload", 1))));
+    open(VIEWER, "ephemeral");
+    press("presence");
+    assertThat(row("lobby").locator("[data-title=Backlog]")).hasText("1");
+  }
+}
