@@ -35,9 +35,15 @@ final class ManagementBodies {
       }
     }
     var queue = body.path("queue");
-    if (queue.isString()) {
+    if (queue.isString() && !pausesExisting(pass, body, queue.stringValue())) {
       quota.admit(pass, List.of(new PushScan.Pair(queue.stringValue(), PARTITION_DEFAULT)));
     }
+  }
+
+  /** A queue at its cap of partitions can still be paused and resumed. */
+  private boolean pausesExisting(Pass pass, ObjectNode body, String queue) {
+    return (body.has("paused") || body.path("options").has("paused"))
+        && !quota.partitionsOf(pass, queue).orElse(Set.of()).isEmpty();
   }
 
   void replay(Pass pass, byte[] bytes) {
