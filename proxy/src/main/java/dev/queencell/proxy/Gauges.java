@@ -3,15 +3,23 @@ package dev.queencell.proxy;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
+import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.edge.Enforcement;
+import dev.queencell.proxy.inventory.Reconciler;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.SharedLimits;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.util.Comparator;
 
 /** Shows what the parts keep in the metrics. */
 record Gauges(EdgeMetrics metrics) {
+  /** Quotas with a series: the fullest. */
+  private static final int QUOTAS_MAX = 200;
+
   void show(Directory directory, ChangeFollower follower, CellUse cell, AsyncClient brokers) {
     metrics.gauge("parked_pops", "Pops that wait at a broker", cell::parked);
     metrics.gauge("clusters_in_use", "Clusters with limits in memory", cell::clusters);
@@ -25,6 +33,24 @@ record Gauges(EdgeMetrics metrics) {
         "broker_connections_in_use", "Connections with a call", brokers::connectionsInUse);
     metrics.gauge("broker_connections_idle", "Connections kept", brokers::connectionsIdle);
     metrics.gauge("broker_repeats", "Reads that were sent once more", brokers::repeats);
+  }
+
+  void show(Reconciler reconciler) {
+    metrics.gauges(
+        "quota_used_ratio",
+        "The used share of a cluster's quota",
+        () ->
+            reconciler.quotas().stream()
+                .sorted(Comparator.comparingDouble(QuotaUse::ratio).reversed())
+                .limit(QUOTAS_MAX)
+                .map(Gauges::row)
+                .toList());
+  }
+
+  private static MultiGauge.Row<Number> row(QuotaUse use) {
+    return MultiGauge.Row.of(
+        Tags.of("cluster", use.cluster(), "tenant", use.tenant(), "limit", use.limit()),
+        use.ratio());
   }
 
   void show(StateClient state) {

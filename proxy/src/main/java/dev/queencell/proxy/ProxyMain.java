@@ -138,6 +138,7 @@ public final class ProxyMain implements AutoCloseable {
     var gauges = new Gauges(metrics);
     gauges.show(directory, follower, cell, brokers);
     gauges.show(client);
+    gauges.show(reconciler);
     gauges.show(meter, enforcement, shared);
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
     tenants =

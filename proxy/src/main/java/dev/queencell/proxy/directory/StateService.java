@@ -20,7 +20,7 @@ public final class StateService {
   record Feed(String epoch, long next, boolean reset, JsonNode changes) {}
 
   /** Clusters in the order of their slugs; {@code nextAfter} is null on the last page. */
-  public record Page(List<ClusterView> clusters, String nextAfter) {}
+  public record Page(List<ClusterView> clusters, List<QuotaUse> quotas, String nextAfter) {}
 
   private static final long FEED_WAIT_MS = 10_000;
   private static final long FEED_TIMEOUT_MS = FEED_WAIT_MS + 2_000;
@@ -39,7 +39,8 @@ public final class StateService {
             .orElseThrow(() -> new StateAwayException("the tenant state lists no clusters", null));
     var clusters = new ArrayList<ClusterView>();
     page.path("clusters").valueStream().map(ClusterView::of).forEach(clusters::add);
-    return new Page(clusters, page.path("next_after").asString(null));
+    var quotas = page.path("clusters").valueStream().flatMap(QuotaUse::of).toList();
+    return new Page(clusters, quotas, page.path("next_after").asString(null));
   }
 
   /** Whether limits are enforced; nothing when every proxy goes by its own setting. */

@@ -4,6 +4,7 @@ import dev.queencell.http.Json;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.StateService;
@@ -38,6 +39,7 @@ public final class Reconciler implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final AtomicLong rounds = new AtomicLong();
   private final Thread thread;
+  private volatile List<QuotaUse> quotas = List.of();
 
   public Reconciler(
       StateService state, StateClient client, Inventory inventory, CellUse cell, long intervalMs) {
@@ -52,6 +54,11 @@ public final class Reconciler implements AutoCloseable {
   /** Times that all clusters were looked at. */
   public long rounds() {
     return rounds.get();
+  }
+
+  /** The use of all clusters' quotas, as of the last round that the tenant state answered. */
+  public List<QuotaUse> quotas() {
+    return quotas;
   }
 
   @Override
@@ -92,12 +99,15 @@ public final class Reconciler implements AutoCloseable {
   private List<ClusterView> clusters() {
     var all = new ArrayList<ClusterView>();
     try {
+      var used = new ArrayList<QuotaUse>();
       var after = "";
       while (after != null) {
         var page = state.clusters(after);
         all.addAll(page.clusters());
+        used.addAll(page.quotas());
         after = page.nextAfter();
       }
+      quotas = used;
       return all;
     } catch (StateAwayException e) {
       LOG.debug("looking at the clusters in use only: {}", e.getMessage());

@@ -4,6 +4,7 @@ import dev.queencell.http.process.JvmAllocation;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -11,6 +12,8 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +35,8 @@ public final class EdgeMetrics implements AutoCloseable {
   private final ConcurrentMap<Outcome, Timer> requests = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> refusals = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
+  private final Map<MultiGauge, Supplier<List<MultiGauge.Row<Number>>>> labelled =
+      new ConcurrentHashMap<>();
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
           .description("Requests whose client left before its answer")
@@ -91,8 +96,16 @@ public final class EdgeMetrics implements AutoCloseable {
     Gauge.builder("queencell_proxy_" + name, value).description(description).register(registry);
   }
 
+  /** Shows labelled values that come and go. */
+  public void gauges(String name, String description, Supplier<List<MultiGauge.Row<Number>>> rows) {
+    labelled.put(
+        MultiGauge.builder("queencell_proxy_" + name).description(description).register(registry),
+        rows);
+  }
+
   /** Everything, in Prometheus' text format. */
-  public String scrape() {
+  public synchronized String scrape() {
+    labelled.forEach((gauge, rows) -> gauge.register(rows.get(), true));
     return registry.scrape();
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.state.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.EffectiveLimits;
@@ -65,12 +66,20 @@ public final class EdgeViews {
         });
   }
 
-  /** The next page of clusters, by slug. */
+  /** The next page of clusters, by slug, each with what it has used of its quotas. */
   public List<ObjectNode> page(String afterSlug) {
     var rows =
         database.transaction(
             tx -> tx.list("edge/cluster_page", ObjectNode.class, afterSlug, PAGE_ROWS_MAX));
-    return rows.stream().map(EdgeViews::view).toList();
+    return rows.stream().map(EdgeViews::viewWithUse).toList();
+  }
+
+  private static ObjectNode viewWithUse(ObjectNode row) {
+    var used =
+        Json.object()
+            .put("max_retained_bytes", row.get("storage_bytes").longValue())
+            .put("monthly_msgs_quota", row.get("month_msgs").longValue());
+    return view(row).set("used", used);
   }
 
   /** Whether limits are enforced by all proxies; null leaves it to each one's own setting. */

@@ -1,0 +1,31 @@
+package dev.queencell.proxy.directory;
+
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * How much of one quota a cluster has used, as the tenant state has counted.
+ *
+ * @param tenant the cluster's id at the broker
+ * @param ratio 1 at the limit
+ */
+public record QuotaUse(String cluster, String tenant, String limit, double ratio) {
+  /** The quotas of a listed cluster, without the unlimited ones. */
+  static Stream<QuotaUse> of(JsonNode view) {
+    var limits = view.path("limits");
+    return view.path("used")
+        .propertyStream()
+        .filter(used -> limits.path(used.getKey()).isNumber())
+        .map(
+            used ->
+                new QuotaUse(
+                    view.get("slug").stringValue(),
+                    view.get("broker_tenant_uuid").stringValue(),
+                    used.getKey(),
+                    ratio(used.getValue().longValue(), limits.get(used.getKey()).longValue())));
+  }
+
+  private static double ratio(long used, long limit) {
+    return limit == 0 ? 1 : (double) used / limit;
+  }
+}
