@@ -1,0 +1,83 @@
+# README.md in this folder says what to do about each alert.
+groups:
+  - name: queencell
+    rules:
+      - alert: QueenCellConsumerDead
+        expr: >-
+          queencell_group_oldest_age_seconds > 120
+          and queencell_group_idle_seconds > 120
+          and queencell_group_paused == 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} has due messages and no active consumer"
+
+      - alert: QueenCellMessageOld
+        expr: >-
+          queencell_group_oldest_age_seconds > 900
+          and queencell_group_idle_seconds <= 120
+          and queencell_group_paused == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} has a message that has been due for {{ $value | humanizeDuration }}"
+
+      - alert: QueenCellBacklogGrowing
+        expr: >-
+          queencell_group_backlog_messages{group!=""} > 1000
+          and deriv(queencell_group_backlog_messages[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} falls behind, now by {{ $value }} messages"
+
+      - alert: QueenCellPauseForgotten
+        expr: queencell_group_paused == 1 and queencell_group_backlog_messages > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} has been paused for an hour"
+
+      - alert: QueenCellDeadLetters
+        expr: >-
+          queen_dlq_depth_by_queue > 0
+          unless queen_dlq_depth_by_queue <= queen_dlq_depth_by_queue offset 15m
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.queue }} has new dead letters, {{ $value }} in all"
+
+      - alert: QueenCellQuotaNear
+        expr: max by (cell, cluster, limit) (queencell_proxy_quota_used_ratio) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of {{ $labels.limit }}"
+
+      - alert: QueenCellSpoolInUse
+        expr: queen_file_buffer_pending > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} pushed messages wait in the spool of {{ $labels.instance }}"
+
+      - alert: QueenCellDiskLow
+        expr: queencell_disk_free_bytes / queencell_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
+
+      - alert: QueenCellNoOwner
+        expr: max by (cell) (queencell_owner) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No broker owns the database of cell {{ $labels.cell }}"
+
+      - alert: QueenCellDown
+        expr: up{job=~"queencell-.+"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} does not answer"

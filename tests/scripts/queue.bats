@@ -1,0 +1,133 @@
+#!/usr/bin/env bats
+# tools/queue.sh and the files of docs/monitoring on a whole cell. Needs the jars
+# (`mvn -DskipTests package`); never builds them.
+
+load kit
+load cells
+
+setup_file() {
+  load kit
+  load cells
+  need_jars_built
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  export FOLDER CELL_HOME="$FOLDER/a cell" KEY_FILE=$BATS_FILE_TMPDIR/key QUEENCELL_AOT=0
+  mkdir -p "$CELL_HOME/conf"
+  echo QUEEN_PROXY_RECONCILE_MS=1000 >"$CELL_HOME/conf/proxy.local.env"
+  kit up --port-base "$(free_port_base)" --cap none --enforce 1 >&2
+  tenant create acme --plan bench | sed -n 's/^key   *//p' >"$KEY_FILE"
+  tenant override acme monthly_msgs_quota=1000 max_partitions_per_queue=1
+}
+
+teardown_file() {
+  load kit
+  load cells
+  kit down --purge >/dev/null 2>&1 || true
+}
+
+tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
+queue() { "$ROOT/tools/queue.sh" --home "$CELL_HOME" "$@"; }
+acme() { queue --cluster acme --key-file "$KEY_FILE" "$@"; }
+
+# row TEXT: a line of the table has these cells in a row.
+row() { output=$(tr -s ' ' <<<"$output") has "$1"; }
+
+broker() { curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/$1" "${@:2}"; }
+proxy() {
+  curl -fsS "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" -H 'Host: acme.localhost' -H @<(sed 's/^/Authorization: Bearer /' "$KEY_FILE") "${@:2}"
+}
+
+# push SERVER QUEUE TEXT [PARTITION]
+push() { "$1" push -d "$(jq -n --arg queue "$2" --arg payload "$3" --arg partition "${4:-p}" '{items: [$ARGS.named]}')"; }
+
+# bury SERVER QUEUE ERROR: makes one dead letter.
+bury() {
+  push "$1" "$2" letter
+  "$1" ack -d "$("$1" "pop/queue/$2" | jq --arg error "$3" '.messages[0] | {transactionId, partitionId, status: "dlq", $error}')"
+}
+
+metrics() {
+  curl -fsS "$(setting QUEENCELL_BROKER_URL)/metrics/prometheus" "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/metrics/prometheus"
+}
+
+@test "a bad command line, a missing queue and a missing key each say what is wrong" {
+  for words in '' nonsense peek 'list orders' 'purge orders' 'purge orders --yes --cause x' 'replay orders --per-second 0' \
+    'list --cluster acme' "list --key-file $KEY_FILE"; do
+    # shellcheck disable=SC2086 # several words
+    run queue $words
+    exits 2
+  done
+  run queue pause mistyped
+  exits 1
+  has 'Queue not found (HTTP 404)'
+  run queue list --cluster acme --key-file <(echo wrong)
+  exits 1
+  has 'HTTP 401'
+}
+
+@test "a queue of any name is searched, paused, resumed and purged" {
+  name='Grüße/a"b&c?'
+  push broker "$name" 'salt & pepper'
+  push broker "$name" sugar
+  run queue peek "$name" --contains 't & p'
+  row 'pending "salt & pepper"'
+  lacks sugar
+  queue pause "$name" --pops --pushes
+  run push broker "$name" refused
+  has 'queue is paused'
+  queue resume "$name" --pushes
+  run queue list
+  row "$name 1 2 0 0 pops"
+  run queue purge "$name" --yes --json
+  has '"deleted":2'
+  queue resume "$name"
+  run queue list
+  row "$name 1 0 0 0 -"
+}
+
+@test "a cause is replayed as the table shows it, and a job can be stopped" {
+  bury broker orders $'timeout 30\nat Worker\n'
+  bury broker orders $'timeout 45\nat Worker\n'
+  bury broker orders $'\e[2Jno customer'
+  run queue causes orders
+  has 'timeout <n> at Worker'
+  lacks $'\e'
+  run queue replay orders --cause 'timeout <n> at Worker' --wait
+  exits 0
+  row 'done orders 2 2 0'
+  queue pause orders --pops --pushes
+  queue stop "$(queue replay orders --json | jq -r .job)"
+  run queue jobs
+  row 'stopped orders 1 0 0'
+  run queue letters orders
+  has 'no customer'
+  lacks timeout
+  run queue groups orders
+  row '0 paused p'
+}
+
+@test "a key acts on its cluster's queues, within the plan" {
+  push broker unkeyed text
+  bury proxy own failed
+  push proxy narrow text other
+  run acme replay own --to narrow
+  exits 1
+  has max_partitions_per_queue
+  acme replay own --to elsewhere --wait
+  acme pause own
+  acme purge own --yes
+  run acme list
+  row 'elsewhere 1 1 0 0 -'
+  row 'own 1 0 0 0 pops'
+  lacks unkeyed
+}
+
+has_series() { grep -qE "^$1" <<<"$(metrics)"; }
+
+@test "the cell has every metric that the alert rules and the Grafana page name" {
+  bury proxy watched failed
+  run acme replay nothing --key-file <(echo wrong)
+  mapfile -t names < <(grep -ohE '\bqueen(cell)?_[a-z_]+' "$ROOT"/docs/monitoring/{alerts.yml,grafana.json} | sort -u)
+  ((${#names[@]} > 10))
+  for name in "${names[@]}"; do eventually 90 has_series "${name}[{ ]"; done
+  eventually 90 has_series 'queencell_proxy_quota_used_ratio\{cluster="acme",limit="monthly_msgs_quota".* 0\.00[1-9]'
+}
