@@ -89,7 +89,10 @@ class EdgeSharingIT {
     state.tenant("zeta");
     var page = state.client().edge("/api/edge/clusters").body();
     assertEquals(2, page.get("clusters").size());
-    assertEquals(state.view(first), page.at("/clusters/0"));
+    var listed = (ObjectNode) page.at("/clusters/0");
+    assertEquals(
+        "{\"max_retained_bytes\":0,\"monthly_msgs_quota\":0}", listed.remove("used").toString());
+    assertEquals(state.view(first), listed);
     assertTrue(page.get("next_after").isNull());
     var rest = state.client().edge("/api/edge/clusters?after=acme").body();
     assertEquals("zeta", rest.at("/clusters/0/slug").stringValue());
