@@ -34,6 +34,8 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   cells                             all cells, with their brokers and their number of clusters
   cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
                                     register a cell, or replace its brokers
+  move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
+                                    a cluster with all its data; its requests wait during the copy
   purge SLUG --yes                  shut out, and remove all messages at the broker
   delete SLUG --yes [--force]       purge, then forget; --force forgets without a purge
 
@@ -58,7 +60,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

@@ -31,6 +31,7 @@ import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.PopRoutes;
 import dev.queencell.broker.message.Pops;
+import dev.queencell.broker.move.MoveRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.system.ApiDocument;
@@ -81,7 +82,7 @@ public final class BrokerApi implements AutoCloseable {
       WriterCalls calls,
       Gates gates,
       BuildIdentity build) {
-    var tenancy = new Tenancy(config.tenancyHeader());
+    var tenancy = new Tenancy(config.tenancyHeader(), calls::requireHere);
     var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax());
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
@@ -136,6 +137,7 @@ public final class BrokerApi implements AutoCloseable {
               system.register(routes);
               system.registerSwitch(routes, Switches.Kind.FETCH, Json::object);
               system.registerSwitch(routes, Switches.Kind.EPHEMERAL, ephemeral::status);
+              new MoveRoutes(calls, tenancy, gates.cipher(), ephemeral::moved).register(routes);
               new ApiDocument().register(routes);
               refusals.register(routes);
             },

@@ -54,6 +54,7 @@ final class IsolationCases {
       GET    /internal/api/shared-state/stats            |  |
       GET    /internal/api/inter-instance/stats          |  |
       POST   /internal/api/spool                         |  | {}
+      POST   /internal/api/moves/{step}                  |  | {}
       GET    /api/v1/resources/queues                    | ?stats=cached |
       GET    /api/v1/resources/queues/{queue}            |  |
       GET    /api/v1/resources/queues/{queue}/depth      | ?group={group} |

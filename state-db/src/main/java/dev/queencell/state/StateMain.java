@@ -10,6 +10,7 @@ import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.http.StateApi;
+import dev.queencell.state.move.Mover;
 import dev.queencell.state.purge.Purger;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
@@ -26,6 +27,7 @@ public final class StateMain implements AutoCloseable {
   private static final long PRUNE_INTERVAL_MS = 600_000;
   private static final long SWEEP_INTERVAL_MS = 3_600_000;
   private static final long EXPIRY_INTERVAL_MS = 500;
+  private static final long MOVE_INTERVAL_MS = 1_000;
   private static final long PURGE_INTERVAL_MS = 1_000;
 
   /** The edge hears of a deletion within two seconds; what it let pass before has come by then. */
@@ -100,7 +102,11 @@ public final class StateMain implements AutoCloseable {
         long intervalMs = config.history().intervalMs();
         sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
       }
-      return new StateMain(database, feed, server, List.of(housekeeping, purging, sampling));
+      // Long work must not let the claim of a move run out.
+      var moving = new Housekeeping("moves");
+      moving.every("move clusters", MOVE_INTERVAL_MS, new Mover(ledger)::run);
+      return new StateMain(
+          database, feed, server, List.of(housekeeping, purging, moving, sampling));
     } catch (RuntimeException e) {
       database.close();
       throw e;

@@ -179,6 +179,13 @@ public final class PayloadCipher {
     return raw;
   }
 
+  /** For each key, bytes that {@link #openRaw} opens only where that key is loaded. */
+  public List<byte[]> keyProofs() {
+    return keys.stream()
+        .map(key -> new PayloadCipher(List.of(key)).sealRaw(END, 0, END.length))
+        .toList();
+  }
+
   /** What {@link #sealRaw} was given; null when no key of ours opens it. */
   public byte[] openRaw(byte[] raw) {
     if (raw.length < NONCE_BYTES + TAG_BYTES) {

@@ -109,6 +109,13 @@ public final class ReplayRunner implements AutoCloseable {
   }
 
   private void step(Term term, UUID id, Run run) {
+    var moving = term.moving.refusal(run.tenant);
+    if (moving != null) {
+      if (moving.hasMoved()) {
+        runs.remove(id);
+      }
+      return;
+    }
     int letters = run.pace.take(System.nanoTime());
     if (letters == 0) {
       return;

@@ -14,6 +14,10 @@ public final class EngineUnavailableException extends RuntimeException {
     NOT_DONE,
     /** Not done, and the next term may do it. */
     LEFT_TO_THE_NEXT_TERM,
+    /** Not done: its tenant is on the way to or from another cell. */
+    MOVING,
+    /** Not done: its tenant lives in another cell. */
+    MOVED,
     IN_DOUBT
   }
 
@@ -41,6 +45,22 @@ public final class EngineUnavailableException extends RuntimeException {
   public static EngineUnavailableException termOver() {
     return new EngineUnavailableException(
         "the broker is reloading its state", null, Work.LEFT_TO_THE_NEXT_TERM);
+  }
+
+  /** The work's tenant moves to or from another cell, or is gone for good. */
+  public static EngineUnavailableException moving(boolean gone) {
+    return new EngineUnavailableException(
+        "the cluster is moving to another cell", null, gone ? Work.MOVED : Work.MOVING);
+  }
+
+  /** Whether a move of the work's tenant is the cause. */
+  public boolean isForMove() {
+    return work == Work.MOVING || work == Work.MOVED;
+  }
+
+  /** Whether the work's tenant has left this cell for good. */
+  public boolean hasMoved() {
+    return work == Work.MOVED;
   }
 
   /** Whether the work may have been done all the same. */

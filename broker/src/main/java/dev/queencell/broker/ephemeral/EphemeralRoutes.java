@@ -264,6 +264,17 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
         .put("epoch", queues.epoch());
   }
 
+  /**
+   * Empties the queues of a tenant that has moved. The queues of all others enter the present term,
+   * so that several reloads in a row don't look like another broker's turn.
+   */
+  public void moved(UUID tenant) {
+    declarations.serving();
+    queues
+        .names(tenant)
+        .forEach(name -> queues.find(tenant, name, (queue, now, room) -> queue.reset()));
+  }
+
   @Override
   public void bindTo(MeterRegistry registry) {
     registry.more().counter("queencell.ephemeral.pushed", List.of(), pushed);

@@ -66,6 +66,9 @@ public final class Refusals {
 
   private HttpProblem problem(EngineUnavailableException e) {
     counters.unavailable.increment();
+    if (e.isForMove()) {
+      return HttpProblem.unavailable(e.getMessage(), e.hasMoved() ? "moved" : "moving", Done.NO);
+    }
     var code =
         switch (engine.role()) {
           case STANDBY -> "standby";

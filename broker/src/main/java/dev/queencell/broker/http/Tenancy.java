@@ -4,6 +4,7 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import io.javalin.http.Context;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * Whose request it is. Without tenancy the header is never read, so that nobody can name a tenant;
@@ -16,8 +17,13 @@ public final class Tenancy {
   public static final UUID DEFAULT_TENANT = new UUID(0, 1);
 
   private final boolean enabled;
+  private final Consumer<UUID> requireHere;
 
-  public Tenancy(boolean enabled) {
+  /**
+   * @param requireHere throws for a tenant that this cell does not serve now
+   */
+  public Tenancy(boolean enabled, Consumer<UUID> requireHere) {
+    this.requireHere = requireHere;
     this.enabled = enabled;
   }
 
@@ -68,7 +74,7 @@ public final class Tenancy {
     return parse(value);
   }
 
-  static UUID parse(String value) {
+  private UUID parse(String value) {
     if (value.isBlank()) {
       return DEFAULT_TENANT;
     }
@@ -76,6 +82,7 @@ public final class Tenancy {
     if (tenant == null) {
       throw invalid();
     }
+    requireHere.accept(tenant);
     return tenant;
   }
 

@@ -71,6 +71,7 @@ final class TermLoader {
             }
           });
       term.writer.entries.load(connection);
+      term.moving.load(connection);
       loader.end();
       placeMissingCursors();
       return new Ownership(term, retention, repeated);

@@ -100,6 +100,9 @@ public final class OwnerClient implements AutoCloseable {
         LOG.warn("the owner takes no spooled messages without a token of an administrator");
       }
       if (response.statusCode() != 201) {
+        if (Json.readObjectOrEmpty(response.body()).path("code").asString("").equals("moved")) {
+          throw EngineUnavailableException.moving(true);
+        }
         throw new EngineUnavailableException("the owner answers " + response.statusCode(), null);
       }
       return outcomes(items, Json.mapper().readTree(response.body()));

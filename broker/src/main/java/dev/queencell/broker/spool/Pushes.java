@@ -219,7 +219,8 @@ public final class Pushes implements AutoCloseable {
     if (!(cause instanceof EngineUnavailableException e)) {
       throw new CompletionException(cause);
     }
-    boolean elsewhere = e.ownerUrl() != null || engine.role() == Engine.Role.STANDBY;
+    boolean elsewhere =
+        e.isForMove() || e.ownerUrl() != null || engine.role() == Engine.Role.STANDBY;
     if (stopping || elsewhere) {
       throw e;
     }

@@ -115,6 +115,10 @@ final class Replay implements Runnable {
       }
     } catch (EngineUnavailableException e) {
       LOG.debug("not stored now: {}", e.getMessage());
+      if (e.hasMoved()) {
+        LOG.warn("spooled messages belong to tenant {}, which has left this cell", tenant);
+        entries.forEach(entry -> entry.attempts = ATTEMPTS_MAX);
+      }
     } catch (RuntimeException e) {
       if (entries.size() == 1) {
         LOG.warn("a spooled message is refused: {}", e.toString());

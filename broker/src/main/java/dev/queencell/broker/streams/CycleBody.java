@@ -16,7 +16,6 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 
 /**
  * The body of a cycle.
@@ -40,8 +39,8 @@ record CycleBody(
    */
   record Change(EntryKey key, Slice value, long ripeAtMicros) {}
 
-  static CycleBody read(UUID tenant, Slice producer, Fields fields) {
-    var address = StateAddress.read(tenant, fields);
+  static CycleBody read(StateAddress address, Slice producer, Fields fields) {
+
     var changes = new ArrayList<Change>();
     String problem = null;
     for (var op : fields.objects("state_ops", Limits.TRANSACTION_OPERATIONS_MAX)) {

@@ -8,6 +8,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterCalls;
 import java.math.BigDecimal;
 import java.util.UUID;
 
@@ -16,8 +17,10 @@ record StateAddress(UUID tenant, UUID queryId, UUID partitionUuid) {
   /** With the query's id, a key must fit into a row of PostgreSQL's index. */
   static final int KEY_BYTES_MAX = 2_048;
 
-  static StateAddress read(UUID tenant, Fields fields) {
-    return new StateAddress(tenant, uuid(fields, "query_id"), uuid(fields, "partition_id"));
+  static StateAddress read(UUID tenant, Fields fields, WriterCalls calls) {
+    var queryId = uuid(fields, "query_id");
+    return new StateAddress(
+        tenant, queryId, calls.presentPartition(tenant, uuid(fields, "partition_id")));
   }
 
   static UUID uuid(Fields fields, String name) {

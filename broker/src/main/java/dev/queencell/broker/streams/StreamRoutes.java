@@ -92,13 +92,16 @@ public final class StreamRoutes implements MeterBinder {
 
   private ObjectNode cycle(Context ctx, Fields fields) {
     var tenant = tenancy.of(ctx);
-    var cycle = new Cycle(CycleBody.read(tenant, AccessGate.subject(ctx), fields));
+    var cycle =
+        new Cycle(
+            CycleBody.read(
+                StateAddress.read(tenant, fields, calls), AccessGate.subject(ctx), fields));
     (store.ride(tenant, cycle) ? committed : undone).increment();
     return cycle.document();
   }
 
   private ObjectNode state(Context ctx, Fields fields) {
-    var address = StateAddress.read(tenancy.of(ctx), fields);
+    var address = StateAddress.read(tenancy.of(ctx), fields, calls);
     var range = range(address, fields);
     if (!calls.onWriter(address.tenant(), writer -> address.partition(writer) != null)) {
       throw new HttpProblem(404, "partition not found", null);

@@ -65,6 +65,10 @@ public final class AckCalls {
     if (last != null && refused == parts.size()) {
       throw last;
     }
+    if (last != null && last.isForMove()) {
+      // The proxy repeats the whole call in the next cell.
+      throw EngineUnavailableException.inDoubt(last.getMessage());
+    }
     for (int i = 0; i < outcomes.length; i++) {
       if (outcomes[i] == null) {
         outcomes[i] = AckOutcome.refused(AckOutcome.FLUSH_FAILED);
@@ -101,7 +105,9 @@ public final class AckCalls {
       return null;
     }
     return calls
-        .start(tenant, term -> decided(term, tenant, group, items, partitionId))
+        .start(
+            tenant,
+            term -> decided(term, tenant, group, items, term.moving.present(tenant, partitionId)))
         .handle((known, failure) -> place(places, known, WriterCalls.cause(failure), outcomes));
   }
 

@@ -26,6 +26,7 @@ public final class Term {
   public final EngineCounters counters;
   public final TermQueues queues;
   public final Writer writer;
+  public final MovingTenants moving = new MovingTenants();
 
   /** Samples what the process uses. */
   public final ProcessSampler sampler = new ProcessSampler(this::sessions);
@@ -63,9 +64,14 @@ public final class Term {
     return task.future;
   }
 
+  /** A session that may write for as long as this term owns the database. */
+  public Connection openFenced(String duty) throws SQLException {
+    return FencedSession.enter(database, duty, epoch);
+  }
+
   /** A session inside the fence: what is read may be written down again in another form. */
   Connection openReader() throws SQLException {
-    return FencedSession.enter(database, "reader", epoch);
+    return openFenced("reader");
   }
 
   void readFailed(Exception cause) {

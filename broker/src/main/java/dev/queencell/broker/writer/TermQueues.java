@@ -42,6 +42,20 @@ public final class TermQueues {
     byId.remove(queue.id);
   }
 
+  /**
+   * Keeps numbers free for rows that come from another cell; on the writer's thread.
+   *
+   * @param partitionFloor all partitions get higher numbers from here on
+   * @return the numbers before the free ones
+   */
+  public HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
+    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId, 0);
+    queueId += queues;
+    partitionId = before.partitionId() + partitions;
+    groupId += groups;
+    return before;
+  }
+
   long nextQueueId() {
     return ++queueId;
   }

@@ -50,6 +50,11 @@ public final class Terms {
 
   private volatile State state = new State(Role.LOADING, null, null);
 
+  /**
+   * Those of the last term: they hold while the next one loads, so that nothing of them is spooled.
+   */
+  private volatile MovingTenants moving = new MovingTenants();
+
   private record State(Role role, Term term, String ownerUrl) {}
 
   /** Who waits; each is only equal to itself. */
@@ -74,6 +79,9 @@ public final class Terms {
     var now = new State(role, term, ownerUrl);
     List<Waiter> leaving;
     synchronized (this) {
+      if (role != Role.LOADING) {
+        moving = term == null ? new MovingTenants() : term.moving;
+      }
       state = now;
       leaving = role == Role.LOADING ? List.of() : List.copyOf(waiting);
     }
@@ -82,6 +90,10 @@ public final class Terms {
 
   public Role role() {
     return state.role();
+  }
+
+  MovingTenants moving() {
+    return moving;
   }
 
   public String ownerUrl() {

@@ -116,7 +116,7 @@ public final class TransactionCalls implements Transactions {
     var accepted = accepted(request);
     for (var entry : acks.entrySet()) {
       var text = entry.getKey().partitionId();
-      var partitionId = PartitionId.parse(text);
+      var partitionId = term.moving.present(request.tenant(), PartitionId.parse(text));
       var queue = partitionId == null ? null : term.queues.find(partitionId.queue());
       if (queue == null || !queue.key.tenant().equals(request.tenant())) {
         return TransactionWork.rejected(

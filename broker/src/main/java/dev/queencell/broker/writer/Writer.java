@@ -48,6 +48,7 @@ public final class Writer {
   public final TableSlots slots = new TableSlots();
   public final Entries entries;
   final DedupWindows dedup;
+  final MovingTenants moving;
 
   private final Journal journal;
   private final MessageClock clock;
@@ -75,6 +76,7 @@ public final class Writer {
     this.clock = clock;
     this.counters = term.counters;
     this.queues = term.queues;
+    this.moving = term.moving;
     this.answering = config.answering();
     this.inbox = new Inbox(counters.works);
     this.commit = new OpenCommit(new Sealing(config.cipher()), this::later);
@@ -150,7 +152,10 @@ public final class Writer {
   }
 
   private void process(Work work) throws SQLException {
-    if (work instanceof WriterWork own) {
+    var refusal = moving.refusal(work.tenant);
+    if (refusal != null) {
+      work.refuse(refusal);
+    } else if (work instanceof WriterWork own) {
       own.process(this);
     } else {
       delivery.arrive((PopWork) work);
@@ -304,7 +309,7 @@ public final class Writer {
   void resume(WriterWork work) {
     held.remove(work);
     try {
-      work.process(this);
+      process(work);
     } catch (SQLException e) {
       throw new ReadFailedException(e);
     }

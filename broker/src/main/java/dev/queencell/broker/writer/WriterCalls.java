@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.http.sql.Statements;
@@ -60,6 +61,21 @@ public final class WriterCalls {
   public <T> T read(Statements statements, Query<T> query) {
     term();
     return read(session -> query.read(new Tx(session, statements)));
+  }
+
+  /** Refuses a tenant that moves or has moved. Does not block. */
+  public void requireHere(UUID tenant) {
+    var refusal = terms.moving().refusal(tenant);
+    if (refusal != null) {
+      throw refusal;
+    }
+  }
+
+  /** The id in this cell of a partition that a client may know from before a move. */
+  public UUID presentPartition(UUID tenant, UUID named) {
+    var id = PartitionId.of(named);
+    var present = term().moving.present(tenant, id);
+    return present.equals(id) ? named : present.toUuid();
   }
 
   /** When a request that comes now is to be answered at the latest. */

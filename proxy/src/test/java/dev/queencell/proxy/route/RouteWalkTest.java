@@ -140,6 +140,7 @@ class RouteWalkTest {
       BLOCKED     GET    /internal/api/shared-state/stats
       BLOCKED     GET    /internal/api/inter-instance/stats
       BLOCKED     POST   /internal/api/spool
+      BLOCKED     POST   /internal/api/moves/{step}
       BLOCKED     GET    /metrics
       BLOCKED     GET    /status
       """;

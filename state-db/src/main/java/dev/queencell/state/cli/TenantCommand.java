@@ -29,6 +29,7 @@ public final class TenantCommand {
     return new CommandLine(new Commands(out))
         .addSubcommand(new CellCommands.ListCells())
         .addSubcommand(new CellCommands.SetCell())
+        .addSubcommand(new CellCommands.MoveCluster(err))
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .registerConverter(Long.class, TenantCommand::number)

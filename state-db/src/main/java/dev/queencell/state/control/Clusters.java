@@ -162,7 +162,7 @@ public final class Clusters {
   }
 
   /** Holds the cluster's row and reads it. */
-  static Cluster lock(Tx tx, UUID id) throws SQLException {
+  public static Cluster lock(Tx tx, UUID id) throws SQLException {
     var _ = tx.one("clusters/lock_by_id", UUID.class, id);
     return get(tx, id);
   }

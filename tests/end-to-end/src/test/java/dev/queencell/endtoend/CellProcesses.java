@@ -6,8 +6,11 @@ import dev.queencell.client.Caller;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueInfo;
+import dev.queencell.state.cli.TenantCommand;
 import dev.queencell.testsupport.JavaProcess;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -20,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -175,6 +179,21 @@ final class CellProcesses implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  /**
+   * Runs a command of {@code tools/tenant.sh}; answers its exit code, a blank, and its last line.
+   */
+  String tenantCommand(String words) throws IOException {
+    var token = Files.writeString(spool.resolveSibling("admin-token"), ADMIN_TOKEN);
+    var all =
+        Stream.concat(
+            Stream.of("--state-url", stateUrl(), "--admin-token-file", token.toString()),
+            Stream.of(words.split(" ")));
+    var said = new ByteArrayOutputStream();
+    var out = new PrintStream(said, true, StandardCharsets.UTF_8);
+    int code = TenantCommand.run(all.toArray(String[]::new), out, out);
+    return code + " " + said.toString(StandardCharsets.UTF_8).lines().toList().getLast();
   }
 
   /** Usage that the proxy has counted and not handed over. */

@@ -1,0 +1,100 @@
+package dev.queencell.broker.move;
+
+import dev.queencell.broker.store.Ring;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A table with rows of tenants. The tables are read from PostgreSQL's catalog, so that a move
+ * carries a new table or column by itself, and refuses a table whose rows it can't assign to a
+ * tenant.
+ *
+ * @param types of the columns, in their order
+ */
+record TenantTable(String name, List<String> columns, List<String> types) {
+  static final Statements SQL = Statements.beside(TenantTable.class);
+
+  /** The tables whose {@code id} each cell counts by itself. */
+  static final List<String> NUMBERED = List.of("queues", "partitions", "groups");
+
+  /** The cell's own tables, and the index over transaction keys, which is built on demand. */
+  private static final Set<String> STAYING =
+      Set.of(
+          "flyway_schema_history",
+          "owner",
+          "checkpoints",
+          "buckets",
+          "maintenance",
+          "cell_minutes",
+          "reclaims",
+          "queue_reclaims",
+          "group_reclaims",
+          "entry_marks",
+          "safe_time",
+          "tenant_moves",
+          "transaction_keys",
+          "key_marks");
+
+  static List<TenantTable> all(Tx tx) throws SQLException {
+    return tx.list("tables/all", TenantTable.class).stream()
+        .filter(table -> !STAYING.contains(table.name))
+        .toList();
+  }
+
+  static HttpProblem refusal(String why) {
+    return new HttpProblem(409, why, "move_refused");
+  }
+
+  String columnList() {
+    return String.join(", ", columns);
+  }
+
+  boolean namesTenant() {
+    return columns.contains("tenant");
+  }
+
+  /** Whether a leaving tenant's rows are deleted at once; the others go behind their queues. */
+  boolean isDeletedAtOnce() {
+    return !NUMBERED.contains(name) && (namesTenant() || columns.contains("queue_id"));
+  }
+
+  /** The SQL condition for the rows of the session's tenant. */
+  String condition() {
+    if (namesTenant()) {
+      return SQL.named("tables/by_tenant");
+    }
+    if (columns.contains("queue_id")) {
+      return SQL.named("tables/by_queue");
+    }
+    if (columns.contains("partition_id")) {
+      return SQL.named(name.equals("segments") ? "tables/kept_segments" : "tables/by_partition");
+    }
+    throw refusal("a move can't tell whose rows the table queen.%s holds".formatted(name));
+  }
+
+  /** The SQL values of an arriving row, with this cell's numbers. */
+  String renumbered() {
+    return columns.stream().map(this::renumbered).collect(Collectors.joining(", "));
+  }
+
+  private String renumbered(String column) {
+    var number = SQL.named("copy/new_number");
+    return switch (column) {
+      case "id" -> NUMBERED.contains(name) ? number.formatted(name, column) : column;
+      case "queue_id" -> number.formatted("queues", column);
+      case "group_id" -> number.formatted("groups", column);
+      case "partition_id" ->
+          types.get(columns.indexOf(column)).equals("uuid")
+              ? SQL.named("copy/new_uuid")
+              : number.formatted("partitions", column);
+      // This cell truncates its table slots at other times.
+      case "bucket" -> Short.toString(Ring.KEPT);
+      default -> column;
+    };
+  }
+}

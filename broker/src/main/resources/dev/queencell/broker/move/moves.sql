@@ -1,0 +1,17 @@
+-- name: state
+-- Primary key.
+SELECT move, state FROM queen.tenant_moves WHERE tenant = ?;
+
+-- name: set_state
+INSERT INTO queen.tenant_moves (tenant, move, state) VALUES (?, ?, ?)
+ON CONFLICT (tenant) DO UPDATE SET move = excluded.move, state = excluded.state;
+
+-- name: arrive
+UPDATE queen.tenant_moves SET state = 'arrived' WHERE tenant = ? AND move = ? AND state = 'expected';
+
+-- name: name_tenant
+-- COPY takes no parameters, so the statements of a move read their tenant from the session.
+SELECT set_config('queen.tenant', ?, false), set_config('jit', 'off', false);
+
+-- name: prune_former_partitions
+DELETE FROM queen.former_partitions WHERE expires_at < now();

@@ -1,0 +1,150 @@
+package dev.queencell.state.move;
+
+import dev.queencell.http.Json;
+import dev.queencell.state.control.Cells;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The calls of one move to one cell. Every failure is an {@link IOException} that names the cell.
+ */
+final class MoveCalls implements AutoCloseable {
+  private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration SPOOL_WAIT = Duration.ofSeconds(5);
+  private static final long SPOOL_POLL_MS = 100;
+  private static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+
+  private final Cells.Cell cell;
+  private final Moves.Move move;
+  private final HttpClient http =
+      HttpClient.newBuilder()
+          .connectTimeout(Duration.ofSeconds(2))
+          .version(HttpClient.Version.HTTP_1_1)
+          .build();
+  private String ownerUrl;
+
+  MoveCalls(Cells.Cell cell, Moves.Move move) {
+    this.cell = cell;
+    this.move = move;
+  }
+
+  JsonNode take(String step) throws IOException, InterruptedException {
+    return take(step, Json.object());
+  }
+
+  JsonNode take(String step, JsonNode body) throws IOException, InterruptedException {
+    return json(send(step(step).POST(BodyPublishers.ofByteArray(Json.bytes(body)))));
+  }
+
+  /** Streams the cluster's rows to another cell; answers their numbers by table. */
+  JsonNode copyTo(MoveCalls target) throws IOException, InterruptedException {
+    var timeout = Duration.ofSeconds(move.maxSeconds());
+    try (var rows = send(step("export").timeout(timeout).POST(BodyPublishers.noBody()))) {
+      return json(
+          target.send(
+              target
+                  .step("import")
+                  .timeout(timeout)
+                  .POST(BodyPublishers.ofInputStream(() -> rows))));
+    }
+  }
+
+  /** Waits until no broker of the cell has a push that was answered and is not stored. */
+  void awaitEmptySpools() throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + SPOOL_WAIT.toNanos();
+    for (var url :
+        Stream.concat(cell.brokerUrls().stream(), Stream.of(owner())).distinct().toList()) {
+      while (json(send(request(url + "/api/v1/status/buffers"))).path("pending").asLong(1) > 0) {
+        if (System.nanoTime() - deadlineNanos >= 0) {
+          throw failure("the broker at %s has pushes in its spool".formatted(url));
+        }
+        Thread.sleep(SPOOL_POLL_MS);
+      }
+    }
+  }
+
+  boolean hasEphemeralQueues() throws IOException, InterruptedException {
+    var list =
+        request(owner() + "/api/v1/ephemeral/queues")
+            .header("x-queen-tenant", move.brokerTenantUuid().toString());
+    return !json(send(list)).path("queues").isEmpty();
+  }
+
+  private HttpRequest.Builder step(String step) throws IOException, InterruptedException {
+    return request(
+            "%s/internal/api/moves/%s?tenant=%s&move=%d"
+                .formatted(owner(), step, move.brokerTenantUuid(), move.id()))
+        .timeout(STEP_TIMEOUT);
+  }
+
+  private String owner() throws IOException, InterruptedException {
+    var failure = failure("no broker owns its database");
+    for (var urls = cell.brokerUrls().iterator(); ownerUrl == null; ) {
+      if (!urls.hasNext()) {
+        throw failure;
+      }
+      var url = urls.next();
+      try {
+        var status = json(send(request(url + "/status")));
+        ownerUrl =
+            switch (status.path("role").asString("")) {
+              case "owner" -> url;
+              case "standby" -> status.path("ownerUrl").stringValue(null);
+              default -> null;
+            };
+      } catch (IOException e) {
+        failure = e;
+      }
+    }
+    return ownerUrl;
+  }
+
+  private HttpRequest.Builder request(String url) {
+    var request = HttpRequest.newBuilder(URI.create(url)).timeout(QUESTION_TIMEOUT);
+    return cell.hasSecret()
+        ? request.header("Authorization", "Bearer " + cell.cellSecret())
+        : request;
+  }
+
+  private InputStream send(HttpRequest.Builder builder) throws IOException, InterruptedException {
+    var request = builder.build();
+    HttpResponse<InputStream> answer;
+    try {
+      answer = http.send(request, BodyHandlers.ofInputStream());
+    } catch (IOException e) {
+      throw failure(
+          "no answer from %s%s (%s)"
+              .formatted(request.uri().getAuthority(), request.uri().getPath(), e));
+    }
+    if (answer.statusCode() != 200) {
+      throw failure(
+          json(answer.body()).path("error").asString("it answers " + answer.statusCode()));
+    }
+    return answer.body();
+  }
+
+  private static JsonNode json(InputStream body) throws IOException {
+    try (body) {
+      return Json.readObjectOrEmpty(body.readNBytes(ANSWER_BYTES_MAX));
+    }
+  }
+
+  private IOException failure(String why) {
+    return new IOException("cell %s: %s".formatted(cell.slug(), why));
+  }
+
+  @Override
+  public void close() {
+    http.shutdownNow();
+  }
+}

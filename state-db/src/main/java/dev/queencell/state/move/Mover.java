@@ -1,0 +1,184 @@
+package dev.queencell.state.move;
+
+import dev.queencell.http.Json;
+import dev.queencell.state.control.Cells;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Mutation;
+import dev.queencell.state.move.Moves.Move;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Carries moves through their states.
+ *
+ * <pre>
+ * waiting     nothing was done
+ * copying     the source shuts the cluster out, and the target stores a copy
+ * switched    the tenant state names the target, which lets the cluster in
+ * releasing   the source deletes the cluster; then done
+ * undoing     the source lets the cluster in again
+ * discarding  the target deletes the copy; then undone
+ * </pre>
+ *
+ * One transaction switches. Every failure before it undoes the move, also the death of this
+ * process; every other step is repeated until it succeeds. Thread-safe; several processes share the
+ * work.
+ */
+public final class Mover {
+  private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
+
+  /** A move whose process gives no sign for so long is taken over. */
+  private static final double CLAIM_SECONDS = 8;
+
+  private final Ledger ledger;
+  private final Cells cells;
+  private final Set<Long> running = ConcurrentHashMap.newKeySet();
+
+  public Mover(Ledger ledger) {
+    this.ledger = ledger;
+    this.cells = new Cells(ledger);
+  }
+
+  /**
+   * Keeps the claims of this process, and starts the moves that are due. Does not wait for them.
+   */
+  public void run() {
+    var due =
+        ledger.write(
+            mutation -> {
+              for (var id : running) {
+                mutation.tx().change("moves/keep", CLAIM_SECONDS, id);
+              }
+              return mutation.tx().list("moves/claim", Move.class, CLAIM_SECONDS);
+            });
+    for (var move : due) {
+      if (running.add(move.id())) {
+        Thread.ofVirtual().name("move").start(() -> carry(move));
+      }
+    }
+  }
+
+  private void carry(Move claimed) {
+    try {
+      var next = Optional.of(claimed);
+      while (next.isPresent()) {
+        next = step(next.get());
+      }
+    } catch (RuntimeException e) {
+      LOG.warn("the move of cluster {} waits: {}", claimed.slug(), e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      running.remove(claimed.id());
+    }
+  }
+
+  /** The move in its next state; nothing at its end, or where it has to wait. */
+  private Optional<Move> step(Move move) throws InterruptedException {
+    try (var source = new MoveCalls(cells.find(move.source()), move);
+        var target = new MoveCalls(cells.find(move.target()), move)) {
+      return switch (move.state()) {
+        case "waiting" -> {
+          var begun = advance(move, "copying");
+          yield begun.isEmpty() ? begun : copy(begun.get(), source, target);
+        }
+        case "copying" -> undo(move, "the tenant-state service was interrupted during the copy");
+        case "switched" -> take(target, "admit", move, "releasing");
+        case "releasing" -> take(source, "release", move, "done");
+        case "undoing" -> take(source, "reopen", move, "discarding");
+        case "discarding" -> take(target, "discard", move, "undone");
+        default -> Optional.empty();
+      };
+    } catch (IOException e) {
+      LOG.warn("the move of cluster {} is {}: {}", move.slug(), move.state(), e.getMessage());
+      ledger.change(
+          mutation ->
+              mutation.tx().change("moves/failed", e.getMessage(), move.id(), move.state()));
+      return Optional.empty();
+    }
+  }
+
+  private Optional<Move> take(MoveCalls cell, String step, Move move, String next)
+      throws IOException, InterruptedException {
+    cell.take(step);
+    return advance(move, next);
+  }
+
+  private Optional<Move> copy(Move move, MoveCalls source, MoveCalls target)
+      throws InterruptedException {
+    try {
+      if (!move.dropEphemeral() && source.hasEphemeralQueues()) {
+        return undo(
+            move,
+            "the cluster has ephemeral queues, whose messages a move loses; --drop-ephemeral accepts that");
+      }
+      target.take("expect", source.take("describe"));
+      source.awaitEmptySpools();
+      source.take("close");
+      var copied = source.copyTo(target);
+      // A push of this cluster that was spooled meanwhile stays there, and undoes the move.
+      source.awaitEmptySpools();
+      return switchOver(move, copied);
+    } catch (IOException e) {
+      return undo(move, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Optional<Move> switchOver(Move move, JsonNode copied) {
+    return ledger.write(
+        mutation -> {
+          var next =
+              mutation
+                  .tx()
+                  .one(
+                      "moves/advance",
+                      Move.class,
+                      "switched",
+                      copied.toString(),
+                      null,
+                      move.id(),
+                      move.state());
+          if (next.isPresent()) {
+            mutation.tx().change("moves/switch", move.target(), move.clusterId());
+            mutation.clusterChanged(move.clusterId(), move.slug());
+            audit(mutation, move, "cluster_moved");
+          }
+          return next;
+        });
+  }
+
+  private Optional<Move> undo(Move move, String why) {
+    LOG.warn("the move of cluster {} is undone: {}", move.slug(), why);
+    return ledger.write(
+        mutation -> {
+          var next =
+              mutation
+                  .tx()
+                  .one("moves/advance", Move.class, "undoing", null, why, move.id(), move.state());
+          if (next.isPresent()) {
+            audit(mutation, move, "cluster_move_undone");
+          }
+          return next;
+        });
+  }
+
+  private Optional<Move> advance(Move move, String state) {
+    return ledger.write(
+        mutation ->
+            mutation
+                .tx()
+                .one("moves/advance", Move.class, state, null, null, move.id(), move.state()));
+  }
+
+  /** Tenants may read the audit trail, so it leaves out reasons, which name brokers. */
+  private static void audit(Mutation mutation, Move move, String action) throws SQLException {
+    var meta = Json.object().put("from", move.source()).put("to", move.target());
+    mutation.auditSystem(move.tenantId(), move.clusterId(), action, move.slug(), meta);
+  }
+}

@@ -1,0 +1,53 @@
+-- name: take_turn
+-- Moves begin one after the other.
+LOCK queen_proxy.moves IN SHARE ROW EXCLUSIVE MODE;
+
+-- name: last
+-- moves_cluster
+SELECT id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, state,
+  copied, undone_because, last_error
+FROM queen_proxy.moves
+WHERE cluster_id = ?
+ORDER BY id DESC
+LIMIT 1;
+
+-- name: rival
+-- moves_due. A move makes both brokers reload, which would break another move's copy.
+SELECT slug
+FROM queen_proxy.moves
+WHERE state NOT IN ('done', 'undone') AND last_error IS NULL AND ARRAY[source, target] && ?::text[]
+LIMIT 1;
+
+-- name: begin
+INSERT INTO queen_proxy.moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral)
+SELECT greatest(max(id) + 1, (extract(epoch FROM now()) * 1000000)::bigint), ?, ?, ?, ?, ?, ?, ?, ?
+FROM queen_proxy.moves;
+
+-- name: claim
+-- moves_due. Whoever takes one has it for a while; others pass over it.
+UPDATE queen_proxy.moves
+SET next_attempt_at = now() + make_interval(secs => ?)
+WHERE id IN (
+  SELECT id FROM queen_proxy.moves
+  WHERE state NOT IN ('done', 'undone') AND next_attempt_at <= now()
+  LIMIT 16
+  FOR UPDATE SKIP LOCKED)
+RETURNING id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, state,
+  copied, undone_because, last_error;
+
+-- name: keep
+UPDATE queen_proxy.moves SET next_attempt_at = now() + make_interval(secs => ?) WHERE id = ?;
+
+-- name: failed
+UPDATE queen_proxy.moves SET next_attempt_at = now() + interval '1 second', last_error = ? WHERE id = ? AND state = ?;
+
+-- name: advance
+-- Of two processes that believe in their claim, one decides between switching and undoing.
+UPDATE queen_proxy.moves
+SET state = ?, copied = coalesce(?::jsonb, copied), undone_because = coalesce(?, undone_because), last_error = NULL
+WHERE id = ? AND state = ?
+RETURNING id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, state,
+  copied, undone_because, last_error;
+
+-- name: switch
+UPDATE queen_proxy.clusters SET cell_id = (SELECT id FROM queen_proxy.cells WHERE slug = ?) WHERE id = ?;

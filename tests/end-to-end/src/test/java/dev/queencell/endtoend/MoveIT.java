@@ -1,0 +1,304 @@
+package dev.queencell.endtoend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.cell.process.Ports;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Clusters move between three cells. "left" and "right" know each other's encryption keys; "bench"
+ * has none.
+ */
+class MoveIT {
+  private static final Duration DEADLINE = Duration.ofMinutes(3);
+  private static final String KEY = "ab".repeat(32);
+  private static final String OTHER_KEY = "cd".repeat(32);
+  private static final Map<String, Integer> PORTS =
+      Map.of("left", Ports.free(), "right", Ports.free());
+
+  @TempDir static Path folder;
+  private static CellProcesses cell;
+  private static JavaProcess left;
+  private static JavaProcess right;
+
+  @BeforeAll
+  static void start() throws IOException {
+    cell = new CellProcesses(folder, ProxiedTenant.PROXY_SETTINGS);
+    for (var name : PORTS.keySet()) {
+      sql("postgres", "CREATE DATABASE \"" + name + '"');
+      cell.tenantCommand("cell %s http://127.0.0.1:%d".formatted(name, PORTS.get(name)));
+    }
+    startLeft();
+    startRight();
+  }
+
+  private static void startLeft() {
+    left = broker("left", KEY, OTHER_KEY);
+  }
+
+  private static void startRight() {
+    right = broker("right", OTHER_KEY, KEY);
+  }
+
+  private static JavaProcess broker(String name, String key, String formerKey) {
+    return cell.startBroker(
+        PORTS.get(name),
+        name,
+        Map.of(
+            "QUEEN_ENCRYPTION_KEY",
+            key,
+            "QUEENCELL_ENCRYPTION_KEYS_FORMER",
+            formerKey,
+            "FILE_BUFFER_DIR",
+            folder.resolve(name).toString()));
+  }
+
+  @AfterAll
+  static void stop() {
+    cell.close();
+  }
+
+  /** The number that a statement gives, or 0. */
+  private static long sql(String database, String text) {
+    try (var session = cell.messages.dataSource(database).getConnection();
+        var statement = session.createStatement()) {
+      return statement.execute(text) && statement.getResultSet().next()
+          ? statement.getResultSet().getLong(1)
+          : 0;
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static long queuesAt(String database, String cluster) {
+    var tenant =
+        cell.control("GET", "/api/cp/clusters/" + cluster, "").get("broker_tenant_uuid").asString();
+    return sql(database, "SELECT count(*) FROM queen.queues WHERE tenant = '" + tenant + "'");
+  }
+
+  private static void move(String cluster, String to) throws IOException {
+    assertEquals(
+        "0 %s is on cell %s".formatted(cluster, to),
+        cell.tenantCommand("move " + cluster + " " + to));
+  }
+
+  private static void assertStays(String words, String why) throws IOException {
+    var said = cell.tenantCommand("move " + words);
+    assertTrue(said.startsWith("1 ") && said.contains(why), said);
+  }
+
+  private static JsonNode pop(ProxiedTenant tenant) {
+    return tenant.get("/api/v1/pop/queue/orders?batch=1").at("/messages/0");
+  }
+
+  private static void acknowledge(ProxiedTenant tenant, JsonNode message, String status) {
+    var body =
+        ((ObjectNode) message)
+            .deepCopy()
+            .retain("transactionId", "partitionId", "leaseId")
+            .put("status", status);
+    var answer = tenant.post("/api/v1/ack", body.toString());
+    assertTrue(answer.findValue("success").asBoolean(), answer::toString);
+  }
+
+  @Test
+  void aClusterMovesUnderLoadBesideItsNeighbour() throws IOException {
+    var file = folder.resolve("tenants.json");
+    cell.provision(2, file);
+    var cluster = JsonMapper.shared().readTree(file).at("/0/cluster").asString();
+    var load =
+        cell.loader(
+            ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2 -pop-wait"
+                    + " -lease-time 120 -drain 60 -run-id load -rate 200 -duration 12 -url %s -tenants-file %s -out %s")
+                .formatted(cell.proxyUrl(), file, folder)
+                .split(" "));
+    Await.until("the load flows", DEADLINE, () -> cell.pushed() > 0);
+    do {
+      move(cluster, "right");
+      move(cluster, "left");
+    } while (load.isAlive());
+    load.exitCode(DEADLINE);
+    var record = JsonMapper.shared().readTree(folder.resolve("load.json"));
+    var output = String.join("\n", load.output());
+    assertEquals("PASS", record.get("verdict").asString(), output);
+    for (var account : List.of("missing", "duplicate", "extra", "orderViolations", "crossTenant")) {
+      assertEquals(0, record.get(account).asLong(), output);
+    }
+    assertTrue(record.get("errors").isEmpty(), output);
+    assertEquals(0, queuesAt("postgres", cluster) + queuesAt("right", cluster));
+  }
+
+  @Test
+  void leasesKeysDeadLettersAndSealedPayloadsComeAlong() throws IOException {
+    var neighbour = ProxiedTenant.create(cell, "neighbour", "right");
+    neighbour.push("orders", "of the neighbour");
+    neighbour.post("/api/v1/ephemeral/push", "{'queue':'e','messages':[{'payload':7}]}");
+    var acme = ProxiedTenant.create(cell, "acme", "left");
+    acme.post(
+        "/api/v1/configure",
+        "{'queue':'orders','options':{'encryptionEnabled':true,'leaseTime':600,'dedupWindowSeconds':3600,'retentionEnabled':true,'retentionSeconds':3600}}");
+    List.of("done", "dead", "leased", "unread").forEach(text -> acme.push("orders", text));
+    acknowledge(acme, pop(acme), "completed");
+    acknowledge(acme, pop(acme), "dlq");
+    var leased = pop(acme);
+
+    for (var to : List.of("right", "left", "right")) {
+      move("acme", to);
+    }
+
+    assertTrue(pop(acme).isMissingNode(), "the lease holds");
+    acknowledge(acme, leased, "completed");
+    assertEquals("duplicate", acme.push("orders", "done"));
+    assertEquals("queued", acme.push("orders", "new"));
+    assertEquals(List.of("unread", "new"), acme.take("orders"));
+    assertEquals("dead", acme.get("/api/v1/dlq?queue=orders").at("/messages/0/data").asString());
+    assertEquals(List.of("of the neighbour"), neighbour.take("orders"));
+    assertEquals(
+        7, neighbour.get("/api/v1/ephemeral/pop?queue=e").at("/messages/0/payload").asInt());
+  }
+
+  @Test
+  void keysTimersAndStreamStateComeAlong() throws IOException {
+    var tenant = ProxiedTenant.create(cell, "stateful", "left");
+    var firing = "/api/cp/cells/left/broker/system/kv-timers";
+    cell.control("POST", firing, "{\"timersFire\":false}");
+    tenant.post(
+        "/api/v1/timers",
+        "{'operations':[{'op':'schedule','queue':'due','timerKey':'k','delayMs':1,'txn':'t','payload':'Nw=='}]}");
+    tenant.send("PUT", "/api/v1/kv/ns/key", "{'value':'paid','ttlSeconds':3600}");
+    var value = tenant.get("/api/v1/kv/ns/key");
+    List.of("one", "two").forEach(text -> tenant.push("orders", text));
+    var query =
+        tenant
+            .post("/streams/v1/queries", "{'name':'sum','source_queue':'orders','config_hash':'h'}")
+            .get("query_id");
+    Function<JsonNode, String> address =
+        message -> "{'query_id':" + query + ",'partition_id':" + message.get("partitionId");
+    var leased = pop(tenant);
+    tenant.post(
+        "/streams/v1/cycle",
+        address.apply(leased) + ",'state_ops':[{'type':'upsert','key':'a','value':1}]}");
+    assertTrue(tenant.get("/api/v1/timers/due/k").get("found").asBoolean());
+
+    move("stateful", "right");
+
+    assertEquals(value, tenant.get("/api/v1/kv/ns/key"));
+    assertEquals(List.of("7"), tenant.take("due"));
+    tenant.post(
+        "/streams/v1/cycle",
+        address.apply(leased) + ",'state_ops':[{'type':'upsert','key':'b','value':2}]}");
+    acknowledge(tenant, leased, "completed");
+    var state = tenant.post("/streams/v1/state/get", address.apply(pop(tenant)) + "}");
+    assertEquals(List.of("a", "b"), state.findValuesAsString("key"));
+    assertEquals(0, sql("left", "SELECT count(*) FROM queen.entries"));
+  }
+
+  @Test
+  void aMoveThatWouldLoseSomethingIsRefused() throws IOException {
+    var tenant = ProxiedTenant.create(cell, "careful", "left");
+    tenant.push("orders", "stored");
+    assertStays("careful bench", "lacks an encryption key");
+    cell.tenantCommand("cell same http://127.0.0.1:" + PORTS.get("left"));
+    assertStays("careful same", "holds data of the cluster already");
+
+    sql("left", "CREATE TABLE queen.strange (n integer)");
+    assertStays("careful right", "queen.strange");
+    sql("left", "DROP TABLE queen.strange");
+
+    var pause = "/api/cp/cells/left/broker/system/maintenance";
+    cell.control("POST", pause, "{\"enabled\":true}");
+    assertEquals("buffered", tenant.push("orders", "spooled"));
+    assertStays("careful right", "pushes in its spool");
+    cell.control("POST", pause, "{\"enabled\":false}");
+
+    tenant.post("/api/v1/ephemeral/configure", "{'queue':'e','options':{}}");
+    assertStays("careful right", "--drop-ephemeral");
+    assertEquals(
+        "0 careful is on cell right", cell.tenantCommand("move careful right --drop-ephemeral"));
+    assertEquals(
+        "declared", tenant.get("/api/v1/ephemeral/queues").at("/queues/0/tier").asString());
+    assertEquals(List.of("stored", "spooled"), tenant.take("orders"));
+  }
+
+  /**
+   * A lock at the target stops the move in its copy; one at the source stops it behind the switch.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "right, state, undone",
+    "right, target, undone",
+    "right, nobody, undone",
+    "left, source, done"
+  })
+  void aMoveThatBreaksOffIsUndoneOrFinished(String locked, String killed, String end)
+      throws SQLException, IOException {
+    var tenant = ProxiedTenant.create(cell, killed, "left");
+    var path = "/api/cp/clusters/" + killed + "/move";
+    Supplier<String> state = () -> cell.control("GET", path, "").get("state").asString();
+    tenant.push("orders", "before");
+    try (var session = cell.messages.dataSource(locked).getConnection();
+        var statement = session.createStatement()) {
+      statement.execute("BEGIN; LOCK queen.traces IN SHARE MODE");
+      cell.control(
+          "POST",
+          path,
+          "{\"cell\":\"right\",\"max_seconds\":%d}".formatted(killed.equals("nobody") ? 3 : 300));
+      if (killed.equals("nobody")) {
+        Await.value(
+            "the copy is given up", DEADLINE, state, Set.of("discarding", "undone")::contains);
+      } else {
+        Await.until(
+            "the move stands",
+            DEADLINE,
+            () ->
+                sql(
+                        locked,
+                        "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'queen.traces'::regclass")
+                    > 0);
+        killAndStart(killed);
+      }
+    }
+    Await.value("the move ends", DEADLINE, state, end::equals);
+    assertEquals(0, queuesAt(locked, killed));
+    tenant.push("orders", "after");
+    move(killed, "right");
+    assertEquals(List.of("before", "after"), tenant.take("orders"));
+  }
+
+  private static void killAndStart(String process) {
+    switch (process) {
+      case "state" -> {
+        cell.state.kill9();
+        cell.startState();
+      }
+      case "source" -> {
+        left.kill9();
+        startLeft();
+      }
+      default -> {
+        right.kill9();
+        startRight();
+      }
+    }
+  }
+}
