@@ -67,11 +67,11 @@ class CrashMatrixIT {
 
   /** Each operation writes to one of these; checkpoints, which the clock writes, to none. */
   private static final String WRITTEN_TABLES =
-      "queen.queues, queen.groups, queen.dead_letters, queen.segments, queen.cursors";
+      "queen.queues, queen.groups, queen.dead_letters, queen.segments, queen.cursors, queen.entries";
 
   /** Written last by whatever writes to several tables. */
   private static final String TABLES_WRITTEN_LAST =
-      "queen.segments, queen.cursors, queen.queue_reclaims, queen.group_reclaims";
+      "queen.segments, queen.cursors, queen.queue_reclaims, queen.group_reclaims, queen.entry_marks";
 
   @TempDir static Path spool;
   @TempDir static Path holds;
@@ -231,7 +231,7 @@ class CrashMatrixIT {
     for (var operation : operations) {
       var cell = CELLS.get(crashed.size());
       var queue = (operation + "-" + point).toLowerCase(Locale.ROOT).replace('_', '-');
-      var other = operation == CrashOperation.TRANSACTION ? queue + "-other" : "";
+      var other = operation.after.contains("other=") ? queue + "-other" : "";
       cell.client(NEIGHBOUR).pushNew(queue, "n");
       var request = operation.prepare(cell.client(TENANT), queue, other);
       var one = new Crashed(cell, operation, queue, other, request);

@@ -94,6 +94,55 @@ enum CrashOperation {
     }
   },
 
+  KV_INCR("[a, b]", "[a, b] [kv=1]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      client.pushNew(queue, "a", "b");
+      return post("/api/v1/kv", incr(queue, 1));
+    }
+  },
+  TIMER_SCHEDULE("[a, b]", "[a, b] [timer=7]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      client.pushNew(queue, "a", "b");
+      return post("/api/v1/timers", timer(queue));
+    }
+  },
+  TIMER_CANCEL("[a, b] [timer=7]", "[a, b]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      client.pushNew(queue, "a", "b");
+      client.json(post("/api/v1/timers", timer(queue)));
+      return Request.delete("/api/v1/timers/q/of/" + queue);
+    }
+  },
+  TRANSACTION_WITH_RIDERS("[a, b] @-1 leased", "[a, b] @0 other=[o] [kv=1, timer=7]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      var plain = transaction(client, queue, other);
+      return post(
+          plain.path(),
+          "{'kv':%s,'timers':%s,%s"
+              .formatted(incr(queue, 9), timer(queue), plain.body().substring(1)));
+    }
+  },
+  STREAM_CYCLE("[a, b] @-1 leased", "[a, b] @0 other=[o] [stream=1]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      client.pushNew(queue, "a", "b");
+      var query =
+          client.json(
+              post("/streams/v1/queries", "{'name':'n','source_queue':'q','config_hash':'1'}"));
+      var ack = Json.mapper().readTree(client.leasedAck(queue, "completed"));
+      return post(
+          "/streams/v1/cycle",
+          """
+    {'query_id':%s,'partition_id':%s,'ack':%s,'push_items':[{'queue':'%s','payload':'o'}],
+     'state_ops':[{'type':'upsert','key':'of/%s','value':1}]}
+    """
+              .formatted(query.get("query_id"), ack.get("partitionId"), ack, other, queue));
+    }
+  },
   CONFIGURE("[a]", "[a] leaseTime=77") {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
@@ -184,5 +233,18 @@ enum CrashOperation {
   private static Request configure(String queue) {
     return Request.post(
         "/api/v1/configure", "{\"queue\":\"" + queue + "\",\"options\":{\"leaseTime\":77}}");
+  }
+
+  private static Request post(String path, String singleQuoted) {
+    return Request.post(path, singleQuoted.replace('\'', '"'));
+  }
+
+  private static String incr(String queue, int max) {
+    return "[{'op':'incr','ns':'n','key':'of/%s','delta':1,'max':%d,'forever':true}]"
+        .formatted(queue, max);
+  }
+
+  private static String timer(String queue) {
+    return "[" + StateFixture.schedule("of/" + queue, 3_600_000, "t", new byte[] {'7'}, "") + "]";
   }
 }

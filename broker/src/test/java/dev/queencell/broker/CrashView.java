@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /**
  * All that a queue shows, in a line: its messages, where its groups stand, its dead letters, its
- * option, and the messages of the queue that goes with it.
+ * option, the entries that bear its name, and the messages of the queue that goes with it.
  */
 record CrashView(
     boolean exists,
@@ -17,7 +17,8 @@ record CrashView(
     List<Place> places,
     int letters,
     String leaseTime,
-    List<String> other) {
+    List<String> other,
+    List<String> entries) {
 
   /** Where a group stands; {@code lease} is empty without one. */
   record Place(String group, long committed, int retries, String lease) {
@@ -39,7 +40,25 @@ record CrashView(
         places(connection, client, queue),
         client.json(Request.get("/api/v1/dlq?queue=" + queue)).get("messages").size(),
         leaseTime(connection, client, queue),
-        other.isEmpty() ? List.of() : client.stored(other));
+        other.isEmpty() ? List.of() : client.stored(other),
+        entries(connection, client, queue));
+  }
+
+  private static List<String> entries(Connection connection, CrashClient client, String queue)
+      throws SQLException {
+    try (var query =
+        connection.prepareStatement(
+            """
+    SELECT ARRAY(SELECT kind || '=' || convert_from(value, 'UTF8') FROM queen.entries
+                 WHERE tenant = ? AND key LIKE '%/' || ? ORDER BY kind)
+    """)) {
+      query.setObject(1, client.tenant());
+      query.setString(2, queue);
+      try (var row = query.executeQuery()) {
+        row.next();
+        return List.of((String[]) row.getArray(1).getArray());
+      }
+    }
   }
 
   private static List<Place> places(Connection connection, CrashClient client, String queue)
@@ -102,6 +121,7 @@ record CrashView(
         + places.stream().map(place -> " " + place).collect(Collectors.joining())
         + (letters == 0 ? "" : " letters=" + letters)
         + (leaseTime == null || leaseTime.equals("60") ? "" : " leaseTime=" + leaseTime)
-        + (other.isEmpty() ? "" : " other=" + other);
+        + (other.isEmpty() ? "" : " other=" + other)
+        + (entries.isEmpty() ? "" : " " + entries);
   }
 }

@@ -6,6 +6,7 @@ import static dev.queencell.broker.StateFixture.fields;
 import static dev.queencell.broker.StateFixture.put;
 import static dev.queencell.broker.StateFixture.schedule;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
@@ -119,6 +120,16 @@ class KvIT {
     assertEquals(expiry, fields(client.get("kv/n/k"), "expiresAt"));
     one(put("k", "'7'", ""));
     assertEquals("false 7 type", write(incr("'delta':1")));
+  }
+
+  @Test
+  void aCommitInDoubtCountsOnceWhetherItHappenedOrNot() {
+    cell.lostSession.afterCommit.set(true);
+    assertEquals("true 1", write(incr("'delta':1")));
+    cell.lostSession.beforeSend.set(true);
+    assertEquals("true 2", write(incr("'delta':1")));
+    assertEquals("2", fields(client.get("kv/n/k"), "value"));
+    assertFalse(cell.lostSession.afterCommit.get() || cell.lostSession.beforeSend.get());
   }
 
   @Test

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Many clients of two tenants with the same names push, pop, acknowledge and renew at once, while
@@ -93,6 +96,7 @@ class PartitionHistoryIT {
     }
     for (var each : tenants) {
       each.drain();
+      each.checkRiders();
       System.out.println("PartitionHistoryIT: " + each.history.summary());
       assertEquals(List.of(), each.history.violations(), "seed " + seed);
       for (var group : GROUPS) {
@@ -121,6 +125,9 @@ class PartitionHistoryIT {
     private final AtomicInteger ids = new AtomicInteger();
     private final List<Pop> held = new ArrayList<>();
     private final Map<String, String> partitionIds = new ConcurrentHashMap<>();
+
+    /** The messages of transactions that were delivered; each was counted and left a timer. */
+    private final Set<String> transacted = ConcurrentHashMap.newKeySet();
 
     Tenant(UUID id) {
       this.id = id;
@@ -222,6 +229,11 @@ class PartitionHistoryIT {
                         start,
                         end)));
         pops.forEach(history::add);
+        pops.stream()
+            .flatMap(pop -> pop.messages().stream())
+            .map(Delivered::transactionId)
+            .filter(key -> key.contains("-"))
+            .forEach(transacted::add);
       }
       return pops;
     }
@@ -316,7 +328,7 @@ class PartitionHistoryIT {
       if (forged) {
         hold(pop);
       }
-      var body = Json.object();
+      var body = riders(key);
       var operations = body.putArray("operations");
       operations
           .addObject()
@@ -363,6 +375,26 @@ class PartitionHistoryIT {
               clear ? stored.get("messageId").stringValue() : null,
               start,
               end));
+    }
+
+    private static ObjectNode riders(String key) {
+      var incr = "{'op':'incr','ns':'n','key':'count','delta':1,'forever':true}";
+      var riders =
+          "{'kv':[%s],'timers':[%s]}".formatted(incr, StateFixture.schedule(key, 3_600_000, key));
+      return (ObjectNode) Json.mapper().readTree(riders.replace('\'', '"'));
+    }
+
+    /** The riders have happened exactly with the messages of their transactions. */
+    void checkRiders() {
+      var timers = api.getAs(id, "/api/v1/timers/q?limit=1000").json().get("rows");
+      assertEquals(
+          String.join(" ", new TreeSet<>(transacted)),
+          DocumentedClient.each(timers, "timerKey"),
+          "seed " + seed);
+      assertEquals(
+          transacted.size(),
+          api.getAs(id, "/api/v1/kv/n/count").json().path("value").asInt(0),
+          "seed " + seed);
     }
 
     /** Takes everything that is left for both groups, until nothing comes any more. */

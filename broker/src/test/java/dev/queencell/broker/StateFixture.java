@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.journal.LostSession;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
@@ -28,6 +29,7 @@ import tools.jackson.databind.JsonNode;
 final class StateFixture implements AutoCloseable {
   private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
 
+  final LostSession lostSession = new LostSession();
   final OwnerEngine engine;
   final ApiFixture api;
   private final TestDatabase database;
@@ -43,6 +45,7 @@ final class StateFixture implements AutoCloseable {
                     8_000,
                     1 << 20)
                 .with(CIPHER)
+                .with(lostSession)
                 .with(new RetentionConfig(100, 1_000, 30)));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =

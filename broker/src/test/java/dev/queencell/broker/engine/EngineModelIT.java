@@ -56,6 +56,8 @@ class EngineModelIT {
     TAKE(2),
     GIVE_BACK(2),
     ACK(12),
+    RIDE(8),
+    FIRE(1),
     RENEW(1),
     EXPIRE(1),
     SEEK(1),
@@ -76,6 +78,7 @@ class EngineModelIT {
 
   private Map<String, List<Got>> held;
   private ReferenceModel model;
+  private StateModel state;
   private String queue;
   private String partition;
   private String group;
@@ -111,6 +114,7 @@ class EngineModelIT {
     queue = "model-" + queues++;
     held = new HashMap<>();
     model = new ReferenceModel();
+    state = new StateModel(queue);
     nextId = 0;
     for (var name : PARTITIONS) {
       cell.neighbour.push(queue, name);
@@ -125,6 +129,8 @@ class EngineModelIT {
         case TAKE -> take();
         case GIVE_BACK -> giveBack();
         case ACK -> ack();
+        case RIDE -> ride();
+        case FIRE -> fire();
         case RENEW -> renew();
         case EXPIRE -> expire();
         case SEEK -> seek();
@@ -161,6 +167,19 @@ class EngineModelIT {
     }
     assertEquals(
         expected, cell.engine.push(TENANT, items).stream().map(PushOutcome::status).toList());
+  }
+
+  private void ride() {
+    var text = "t" + nextId++;
+    if (state.transact(cell.engine, random, item(partition, text))) {
+      model.push(partition, text);
+    }
+  }
+
+  private void fire() {
+    var text = "t" + nextId++;
+    state.fire(cell.engine, partition, text);
+    model.push(partition, text);
   }
 
   private PushItem item(String where, String text) {

@@ -48,7 +48,8 @@ public final class CommitHold implements CommitWatch {
 
   /** Checkpoints and counts are written by the clock and pass. */
   private static boolean carriesARequest(Commit commit) {
-    return !(commit.queues.isEmpty()
+    return !(commit.entries.isEmpty()
+        && commit.queues.isEmpty()
         && commit.groups.isEmpty()
         && commit.segments.isEmpty()
         && commit.newCursors.isEmpty()
