@@ -42,7 +42,7 @@ public final class EphemeralQueues {
   public record Acked(String id, String outcome) {}
 
   /** A queue; its tier is {@code declared} or {@code implicit}. */
-  public record Info(
+  public record Summary(
       String queue,
       String tier,
       long depth,
@@ -57,7 +57,7 @@ public final class EphemeralQueues {
       List<Acked> results,
       long dropped,
       boolean deleted,
-      List<Info> queues,
+      List<Summary> queues,
       long pending) {}
 
   private final Documents documents;
@@ -121,7 +121,7 @@ public final class EphemeralQueues {
     return documents.delete(PATH + "queue/" + PopRequest.encode(queue), Answer.class).deleted();
   }
 
-  public List<Info> list() {
+  public List<Summary> list() {
     return documents.get(PATH + "queues", Answer.class).queues();
   }
 
