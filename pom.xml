@@ -30,6 +30,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
     <java.release>25</java.release>
+    <!-- false is quicker, but needs Maven itself on a JDK of that release, with .mvn/jvm.config. -->
+    <maven.compiler.fork>true</maven.compiler.fork>
     <!-- Error Prone, for those who change the code; a build that only wants jars says -proc:none.
          ArrayRecordComponent: slices of shared bytes are the point; nobody compares them. -->
     <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF</javac.checks>
@@ -380,7 +382,6 @@
           <version>3.16.0</version>
           <configuration>
             <release>${java.release}</release>
-            <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>

@@ -25,11 +25,12 @@ if (($# > 0)); then
 fi
 need_programs mvn npx bats shellcheck shfmt
 # shellcheck source=/dev/null # checked on its own
-JDK=$(source tools/lib/say.sh && source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
+JAVA_HOME=$(source tools/lib/say.sh && source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
+export JAVA_HOME
 
 printf 'Building, then %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOB_LOGS"
 # The one test makes Maven fetch its test runner before several jobs ask for it at once.
-start_job build mvn -B -q -T2 package -Dtest=AwaitTest -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
+start_job build mvn -B --fail-at-end -T2 package -Dmaven.compiler.fork=false -Dtest=AwaitTest -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
 finish_jobs
 
 for module in "${SLOW_MODULES[@]}"; do start_module_job "$module"; done
@@ -39,6 +40,6 @@ while read -r module; do
   if [[ " ${SLOW_MODULES[*]} " != *" $module "* ]]; then start_module_job "$module"; fi
 done < <(sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml)
 start_job prettier npx --yes prettier@3.10.3 --check console/src/main/resources
-start_job spotless env JAVA_HOME="$JDK" mvn -B -q spotless:check
+start_job spotless mvn -B -q spotless:check
 finish_jobs
 printf 'all passed in %d s\n' "$SECONDS"

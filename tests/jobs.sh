@@ -73,12 +73,13 @@ counts() {
     END {if (tests) printf "%4d tests%s", tests, skipped ? ", " skipped " skipped" : ""}' "$1"
 }
 
-# failures LOG: Maven's list of failed tests; without that list, all but the tests that passed.
+# failures LOG: Maven's list of failed tests; without that list, all but passed tests and Maven's
+# remarks. A warning of the compiler begins with a path, and stays.
 failures() {
-  if grep -aq '^\[INFO\] Results:' "$1"; then
+  if grep -aq '^\[ERROR\] Tests run: .*[0-9]$' "$1"; then
     sed -n '/^\[INFO\] Results:/,/-> \[Help 1\]/{/^\[INFO\]/!p}' "$1"
   else
-    sed '/^ok [0-9]/d' "$1"
+    sed '/^ok [0-9]/d; /^\[INFO\]/d; /^\[WARNING\] [^/]/d' "$1"
   fi
 }
 
