@@ -41,6 +41,11 @@ export const Empty = ({ title, command, children }) => html`
     <strong>${title}</strong>
     ${children && html`<p class="quiet">${children}</p>`}
     ${command && html`<${Code} text=${command} />`}
+    ${
+      command?.includes("$KEY") &&
+      html`
+      <small class="quiet">KEY is a key of this cluster. An admin makes one under Keys.</small>`
+    }
   </div>`;
 
 /** Names and values: `of` is an object. */

@@ -52,7 +52,8 @@ function DeleteAll({ filter, n }) {
 }
 
 function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups } }) {
-  const cause = ({ text }) => html`<a href=${here({ cause: text })}>${causeText(text)}</a>`;
+  const cause = ({ text }) =>
+    html`<a href=${here({ cause: text })} title=${text}>${cut(causeText(text), ERROR_CHARS)}</a>`;
   const replay = ({ text, n }) => html`
     <${Opens} class="primary" dialog=${ReplayAll} of=${{ filter: { ...filter, signature: text }, n }}>
       Replay ${count(n)}

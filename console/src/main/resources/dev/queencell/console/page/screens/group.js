@@ -107,8 +107,7 @@ export default function Group({ query }) {
     const group = groups.find(
       (each) => each.name === query.group && each.queueName === query.queue,
     );
-    if (!group)
-      return html`<${Empty} title="There is no group ${query.group} on ${query.queue}" />`;
+    if (!group) return html`<${Empty} title="There is no such group" />`;
     const about = html`A group on the queue <${QueueLink} queue=${group.queueName} />`;
     const actions =
       session.may("admin") &&

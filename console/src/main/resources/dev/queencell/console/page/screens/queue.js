@@ -120,7 +120,7 @@ export default function Queue({ query }) {
     const queue = queues.find(({ name }) => name === query.queue);
     return queue
       ? html`<${Found} key=${queue.id} queue=${queue} query=${query} />`
-      : html`<${Empty} title="There is no queue ${query.queue}">It was deleted, or nothing was pushed to it.<//>`;
+      : html`<${Empty} title="There is no such queue">It was deleted, or nothing was pushed to it.<//>`;
   }
   return html`<${Loaded} from=${useCluster()}>${show}<//>`;
 }
