@@ -114,7 +114,9 @@ final class ReplayJobs {
             term, null, () -> calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of)));
     // A single replay that the term before has handed over holds no turn: the jobs come behind it.
     for (var job : jobs) {
-      WriterCalls.joined(term.ask(job.tenant(), writer -> true));
+      if (term.moving.refusal(job.tenant()) == null) {
+        WriterCalls.joined(term.ask(job.tenant(), writer -> true));
+      }
     }
     return jobs;
   }
