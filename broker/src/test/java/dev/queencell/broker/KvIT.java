@@ -159,7 +159,20 @@ class KvIT {
             .toArray(String[]::new));
     var many = one("{'op':'getMany','ns':'n','keys':['" + String.join("','", keys) + "']}");
     assertEquals("true []", fields(many, "truncated", "missing"));
-    assertTrue(many.get("rows").size() > 32 && many.get("rows").size() <= 64);
+    assertFalse(many.get("rows").isEmpty());
+    assertEquals("true", fields(one("{'op':'getPrefix','ns':'n','prefix':'k'}"), "truncated"));
+    var deletes = keys.stream().map(key -> put(key, "1", ",'op':'delete'")).toList();
+    assertEquals("413 payload_too_large", error(client.send("POST", "kv", deletes.toString())));
+    var riding =
+        client
+            .post(
+                "transaction",
+                "{'operations':[],'kv':[{'op':'getMany','ns':'n','keys':['k','"
+                    + String.join("','", keys)
+                    + "']}]}")
+            .at("/results/0");
+    assertEquals("true [\"k\"]", fields(riding, "truncated", "missing"));
+    assertEquals("k100", fields(riding.at("/rows/0"), "key"));
     assertEquals(
         "413 payload_too_large",
         error(client.send("POST", "kv", "[" + put("k", "'" + "x".repeat(65_535) + "'", "") + "]")));

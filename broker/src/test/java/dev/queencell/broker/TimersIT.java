@@ -86,8 +86,12 @@ class TimersIT {
     wire.push("q", "Default", "first");
     client.post("system/kv-timers", "{'timersFire':false}");
     var texts = IntStream.range(0, 256).mapToObj(Integer::toString).toList();
-    timers(texts.stream().map(text -> schedule(text, 0, text)).toArray(String[]::new));
+
     timers(schedule("t", 0, "cancelled"), schedule("overdue", -600_000, "first"));
+    timers(
+        texts.stream()
+            .map(text -> schedule(text, text.equals("255") ? 0 : 1, text))
+            .toArray(String[]::new));
     cell.reload();
     client.post("system/kv-timers", "{'timersSchedule':false}");
     var refused = client.send("POST", "timers", "[" + schedule("u", 0, "x") + "]");
@@ -96,7 +100,7 @@ class TimersIT {
     assertEquals("503 timers_disabled", error(refused));
     assertEquals("cancelled", fields(cancelled, "status"));
     assertEquals(
-        Stream.concat(Stream.of("first", "first"), texts.stream()).toList(),
+        Stream.concat(Stream.of("first", "first", "255"), texts.stream().limit(255)).toList(),
         WireClient.texts(take(258)));
   }
 

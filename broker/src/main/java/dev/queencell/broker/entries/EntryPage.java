@@ -9,13 +9,25 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The first entries of a {@link Range}, from one snapshot.
  *
- * @param rest entries behind the page, without values; empty when the range ends with the page
+ * @param rest the next entry, or all further ones of named keys; empty when the range ends with the
+ *     page
  * @param bytes that the page has taken of its budget
  */
 public record EntryPage(List<Entry> entries, List<Entry> rest, long bytes) {
   public static final int ROWS_DEFAULT = 100;
   public static final int ROWS_MAX = 1_000;
   public static final long BYTES_MAX = 4L * 1024 * 1024;
+
+  /** The page of entries that are in memory. */
+  public static EntryPage of(List<Entry> all, long bytesMax) {
+    long bytes = 0;
+    int fit = 0;
+    while (fit < all.size() && bytes + all.get(fit).bytes() <= bytesMax) {
+      bytes += all.get(fit++).bytes();
+    }
+    return new EntryPage(
+        all.subList(0, fit), all.stream().skip(fit).map(Entry::withoutValue).toList(), bytes);
+  }
 
   public boolean truncated() {
     return !rest.isEmpty();

@@ -1,6 +1,7 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.http.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
@@ -9,6 +10,7 @@ import dev.queencell.broker.writer.EntrySums;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +27,14 @@ public final class EntryStore {
 
   private static final int SPACES_MAX = 100_000;
 
+  /** Stored bytes in all answers under way. */
+  public static final long ANSWERS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
+
+  /** Room for the largest value of a key, so that every page makes progress. */
+  private static final long PAGE_BYTES_MIN = 96 * 1024;
+
+  private final TenantShares answers =
+      new TenantShares(ANSWERS_BYTES_MAX, "too many large answers are under way");
   private final WriterCalls calls;
   private final TransactionCalls transactions;
   private final PayloadCipher cipher;
@@ -43,6 +53,19 @@ public final class EntryStore {
   /** Runs a rider and returns once its changes are durable; false when the rider has refused. */
   public boolean ride(UUID tenant, Rider rider) {
     return transactions.ride(tenant, rider);
+  }
+
+  /**
+   * Heap for an answer, to be held until the answer is sent.
+   *
+   * @param forPages takes the budget of pages, which is smaller when room is short; else nothing
+   *     yet
+   * @throws HttpProblem 429 when the tenant has no room
+   */
+  public TenantShares.Share share(UUID tenant, boolean forPages) {
+    return forPages
+        ? answers.take(tenant, PAGE_BYTES_MIN, EntryPage.BYTES_MAX)
+        : answers.take(tenant, 0, 0);
   }
 
   /** The time by which entries are due. */
@@ -95,7 +118,8 @@ public final class EntryStore {
                     range.keys(),
                     range.dueFromMicros(),
                     range.dueToMicros(),
-                    rowsMax + 1));
+                    rowsMax + 1,
+                    range.keys() == null ? bytesMax : Long.MAX_VALUE));
     int fit =
         (int) found.stream().limit(rowsMax).filter(row -> row.spentBytes() <= bytesMax).count();
     var entries = found.stream().map(Counted::entry).toList();

@@ -28,4 +28,13 @@ public record Range(
   public Range dueBy(long micros) {
     return new Range(prefix, after, keys, dueFromMicros, micros);
   }
+
+  /** The addresses of {@code keys}, each once. */
+  public List<EntryKey> named() {
+    return keys.stream()
+        .distinct()
+        .sorted()
+        .map(key -> new EntryKey(prefix.tenant(), prefix.kind(), prefix.space(), key))
+        .toList();
+  }
 }

@@ -52,10 +52,11 @@ public final class Refusal extends RuntimeException {
         switch (e.status()) {
           case 400 -> send(ctx, e, family + "_bad_request");
           case 413 -> send(ctx, e, "payload_too_large");
+          case 429 -> send(ctx, e, e.code());
           default -> throw e;
         }
       } catch (EngineUnavailableException e) {
-        if (engine.role() == Engine.Role.STANDBY) {
+        if (engine.role() == Engine.Role.STANDBY || e.isForMove()) {
           throw e;
         }
         var done = e.inDoubt() ? HttpProblem.Done.UNKNOWN : HttpProblem.Done.NO;

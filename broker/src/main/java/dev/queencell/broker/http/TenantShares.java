@@ -3,6 +3,7 @@ package dev.queencell.broker.http;
 import dev.queencell.http.HttpProblem;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -41,6 +42,17 @@ public final class TenantShares {
       bytes = usedBytes;
     }
 
+    /** Takes more, if the tenant has room for it; else returns the 429 to answer with. */
+    public Optional<HttpProblem> growTo(long wantedBytes) {
+      synchronized (TenantShares.this) {
+        if (wantedBytes - bytes > Math.max(0, room(tenant))) {
+          return Optional.of(noRoom());
+        }
+        resize(Math.max(bytes, wantedBytes));
+        return Optional.empty();
+      }
+    }
+
     @Override
     public void close() {
       resize(0);
@@ -53,9 +65,9 @@ public final class TenantShares {
    * @throws HttpProblem 429 when the tenant has no room for {@code bytesMin}
    */
   public synchronized Share take(UUID tenant, long bytesMin, long bytesMax) {
-    long room = (freeBytes - held.getOrDefault(tenant, 0L)) / 2;
+    long room = room(tenant);
     if (room < bytesMin) {
-      throw new HttpProblem(429, refusal, "rate_limited", 1);
+      throw noRoom();
     }
     var share = new Share(tenant);
     share.resize(Math.clamp(room / 8, bytesMin, bytesMax));
@@ -66,5 +78,13 @@ public final class TenantShares {
     freeBytes -= bytes;
     held.merge(tenant, bytes, Long::sum);
     held.remove(tenant, 0L);
+  }
+
+  private long room(UUID tenant) {
+    return (freeBytes - held.getOrDefault(tenant, 0L)) / 2;
+  }
+
+  private HttpProblem noRoom() {
+    return new HttpProblem(429, refusal, "rate_limited", 1);
   }
 }

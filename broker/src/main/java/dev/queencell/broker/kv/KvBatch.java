@@ -5,6 +5,7 @@ import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.TenantShares;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.kv.KvOperation.Delete;
 import dev.queencell.broker.kv.KvOperation.Get;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -29,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  * The key-value operations of one call or transaction, from their fields to their results. One
  * instant decides what has expired.
  */
-public final class KvBatch implements Rider {
+public final class KvBatch implements Rider, AutoCloseable {
   public static final int OPERATIONS_MAX = 256;
   public static final int RIDER_OPERATIONS_MAX = 64;
 
@@ -40,23 +42,44 @@ public final class KvBatch implements Rider {
   /** For each operation on a key: the live entry, then the written one; null for none. */
   private final Entry[] entries;
 
+  /** For each {@code getMany} of a transaction: its page. Nothing may fail behind that commit. */
+  private final EntryPage[] pages;
+
+  private final boolean inTransaction;
+
+  /** Null without operations. */
+  private final TenantShares.Share share;
+
+  private final long pageBytesMax;
+  private Refusal refusal;
   private long nowMicros;
   private int failedIndex;
 
-  /** Reads and checks all operations. */
+  /** Reads and checks all operations, and holds heap for their results until it is closed. */
   public KvBatch(EntryStore store, UUID tenant, List<Fields> operations, boolean inTransaction) {
     this.store = store;
     this.operations = operations.stream().map(new KvReader(tenant, inTransaction)::read).toList();
     this.verdicts = new KvRules.Verdict[operations.size()];
     this.entries = new Entry[operations.size()];
+    this.pages = new EntryPage[operations.size()];
+    this.inTransaction = inTransaction;
+    this.share =
+        operations.isEmpty()
+            ? null
+            : store.share(tenant, this.operations.stream().anyMatch(Scan.class::isInstance));
+    this.pageBytesMax = share == null ? 0 : share.bytes();
   }
 
   @Override
   public List<EntryKey> keys() {
-    return operations.stream()
-        .filter(OnKey.class::isInstance)
-        .map(one -> ((OnKey) one).key())
-        .toList();
+    var keys = new ArrayList<EntryKey>();
+    for (var operation : operations) {
+      switch (operation) {
+        case OnKey one -> keys.add(one.key());
+        case Scan scan -> keys.addAll(inTransaction ? scan.range().named() : List.of());
+      }
+    }
+    return keys;
   }
 
   @Override
@@ -81,7 +104,22 @@ public final class KvBatch implements Rider {
         }
       }
     }
-    return true;
+    refusal = share == null ? null : makeRoom();
+    return refusal == null;
+  }
+
+  /**
+   * Takes heap for the stored values that the results will show; the refusal when there is none.
+   */
+  private Refusal makeRoom() {
+    int bytes =
+        IntStream.range(0, entries.length)
+            .filter(i -> entries[i] != null && verdicts[i].value() == null)
+            .map(i -> entries[i].value().length)
+            .sum();
+    return bytes > EntryPage.BYTES_MAX
+        ? Refusal.tooLarge("the answer", bytes, (int) EntryPage.BYTES_MAX)
+        : share.growTo(pageBytesMax + bytes).map(Refusal::new).orElse(null);
   }
 
   @Override
@@ -101,14 +139,36 @@ public final class KvBatch implements Rider {
         }
       }
     }
+    if (inTransaction) {
+      takePages(writer);
+    }
+  }
+
+  private void takePages(Writer writer) {
+    long bytesLeft = pageBytesMax;
+    for (int i = 0; i < pages.length; i++) {
+      if (operations.get(i) instanceof Scan scan) {
+        var live =
+            scan.range().named().stream()
+                .map(writer.entries::get)
+                .filter(entry -> entry != null && !entry.isDue(nowMicros))
+                .toList();
+        pages[i] = EntryPage.of(live, bytesLeft);
+        bytesLeft -= pages[i].bytes();
+      }
+    }
   }
 
   /**
    * The answer after a {@code required} operation has lost.
    *
    * @param firstIndex of this batch among all results of the call
+   * @throws Refusal when the batch was undone for the size of its answer instead
    */
   public ObjectNode lostPrecondition(int firstIndex) {
+    if (refusal != null) {
+      throw refusal;
+    }
     return current(
         failedIndex,
         Json.object()
@@ -121,7 +181,7 @@ public final class KvBatch implements Rider {
   /** One result for each operation, after the batch was applied. Reads the ranges. */
   public List<ObjectNode> results() {
     var results = new ArrayList<ObjectNode>();
-    long bytesLeft = EntryPage.BYTES_MAX;
+    long bytesLeft = pageBytesMax;
     for (int i = 0; i < entries.length; i++) {
       var result = Json.object().put("index", i).put("op", operations.get(i).word());
       var entry = entries[i];
@@ -135,7 +195,11 @@ public final class KvBatch implements Rider {
             result.put("reason", reason);
           }
         }
-        case Scan scan -> bytesLeft -= read(scan, bytesLeft, result);
+        case Scan scan -> {
+          var page = inTransaction ? pages[i] : page(store, scan, nowMicros, bytesLeft);
+          bytesLeft -= page.bytes();
+          show(scan, page, result);
+        }
       }
       results.add(result);
     }
@@ -163,9 +227,7 @@ public final class KvBatch implements Rider {
     }
   }
 
-  /** Reads a range into a result; returns the bytes that it took. */
-  private long read(Scan scan, long bytesLeft, ObjectNode result) {
-    var page = page(store, scan, nowMicros, bytesLeft);
+  private void show(Scan scan, EntryPage page, ObjectNode result) {
     result.setAll(page.document(entry -> row(store, entry)));
     if (scan.range().keys() != null) {
       var missing = new LinkedHashSet<>(scan.range().keys());
@@ -174,7 +236,6 @@ public final class KvBatch implements Rider {
       result.remove("nextAfter");
       missing.forEach(result.putArray("missing")::add);
     }
-    return page.bytes();
   }
 
   /** A key as reads show it. */
@@ -188,5 +249,12 @@ public final class KvBatch implements Rider {
             "expiresAt",
             entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros()))
         .put("updatedAt", Times.text(entry.updatedAtMicros()));
+  }
+
+  @Override
+  public void close() {
+    if (share != null) {
+      share.close();
+    }
   }
 }

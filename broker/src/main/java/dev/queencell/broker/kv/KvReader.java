@@ -151,8 +151,10 @@ final class KvReader {
     if (value == null) {
       throw fields.wrong("value", "is missing");
     }
-    if (value.length() > VALUE_BYTES_MAX) {
-      throw Refusal.tooLarge(fields.place("value"), value.length(), VALUE_BYTES_MAX);
+    boolean isPermit = fields.text("ns", Limits.NAME_BYTES_MAX).equals(LockOperation.NAMESPACE);
+    int bytesMax = isPermit ? LockBatch.VALUE_BYTES_MAX : VALUE_BYTES_MAX;
+    if (value.length() > bytesMax) {
+      throw Refusal.tooLarge(fields.place("value"), value.length(), bytesMax);
     }
     return value;
   }

@@ -1,7 +1,6 @@
 package dev.queencell.broker.kv;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Refusal;
@@ -92,12 +91,10 @@ public final class KvRoutes implements MeterBinder {
     try (var body = bodies.read(ctx)) {
       var fields = Fields.ofBatch(body.bytes()).require("operations");
       KvReader.refuseTenant(fields);
-      var answer =
-          run(
-              ctx,
-              fields.objects("operations", KvBatch.OPERATIONS_MAX),
-              results -> Json.object().putPOJO("results", results));
-      Answer.send(ctx, 200, answer);
+      answer(
+          ctx,
+          fields.objects("operations", KvBatch.OPERATIONS_MAX),
+          results -> Json.object().putPOJO("results", results));
     }
   }
 
@@ -107,9 +104,11 @@ public final class KvRoutes implements MeterBinder {
       KvReader.refuseTenant(fields);
       var asked = fields.objects("operations", KvBatch.OPERATIONS_MAX);
       var batch = new LockBatch(store, tenancy.of(ctx), asked);
-      store.ride(tenancy.of(ctx), batch);
-      operations.add(asked.size());
-      Answer.send(ctx, 200, Json.object().putPOJO("results", batch.results()));
+      try (var share = store.share(tenancy.of(ctx), batch.readsHolders())) {
+        store.ride(tenancy.of(ctx), batch);
+        operations.add(asked.size());
+        Answer.send(ctx, 200, Json.object().putPOJO("results", batch.results(share.bytes())));
+      }
     }
   }
 
@@ -122,21 +121,23 @@ public final class KvRoutes implements MeterBinder {
         }
       }
       fields.with("op", op).with("ns", ctx.pathParam("ns")).with("key", ctx.pathParam("key"));
-      var answer = run(ctx, List.of(fields), List::getFirst);
+      answer(ctx, List.of(fields), List::getFirst);
+    }
+  }
+
+  private void answer(
+      Context ctx, List<Fields> asked, Function<List<ObjectNode>, ObjectNode> answerOf)
+      throws IOException {
+    var tenant = tenancy.of(ctx);
+    try (var batch = new KvBatch(store, tenant, asked, false)) {
+      var answer =
+          store.ride(tenant, batch) ? answerOf.apply(batch.results()) : batch.lostPrecondition(0);
+      operations.add(asked.size());
       if (answer.path("found").asBoolean(false)) {
         ctx.res().setHeader("ETag", "\"" + answer.get("version") + "\"");
       }
       Answer.send(ctx, 200, answer);
     }
-  }
-
-  private ObjectNode run(
-      Context ctx, List<Fields> asked, Function<List<ObjectNode>, ObjectNode> answerOf) {
-    var tenant = tenancy.of(ctx);
-    var batch = new KvBatch(store, tenant, asked, false);
-    boolean applied = store.ride(tenant, batch);
-    operations.add(asked.size());
-    return applied ? answerOf.apply(batch.results()) : batch.lostPrecondition(0);
   }
 
   private void namespaces(Context ctx) throws IOException {
@@ -149,14 +150,15 @@ public final class KvRoutes implements MeterBinder {
   }
 
   private void list(Context ctx) throws IOException {
-    try (var body = bodies.read(ctx)) {
+    try (var body = bodies.read(ctx);
+        var share = store.share(tenancy.of(ctx), true)) {
       var fields = Fields.of(body.bytes());
       KvReader.refuseTenant(fields);
       var scan = new KvReader(tenancy.of(ctx), false).page(fields, "namespace");
       long now = store.nowMicros();
       var range =
           fields.flagOr(false, "includeExpired") ? scan.range() : scan.range().dueAfter(now);
-      var page = store.page(range, scan.limit(), !scan.keysOnly(), EntryPage.BYTES_MAX);
+      var page = store.page(range, scan.limit(), !scan.keysOnly(), share.bytes());
       long bytes =
           scan.keysOnly()
               ? 0

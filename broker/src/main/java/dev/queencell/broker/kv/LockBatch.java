@@ -1,6 +1,5 @@
 package dev.queencell.broker.kv;
 
-import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Range;
@@ -26,8 +25,8 @@ import tools.jackson.databind.node.ObjectNode;
  * callers never race for one.
  */
 final class LockBatch implements Rider {
-  /** A longer value is none that a permit has, and is not parsed. */
-  private static final int VALUE_BYTES_MAX = 2_048;
+  /** Of a key in the namespace of locks: one call reads many of these. */
+  static final int VALUE_BYTES_MAX = 2_048;
 
   private static final Pattern SLOT = Pattern.compile("[^#]+#([0-9]{1,4})");
 
@@ -139,9 +138,13 @@ final class LockBatch implements Rider {
     return result;
   }
 
+  boolean readsHolders() {
+    return operations.stream().anyMatch(one -> one.slots().isEmpty());
+  }
+
   /** One result for each operation, after the batch was applied. Reads the holders for each get. */
-  List<ObjectNode> results() {
-    long bytesLeft = EntryPage.BYTES_MAX;
+  List<ObjectNode> results(long pageBytesMax) {
+    long bytesLeft = pageBytesMax;
     for (int i = 0; i < operations.size(); i++) {
       var operation = operations.get(i);
       var result =
@@ -167,10 +170,7 @@ final class LockBatch implements Rider {
     for (var entry : entries.filter(one -> one != null && !one.isDue(nowMicros)).toList()) {
       var slot = SLOT.matcher(entry.key().key());
       if (slot.matches()) {
-        var value =
-            entry.value().length > VALUE_BYTES_MAX
-                ? Json.object()
-                : Json.readObjectOrEmpty(Json.bytes(store.value(entry)));
+        var value = Json.readObjectOrEmpty(Json.bytes(store.value(entry)));
         permits.add(
             new Permit(
                 Integer.parseInt(slot.group(1)),

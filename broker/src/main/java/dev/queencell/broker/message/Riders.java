@@ -17,7 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
  * The arrays {@code kv} and {@code timers} of a transaction. Their results stand behind those of
  * the pushes and acknowledgements.
  */
-final class Riders {
+final class Riders implements AutoCloseable {
   private final KvBatch kv;
   private final TimerBatch timers;
   private final int firstIndex;
@@ -29,7 +29,7 @@ final class Riders {
       UUID tenant,
       Slice producer,
       TransactionBody body) {
-    kv = new KvBatch(store, tenant, body.kv(), true);
+
     timers = new TimerBatch(tenant, producer, body.timers());
     firstIndex = body.operations().size();
     if (!body.kv().isEmpty() && maintenance.paused(Switches.Kind.KV)) {
@@ -38,6 +38,7 @@ final class Riders {
     if (timers.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw paused("timers");
     }
+    kv = new KvBatch(store, tenant, body.kv(), true);
   }
 
   /** A 403, since a consumer that tries again and again would only lose its lease. */
@@ -51,8 +52,8 @@ final class Riders {
   }
 
   /**
-   * The fields of a transaction that a {@code required} operation has undone. Throws the refusal of
-   * a timer.
+   * The fields of a transaction that a {@code required} operation has undone. Throws any other
+   * refusal of a rider.
    */
   ObjectNode lost() {
     if (timers.refusal() != null) {
@@ -73,5 +74,10 @@ final class Riders {
       results.add(
           own.get(i).put("index", firstIndex + results.size()).put("type", type).put("opIndex", i));
     }
+  }
+
+  @Override
+  public void close() {
+    kv.close();
   }
 }

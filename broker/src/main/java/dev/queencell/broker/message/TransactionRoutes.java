@@ -64,13 +64,15 @@ public final class TransactionRoutes {
     var producer = AccessGate.subject(ctx);
     try (var body = bodies.read(ctx)) {
       var parsed = TransactionBody.parse(body.bytes(), producer);
-      var riders = new Riders(store, maintenance, tenant, producer, parsed);
+
       var request = new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases());
-      var outcome = transactions.execute(request, riders.all());
-      if (outcome.reason() == null) {
-        Answer.send(ctx, 200, document(parsed, outcome, riders.results()));
-      } else {
-        Answer.send(ctx, 200, undone(outcome, riders));
+      try (var riders = new Riders(store, maintenance, tenant, producer, parsed)) {
+        var outcome = transactions.execute(request, riders.all());
+        if (outcome.reason() == null) {
+          Answer.send(ctx, 200, document(parsed, outcome, riders.results()));
+        } else {
+          Answer.send(ctx, 200, undone(outcome, riders));
+        }
       }
     } catch (Refusal e) {
       var code = e.problem.code();

@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import java.util.Comparator;
 import java.util.Locale;
 import java.util.UUID;
 
@@ -7,7 +8,14 @@ import java.util.UUID;
  * The address of an {@link Entry}. The table {@code entries} says what space and key are for each
  * kind.
  */
-public record EntryKey(UUID tenant, Kind kind, String space, String key) {
+public record EntryKey(UUID tenant, Kind kind, String space, String key)
+    implements Comparable<EntryKey> {
+  private static final Comparator<EntryKey> ORDER =
+      Comparator.comparing(EntryKey::key)
+          .thenComparing(EntryKey::space)
+          .thenComparing(EntryKey::kind)
+          .thenComparing(EntryKey::tenant);
+
   /** What an entry is. */
   public enum Kind {
     KV,
@@ -25,5 +33,11 @@ public record EntryKey(UUID tenant, Kind kind, String space, String key) {
     public static Kind of(String word) {
       return valueOf(word.toUpperCase(Locale.ROOT));
     }
+  }
+
+  /** An order keeps a hash map fast when a client chooses keys of one hash code. */
+  @Override
+  public int compareTo(EntryKey other) {
+    return ORDER.compare(this, other);
   }
 }

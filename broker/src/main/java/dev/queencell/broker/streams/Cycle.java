@@ -11,11 +11,12 @@ import dev.queencell.broker.writer.RiderMessages;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterWork;
 import dev.queencell.http.Json;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -33,7 +34,11 @@ final class Cycle implements Rider {
   private AckByCount.Done acked;
 
   /** The first offset of the output for each partition and status. */
-  private final Map<Sink, Long> sinks = new LinkedHashMap<>();
+  private final Map<Sink, Long> sinks =
+      new TreeMap<>(
+          Comparator.comparing(Sink::queue)
+              .thenComparing(Sink::partition)
+              .thenComparing(Sink::status));
 
   /** The messages of each, which the proxy meters. */
   private final Map<Sink, Integer> counts = new HashMap<>();

@@ -1,6 +1,7 @@
 package dev.queencell.broker.streams;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Range;
@@ -27,7 +28,6 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BiFunction;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -38,7 +38,8 @@ public final class StreamRoutes implements MeterBinder {
   /** A read of state has no pages: a larger answer is refused, never cut. */
   private static final int STATE_ROWS_MAX = 50_000;
 
-  private static final long STATE_BYTES_MAX = 16L * 1024 * 1024;
+  private static final long STATE_BYTES_MAX =
+      Math.min(16L * 1024 * 1024, EntryStore.ANSWERS_BYTES_MAX / 4);
 
   private final WriterCalls calls;
   private final EntryStore store;
@@ -71,7 +72,11 @@ public final class StreamRoutes implements MeterBinder {
     routes.get("/api/v1/resources/streams", this::listQueries);
   }
 
-  private Handler withBody(BiFunction<Context, Fields, ObjectNode> route) {
+  private interface Route {
+    void answer(Context ctx, Fields fields) throws IOException;
+  }
+
+  private Handler withBody(Route route) {
     return ctx -> {
       try (var body = bodies.read(ctx)) {
         if (maintenance.paused(Switches.Kind.STREAMS)) {
@@ -81,7 +86,7 @@ public final class StreamRoutes implements MeterBinder {
         if (fields.namesTenant()) {
           throw fields.wrong("tenant", "comes from the request's identity");
         }
-        Answer.send(ctx, 200, route.apply(ctx, fields));
+        route.answer(ctx, fields);
       } catch (HttpProblem e) {
         e.headers(ctx.res()::setHeader);
         var answer = Json.readObject(e.body()).put("success", false);
@@ -90,23 +95,39 @@ public final class StreamRoutes implements MeterBinder {
     };
   }
 
-  private ObjectNode cycle(Context ctx, Fields fields) {
+  private void cycle(Context ctx, Fields fields) throws IOException {
     var tenant = tenancy.of(ctx);
     var cycle =
         new Cycle(
             CycleBody.read(
                 StateAddress.read(tenant, fields, calls), AccessGate.subject(ctx), fields));
     (store.ride(tenant, cycle) ? committed : undone).increment();
-    return cycle.document();
+    Answer.send(ctx, 200, cycle.document());
   }
 
-  private ObjectNode state(Context ctx, Fields fields) {
+  private void state(Context ctx, Fields fields) throws IOException {
     var address = StateAddress.read(tenancy.of(ctx), fields, calls);
     var range = range(address, fields);
     if (!calls.onWriter(address.tenant(), writer -> address.partition(writer) != null)) {
       throw new HttpProblem(404, "partition not found", null);
     }
-    var page = store.page(range, STATE_ROWS_MAX, true, STATE_BYTES_MAX);
+    try (var share = store.share(address.tenant(), true)) {
+      var page = store.page(range, STATE_ROWS_MAX, true, share.bytes());
+      if (page.truncated()) {
+        share
+            .growTo(STATE_BYTES_MAX)
+            .ifPresent(
+                noRoom -> {
+                  throw noRoom;
+                });
+        page = store.page(range, STATE_ROWS_MAX, true, STATE_BYTES_MAX);
+      }
+      share.resize(page.bytes());
+      Answer.send(ctx, 200, document(address, page));
+    }
+  }
+
+  private ObjectNode document(StateAddress address, EntryPage page) {
     if (page.truncated()) {
       throw new HttpProblem(
           413,
@@ -137,7 +158,7 @@ public final class StreamRoutes implements MeterBinder {
     return ripeBy == null ? range : range.dueBy(StateAddress.micros(ripeBy));
   }
 
-  private ObjectNode registerQuery(Context ctx, Fields fields) {
+  private void registerQuery(Context ctx, Fields fields) throws IOException {
     var tenant = tenancy.of(ctx);
     var query =
         new StreamQuery(
@@ -146,28 +167,30 @@ public final class StreamRoutes implements MeterBinder {
             fields.textOr(null, "sink_queue", Limits.NAME_BYTES_MAX),
             fields.text("config_hash", Limits.NAME_BYTES_MAX));
     var outcome = queries.register(tenant, query, fields.flagOr(false, "reset"));
-    return switch (outcome) {
-      case MISMATCH ->
-          throw new HttpProblem(
-              409,
-              "config_hash mismatch: the query '%s' is registered with other operators; send reset:true to remove its state, or take another name"
-                  .formatted(query.name()),
-              null);
-      case DENIED ->
-          throw new HttpProblem(
-              403,
-              "max_queries is reached: a tenant has at most %d queries"
-                  .formatted(StreamQueries.QUERIES_MAX),
-              "quota_exceeded");
-      case FRESH, KEPT, RESET ->
-          Json.object()
-              .put("success", true)
-              .put("query_id", StreamQuery.idOf(tenant, query.name()).toString())
-              .put("name", query.name())
-              .put("config_hash", query.configHash())
-              .put("fresh", outcome == StreamQueries.Outcome.FRESH)
-              .put("reset", outcome == StreamQueries.Outcome.RESET);
-    };
+    var answer =
+        switch (outcome) {
+          case MISMATCH ->
+              throw new HttpProblem(
+                  409,
+                  "config_hash mismatch: the query '%s' is registered with other operators; send reset:true to remove its state, or take another name"
+                      .formatted(query.name()),
+                  null);
+          case DENIED ->
+              throw new HttpProblem(
+                  403,
+                  "max_queries is reached: a tenant has at most %d queries"
+                      .formatted(StreamQueries.QUERIES_MAX),
+                  "quota_exceeded");
+          case FRESH, KEPT, RESET ->
+              Json.object()
+                  .put("success", true)
+                  .put("query_id", StreamQuery.idOf(tenant, query.name()).toString())
+                  .put("name", query.name())
+                  .put("config_hash", query.configHash())
+                  .put("fresh", outcome == StreamQueries.Outcome.FRESH)
+                  .put("reset", outcome == StreamQueries.Outcome.RESET);
+        };
+    Answer.send(ctx, 200, answer);
   }
 
   private void deleteQuery(Context ctx) throws IOException {

@@ -23,6 +23,9 @@ import tools.jackson.databind.node.ObjectNode;
 public final class TimerBatch implements Rider {
   public static final int OPERATIONS_MAX = 256;
 
+  /** How far a negative delay puts a timer ahead of the others, which may be other tenants'. */
+  private static final long OVERTAKES_MICROS_MAX = 10_000_000;
+
   private final UUID tenant;
   private final String producer;
   private final List<TimerOperation> operations = new ArrayList<>();
@@ -127,7 +130,8 @@ public final class TimerBatch implements Rider {
         seals
             ? writer.commit.sealing.sealedIfPossible(Slice.of(schedule.payload()))
             : schedule.payload();
-    writer.entries.put(schedule.key(), timer.deliverAtMicros(), timer.attributes(), payload);
+    long dueAt = Math.max(timer.deliverAtMicros(), nowMicros - OVERTAKES_MICROS_MAX);
+    writer.entries.put(schedule.key(), dueAt, timer.attributes(), payload);
     return timer;
   }
 

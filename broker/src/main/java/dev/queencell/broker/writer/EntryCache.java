@@ -24,7 +24,7 @@ import java.util.Set;
 final class EntryCache {
   private static final Statements SQL = Statements.beside(EntryCache.class);
 
-  /** A read takes no further work once it has so many keys. */
+  /** Keys of a read that serves several works. */
   private static final int READ_KEYS = 256;
 
   /** Heap of a key's objects beside its texts and its value. */
@@ -110,7 +110,8 @@ final class EntryCache {
 
   private void startRead() {
     var served = new ArrayList<Waiter>();
-    while (!waiting.isEmpty() && pinned.size() < READ_KEYS) {
+    while (!waiting.isEmpty()
+        && (served.isEmpty() || pinned.size() + waiting.peek().keys().size() <= READ_KEYS)) {
       served.add(waiting.remove());
       pinned.addAll(served.getLast().keys());
     }

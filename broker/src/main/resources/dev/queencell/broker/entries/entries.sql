@@ -1,16 +1,19 @@
 -- name: page
--- A range of the primary key, or some of its keys. The values beyond the budget are not fetched.
+-- A range of the primary key, or some of its keys. Values end at the first budget, and rows behind the one that passes
+-- the second.
 SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
        spent, CASE WHEN with_values AND spent <= ? THEN value END AS value
 FROM (
-  SELECT *, sum(128 + CASE WHEN with_values THEN bytes ELSE bytes - octet_length(value) END) OVER (ORDER BY key) AS spent
+  SELECT *, sum(cost) OVER (ORDER BY key) AS spent
   FROM (
-    SELECT *, ?::boolean AS with_values FROM queen.entries
+    SELECT *, 128 + CASE WHEN with_values THEN bytes ELSE bytes - octet_length(value) END AS cost
+    FROM queen.entries, (SELECT ?::boolean AS with_values) asked
     WHERE tenant = ? AND kind = ? AND space = ? AND key >= ? AND starts_with(key, ?) AND key > ?
       AND (?::text[] IS NULL OR key = ANY (?::text[]))
       AND coalesce(due_at_micros, 9223372036854775807) BETWEEN ? AND ?
     ORDER BY key
     LIMIT ?) found) counted
+WHERE spent - cost <= ?
 ORDER BY key
 
 -- name: count
