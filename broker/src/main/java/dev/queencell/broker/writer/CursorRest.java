@@ -4,9 +4,9 @@ package dev.queencell.broker.writer;
  * Why a partition is not looked at until an instant, though it has something to deliver to a group.
  * In memory only: a new owner looks at once, and has it rest again if the reason still holds.
  *
- * @param timer ends it
+ * @param alarm ends it
  */
-record CursorRest(Why why, Timers.Timer timer) {
+record CursorRest(Why why, Alarms.Alarm alarm) {
   /** The option that makes it rest. */
   enum Why {
     /** Its next message is not to be seen yet. */

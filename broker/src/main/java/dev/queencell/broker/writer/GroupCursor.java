@@ -41,7 +41,7 @@ public final class GroupCursor {
   /** Its next segments are being read from PostgreSQL. */
   boolean fetching;
 
-  /** It was deleted; a read or a timer that still holds it must bring nothing back. */
+  /** It was deleted; a read or an alarm that still holds it must bring nothing back. */
   boolean gone;
 
   /** Why it is not looked at though it may have something to deliver; null: it is. */
@@ -116,7 +116,7 @@ public final class GroupCursor {
   public long untilRetryNanos(long nanoTime) {
     return rest == null || rest.why() != CursorRest.Why.RETRY
         ? 0
-        : Math.max(0, rest.timer().atNanos - nanoTime);
+        : Math.max(0, rest.alarm().atNanos - nanoTime);
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */

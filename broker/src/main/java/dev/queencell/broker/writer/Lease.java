@@ -23,7 +23,7 @@ public final class Lease {
   public final UUID id;
   public final long end;
   public long deadlineNanos;
-  Timers.Timer timer;
+  Alarms.Alarm alarm;
 
   /** It is in memory only, see {@link Leases}. */
   boolean unwritten;

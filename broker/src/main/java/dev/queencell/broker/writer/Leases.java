@@ -42,7 +42,7 @@ public final class Leases {
         lease.unwritten
             ? Math.min(lease.deadlineNanos, System.nanoTime() + YOUNG_NANOS)
             : lease.deadlineNanos;
-    lease.timer = match.timers.at(first, () -> due(cursor, lease));
+    lease.alarm = match.alarms.at(first, () -> due(cursor, lease));
   }
 
   private void due(GroupCursor cursor, Lease lease) {
@@ -54,7 +54,7 @@ public final class Leases {
     }
     if (lease.deadlineNanos - System.nanoTime() > 0) {
       // It was renewed meanwhile, or has just grown old enough to be written.
-      lease.timer = match.timers.at(lease.deadlineNanos, () -> due(cursor, lease));
+      lease.alarm = match.alarms.at(lease.deadlineNanos, () -> due(cursor, lease));
       return;
     }
     match.counters.leasesExpired.increment();
@@ -76,8 +76,8 @@ public final class Leases {
   public void release(GroupCursor cursor) {
     var lease = cursor.lease;
     cursor.lease = null;
-    if (lease.timer != null) {
-      lease.timer.cancel();
+    if (lease.alarm != null) {
+      lease.alarm.cancel();
     }
     var holders = byId.get(lease.id);
     if (holders != null && holders.remove(cursor) && holders.isEmpty()) {

@@ -25,8 +25,8 @@ public final class PopDiscovery {
 
   private final PopMatch match;
 
-  /** Who waits, by tenant, each with a timer of its own; null: without one. */
-  private final Map<UUID, Map<PopWork, Timers.Timer>> waiting = new HashMap<>();
+  /** Who waits, by tenant, each with an alarm of its own; null: without one. */
+  private final Map<UUID, Map<PopWork, Alarms.Alarm>> waiting = new HashMap<>();
 
   /** What the next pass has to look after, of tenants with pops that wait. */
   private final Map<UUID, Due> due = new TreeMap<>();
@@ -83,8 +83,8 @@ public final class PopDiscovery {
   }
 
   /** A pop waits from here on. */
-  void arrive(PopWork pop, Timers.Timer timer) {
-    waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashMap<>()).put(pop, timer);
+  void arrive(PopWork pop, Alarms.Alarm alarm) {
+    waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashMap<>()).put(pop, alarm);
     look(pop);
   }
 
@@ -102,7 +102,7 @@ public final class PopDiscovery {
   }
 
   /** Gives a pop that waits here another end. */
-  void rearm(PopWork pop, Timers.Timer end) {
+  void rearm(PopWork pop, Alarms.Alarm end) {
     var pops = waiting.get(pop.tenant);
     if (pops != null && pops.containsKey(pop)) {
       pops.put(pop, end);
@@ -110,15 +110,15 @@ public final class PopDiscovery {
     }
   }
 
-  /** True when the pop was waiting here; its timer is cancelled. */
+  /** True when the pop was waiting here; its alarm is cancelled. */
   boolean leave(PopWork pop) {
     var pops = waiting.get(pop.tenant);
     if (pops == null || !pops.containsKey(pop)) {
       return false;
     }
-    var timer = pops.remove(pop);
-    if (timer != null) {
-      timer.cancel();
+    var alarm = pops.remove(pop);
+    if (alarm != null) {
+      alarm.cancel();
     }
     if (pops.isEmpty()) {
       waiting.remove(pop.tenant);

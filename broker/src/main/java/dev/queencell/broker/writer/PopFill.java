@@ -17,15 +17,15 @@ final class PopFill {
   private static final long BEFORE_END_NANOS = 20 * NANOS_PER_MS;
 
   private long untilNanos;
-  private Timers.Timer timer;
-  private long timerNanos;
+  private Alarms.Alarm alarm;
+  private long alarmNanos;
 
   /**
    * Whether the pop is not to be served in this pass.
    *
    * @param touch has the group looked at once more
    */
-  boolean holds(Timers timers, Consumer<Group> touch, Group group, PopWork pop, long nanoTime) {
+  boolean holds(Alarms alarms, Consumer<Group> touch, Group group, PopWork pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
     if (holdMs == 0 || pop.request.waitMs() <= 0 || pop.request.batch() == 1) {
       return false;
@@ -35,7 +35,7 @@ final class PopFill {
       end();
       return false;
     }
-    if (timer == null) {
+    if (alarm == null) {
       untilNanos = nanoTime + holdMs * NANOS_PER_MS;
     }
     long last = pop.deadlineNanos - BEFORE_END_NANOS;
@@ -44,10 +44,10 @@ final class PopFill {
       end();
       return false;
     }
-    if (timer == null || until - timerNanos < 0) {
+    if (alarm == null || until - alarmNanos < 0) {
       cancel();
-      timerNanos = until;
-      timer = timers.at(until, () -> touch.accept(group));
+      alarmNanos = until;
+      alarm = alarms.at(until, () -> touch.accept(group));
     }
     return true;
   }
@@ -55,12 +55,12 @@ final class PopFill {
   /** Nobody is held any more; the next one begins anew. */
   void end() {
     cancel();
-    timer = null;
+    alarm = null;
   }
 
   private void cancel() {
-    if (timer != null) {
-      timer.cancel();
+    if (alarm != null) {
+      alarm.cancel();
     }
   }
 

@@ -23,7 +23,7 @@ public final class PopMatch {
   private static final long LAST_CALL_NANOS = 2_000_000;
 
   final OpenCommit commit;
-  final Timers timers;
+  final Alarms alarms;
   final ColdReader reader;
   final QueueDirectory directory;
   final QueueMinutes history;
@@ -37,13 +37,13 @@ public final class PopMatch {
 
   PopMatch(
       OpenCommit commit,
-      Timers timers,
+      Alarms alarms,
       ColdReader reader,
       QueueDirectory directory,
       QueueMinutes history,
       EngineCounters counters) {
     this.commit = commit;
-    this.timers = timers;
+    this.alarms = alarms;
     this.reader = reader;
     this.directory = directory;
     this.history = history;
@@ -74,7 +74,7 @@ public final class PopMatch {
     }
     var request = pop.request;
     if (request.queue() == null) {
-      discovery.arrive(pop, request.waitMs() > 0 ? timer(pop) : null);
+      discovery.arrive(pop, request.waitMs() > 0 ? alarm(pop) : null);
     } else {
       var queue = directory.popped(pop.tenant, request.queue());
       var group = directory.group(queue, request.group());
@@ -90,14 +90,14 @@ public final class PopMatch {
       group.lastPopMicros = commit.createdAtMicros();
       touched.add(group);
       if (request.waitMs() > 0) {
-        pop.timer = timer(pop);
+        pop.alarm = alarm(pop);
       }
     }
     counters.parked.increment();
   }
 
-  private Timers.Timer timer(PopWork pop) {
-    return timers.at(pop.deadlineNanos, () -> timedOut(pop));
+  private Alarms.Alarm alarm(PopWork pop) {
+    return alarms.at(pop.deadlineNanos, () -> timedOut(pop));
   }
 
   private void timedOut(PopWork pop) {
@@ -112,11 +112,11 @@ public final class PopMatch {
   }
 
   private void lastCall(PopWork pop) {
-    var end = timers.at(System.nanoTime() + LAST_CALL_NANOS, () -> timedOut(pop));
+    var end = alarms.at(System.nanoTime() + LAST_CALL_NANOS, () -> timedOut(pop));
     if (pop.group == null) {
       discovery.rearm(pop, end);
     } else {
-      pop.timer = end;
+      pop.alarm = end;
       lookAgain(pop);
     }
   }
@@ -141,8 +141,8 @@ public final class PopMatch {
       pop.group.lastPopMicros = commit.createdAtMicros();
       counters.parked.decrement();
     }
-    if (pop.timer != null) {
-      pop.timer.cancel();
+    if (pop.alarm != null) {
+      pop.alarm.cancel();
     }
   }
 
@@ -195,20 +195,20 @@ public final class PopMatch {
   /** Has nobody look at a partition until an instant. */
   void rest(GroupCursor cursor, CursorRest.Why why, long untilNanos) {
     endRest(cursor);
-    var timer =
-        timers.at(
+    var alarm =
+        alarms.at(
             untilNanos,
             () -> {
               cursor.rest = null;
               ready(cursor);
             });
-    cursor.rest = new CursorRest(why, timer);
+    cursor.rest = new CursorRest(why, alarm);
   }
 
   /** Has a partition looked at again, whatever it rested for; the caller makes it ready. */
   public void endRest(GroupCursor cursor) {
     if (cursor.rest != null) {
-      cursor.rest.timer().cancel();
+      cursor.rest.alarm().cancel();
       cursor.rest = null;
     }
   }
@@ -296,7 +296,7 @@ public final class PopMatch {
     boolean held = false;
     for (int looks = group.parked.size(); looks > 0 && !held && !group.ready.isEmpty(); looks--) {
       var pop = group.parked.getFirst();
-      held = group.fill.holds(timers, this::touch, group, pop, nanoTime);
+      held = group.fill.holds(alarms, this::touch, group, pop, nanoTime);
       if (!held) {
         serveParked(group, pop, nanoTime);
       }

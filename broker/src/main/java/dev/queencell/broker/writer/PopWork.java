@@ -51,7 +51,7 @@ public final class PopWork extends Work implements PopTicket {
   /** The group it waits in; null for a discovery pop. Set by the writer. */
   Group group;
 
-  Timers.Timer timer;
+  Alarms.Alarm alarm;
 
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
@@ -85,7 +85,7 @@ public final class PopWork extends Work implements PopTicket {
         return;
       }
       group = null;
-      timer = null;
+      alarm = null;
       served = null;
       next =
           isLate()

@@ -14,9 +14,9 @@ import java.util.function.Predicate;
 
 /**
  * What happens to the queues, counted per queue and minute as it is decided: an array's element per
- * event, no lock, no row looked at twice. The first event of a minute sets a timer; when the minute
- * is over, the counts of all queues that had any go into the open commit in one statement. So an
- * idle writer writes nothing, and a busy one writes once a minute.
+ * event, no lock, no row looked at twice. The first event of a minute sets an alarm; when the
+ * minute is over, the counts of all queues that had any go into the open commit in one statement.
+ * So an idle writer writes nothing, and a busy one writes once a minute.
  *
  * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
  */
@@ -24,7 +24,7 @@ public final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
 
   private final OpenCommit commit;
-  private final Timers timers;
+  private final Alarms alarms;
   private final ProcessSampler sampler;
   private final Set<Queue> touched = new LinkedHashSet<>();
   private int minute;
@@ -57,9 +57,9 @@ public final class QueueMinutes {
   /** The counts of one queue, for other threads. */
   public record Counted(Named queue, QueueCounts counts) {}
 
-  QueueMinutes(OpenCommit commit, Timers timers, ProcessSampler sampler) {
+  QueueMinutes(OpenCommit commit, Alarms alarms, ProcessSampler sampler) {
     this.commit = commit;
-    this.timers = timers;
+    this.alarms = alarms;
     this.sampler = sampler;
   }
 
@@ -111,7 +111,7 @@ public final class QueueMinutes {
       if (touched.isEmpty()) {
         minute = (int) (commit.createdAtMicros() / MICROS_PER_MINUTE);
         long leftMicros = MICROS_PER_MINUTE - commit.createdAtMicros() % MICROS_PER_MINUTE;
-        timers.at(System.nanoTime() + leftMicros * 1_000, () -> flush());
+        alarms.at(System.nanoTime() + leftMicros * 1_000, () -> flush());
       }
       touched.add(queue);
     }

@@ -53,7 +53,7 @@ public final class Writer {
   private final Journal journal;
   private final MessageClock clock;
   private final TailCache cache;
-  private final Timers timers = new Timers();
+  private final Alarms alarms = new Alarms();
   private final SegmentCodec codec = new SegmentCodec();
   private final EngineCounters counters;
   private final Consumer<Runnable> answering;
@@ -80,11 +80,11 @@ public final class Writer {
     this.answering = config.answering();
     this.inbox = new Inbox(counters.works);
     this.commit = new OpenCommit(new Sealing(config.cipher()), this::later);
-    this.history = new QueueMinutes(commit, timers, term.sampler);
+    this.history = new QueueMinutes(commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
-    this.delivery = new PopMatch(commit, timers, reader, directory, history, counters);
+    this.delivery = new PopMatch(commit, alarms, reader, directory, history, counters);
     this.dedup = new DedupWindows(commit, reader, config.dedupBytes());
     this.entries =
         new Entries(term.epoch, commit, clock, new EntryCache(reader, config.entryCacheBytes()));
@@ -111,7 +111,7 @@ public final class Writer {
       }
       while (!stopping) {
         long now = System.nanoTime();
-        long wait = timers.untilNextNanos(now, untilCheckpointNanos(now));
+        long wait = alarms.untilNextNanos(now, untilCheckpointNanos(now));
         inbox.gather(gathered, wait, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
         pass();
       }
@@ -144,7 +144,7 @@ public final class Writer {
     for (turn = 0; turn < gathered.size(); turn++) {
       process(gathered.get(turn));
     }
-    timers.fire(now);
+    alarms.fire(now);
     sealSegments();
     delivery.match(now);
     flush(now);

@@ -157,20 +157,20 @@ class WriterPartsTest {
   }
 
   @Test
-  void timersFireInOrderAndCancelledOnesNever() {
-    var timers = new Timers();
+  void alarmsFireInOrderAndCancelledOnesNever() {
+    var alarms = new Alarms();
     var fired = new ArrayList<String>();
-    timers.at(30, () -> fired.add("late"));
-    var cancelled = timers.at(20, () -> fired.add("cancelled"));
-    timers.at(10, () -> fired.add("early"));
+    alarms.at(30, () -> fired.add("late"));
+    var cancelled = alarms.at(20, () -> fired.add("cancelled"));
+    alarms.at(10, () -> fired.add("early"));
     cancelled.cancel();
-    assertEquals(10, timers.untilNextNanos(0, 100));
-    timers.fire(25);
+    assertEquals(10, alarms.untilNextNanos(0, 100));
+    alarms.fire(25);
     assertEquals(List.of("early"), fired);
-    assertEquals(5, timers.untilNextNanos(25, 100));
-    timers.fire(30);
+    assertEquals(5, alarms.untilNextNanos(25, 100));
+    alarms.fire(30);
     assertEquals(List.of("early", "late"), fired);
-    assertEquals(100, timers.untilNextNanos(30, 100));
+    assertEquals(100, alarms.untilNextNanos(30, 100));
   }
 
   private static final class Item extends Work {
