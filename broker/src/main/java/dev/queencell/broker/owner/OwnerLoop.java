@@ -130,6 +130,7 @@ final class OwnerLoop implements Runnable {
           return;
         } else {
           // Another one owns it: what it did since, only it can tell.
+          database.primary().forgetFailedCommit();
           forgetDoubts();
           repeated.refuse();
           var owner = OwnerRow.read(control).url();

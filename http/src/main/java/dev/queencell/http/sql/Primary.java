@@ -291,9 +291,12 @@ public final class Primary {
       commitFailed(e);
       throw e;
     }
-    synchronized (this) {
-      unwritable = null;
-    }
+    forgetFailedCommit();
+  }
+
+  /** Ends {@link #commitFailed}, also for a process that leaves the commits to another one. */
+  public synchronized void forgetFailedCommit() {
+    unwritable = null;
   }
 
   /** Takes the primary for unable to commit until {@link #confirm} succeeds. */
