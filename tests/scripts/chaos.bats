@@ -86,3 +86,14 @@ wrong() {
   [[ ! -e $FOLDER/home ]]
   nothing_runs "$FOLDER/home"
 }
+
+@test "a cell on a primary and its synchronous standby loses nothing when the primary is killed" {
+  need_jars_built
+  open_folder
+  QUEENCELL_AOT=0 run "$CHAOS" --no-build --standby sync --cap none --port-base "$(free_port_base)" --home "$FOLDER/home" \
+    --out "$BATS_TEST_TMPDIR/out" --faults kill-primary --modes cloud --rate 10 --slot 20 --hold 1 3>&-
+  exits 0
+  has 'kill-primary   well'
+  has 'answered, 0 missing, 0 double'
+  nothing_runs "$FOLDER/home"
+}

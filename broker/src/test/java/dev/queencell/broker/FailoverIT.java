@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.cell.postgres.PostgresServer;
+import dev.queencell.cell.process.Command;
+import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Signal;
 import dev.queencell.http.Settings;
 import dev.queencell.http.sql.DatabaseAddress;
@@ -152,6 +154,32 @@ class FailoverIT {
     Signal.CONT.send(journal);
     answer.join();
     assertDelivered("before", "during");
+  }
+
+  @Test
+  void tlsIsDemandedAndVerifiedAsTheSettingsSay() throws Exception {
+    settings.put("PG_SSLMODE", "require");
+    assertThrows(SQLException.class, this::openAsNextProcess, "the server has no TLS");
+    var own = certificate("server");
+    ServerPair.set(servers.first(), "ssl", "on");
+    openAsNextProcess();
+    settings.remove("PG_SSLMODE");
+    for (var other : List.of(certificate("other"), "system")) {
+      settings.put("PG_SSLROOTCERT", other);
+      assertThrows(SQLException.class, this::openAsNextProcess, other);
+    }
+    settings.put("PG_SSLROOTCERT", own);
+    settings.put("PG_CHANNEL_BINDING", "require");
+    openAsNextProcess();
+  }
+
+  private String certificate(String name) {
+    var stem = servers.first().folder().resolve("data").resolve(name);
+    var words = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=127.0.0.1";
+    var command = new ArrayList<>(List.of(words.split(" ", -1)));
+    command.addAll(List.of("-out", stem + ".crt", "-keyout", stem + ".key"));
+    Command.run(ServiceUser.resolve().wrap(command), "", Await.USUAL_DEADLINE);
+    return stem + ".crt";
   }
 
   private void assertNextProcessRefuses(String reason) {
