@@ -96,6 +96,7 @@ public final class BrokerApi implements AutoCloseable {
     var messages = new Messages(engine, gates.pushes());
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
     var ephemeral = new EphemeralRoutes(calls, config, tenancy, bodies, gates.maintenance());
+    var fetch = new FetchRoutes(calls, tenancy, bodies, gates.maintenance(), gates.cipher());
     var system = new SystemRoutes(engine, tenancy, bodies, gates.pushes(), gates.maintenance());
     // Checking a token may mean asking another server, and the routes add the headers for browsers.
     boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
@@ -124,10 +125,7 @@ public final class BrokerApi implements AutoCloseable {
               new ReplayRoutes(replays, tenancy, bodies).register(routes);
               new BrowseRoutes(new MessageBrowser(calls), tenancy, gates.cipher()).register(routes);
               new TraceRoutes(new Traces(calls), tenancy, bodies).register(routes);
-              metrics
-                  .measured(
-                      new FetchRoutes(calls, tenancy, bodies, gates.maintenance(), gates.cipher()))
-                  .register(routes);
+              metrics.measured(fetch).register(routes);
               new GroupRoutes(engine, new Groups(calls), gates.maintenance(), tenancy, bodies)
                   .register(routes);
               new OverviewRoutes(engine, analytics, tenancy).register(routes);
