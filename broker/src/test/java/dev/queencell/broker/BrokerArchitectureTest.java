@@ -82,7 +82,15 @@ class BrokerArchitectureTest {
               Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "store")),
               Map.entry(
                   "fetch",
-                  List.of("http", "json", "writer", "maintenance", "journal", "crypto", "store")),
+                  List.of(
+                      "engine",
+                      "http",
+                      "json",
+                      "writer",
+                      "maintenance",
+                      "journal",
+                      "crypto",
+                      "store")),
               Map.entry(
                   "ephemeral",
                   List.of("http", "json", "writer", "maintenance", "journal", "engine", "store")),

@@ -195,7 +195,7 @@ class FetchIT {
             "{'offset':0}",
             "{'queue':'q'}",
             "{'queue':'q','offset':-1}",
-            "{'queue':'q','offset':1e99}",
+            "{'queue':'q','offset':0.5}",
             "{'queue':'q','offset':0,'partition':[]}",
             (entry + ",").repeat(1_024) + entry)) {
       assertEquals("400", client.refusal("fetch", "{'entries':[" + entries + "]}"));

@@ -2,6 +2,7 @@ package dev.queencell.broker.entries;
 
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;

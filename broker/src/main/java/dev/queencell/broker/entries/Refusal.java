@@ -3,6 +3,7 @@ package dev.queencell.broker.entries;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import io.javalin.http.Context;
@@ -26,6 +27,11 @@ public final class Refusal extends RuntimeException {
 
   public Refusal(int status, String code, String detail) {
     this(new HttpProblem(status, detail, code));
+  }
+
+  /** A 400 about a field, with a code of its own. */
+  public static Refusal wrong(Fields fields, String code, String name, String problem) {
+    return new Refusal(400, code, fields.place(name) + " " + problem);
   }
 
   public static Refusal tooLarge(String what, int bytes, int bytesMax) {

@@ -5,11 +5,12 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Ties the queues in memory to the ownership of the database, and stores their declarations with
@@ -30,7 +31,14 @@ final class Declarations {
 
   private long loadedEpoch;
 
-  private record Declaration(UUID tenant, String name, JsonNode options) {}
+  private record Declaration(UUID tenant, String name, Options options) {
+    static Declaration of(ResultSet row) throws SQLException {
+      return new Declaration(
+          row.getObject("tenant", UUID.class),
+          row.getString("name"),
+          Json.mapper().readValue(row.getString("options"), Options.class));
+    }
+  }
 
   record Deleted(boolean deleted, boolean declared) {}
 
@@ -52,12 +60,12 @@ final class Declarations {
   private Term load(Term term) {
     if (term != loaded.get() && term.epoch >= loadedEpoch) {
       var rows =
-          calls.read(session -> new Tx(session, SQL).list("load_declarations", Declaration.class));
+          calls.read(session -> new Tx(session, SQL).list("load_declarations", Declaration::of));
       if (term.epoch > loadedEpoch + 1) {
         queues.clear();
       }
       queues.forEach(queue -> queue.declared = false);
-      rows.forEach(row -> queues.declare(row.tenant(), row.name(), Options.read(row.options())));
+      rows.forEach(row -> queues.declare(row.tenant(), row.name(), row.options()));
       loadedEpoch = term.epoch;
       loaded.set(term);
       Thread.ofVirtual().name("ephemeral-term").start(() -> endWaitsWith(term));

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 /** The routes under {@code /api/v1/ephemeral}, and the thread that sweeps their queues. */
 public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
@@ -198,8 +199,10 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
   }
 
   private ObjectNode configure(UUID tenant, EphemeralBody body) {
-    declarations.declare(tenant, body.queue, Options.read(body.options));
-    return Json.object().put("queue", body.queue).set("options", body.options);
+    declarations.declare(tenant, body.queue, body.options());
+    return Json.object()
+        .put("queue", body.queue)
+        .putRawValue("options", new RawValue(body.optionsAsSent()));
   }
 
   private ObjectNode reset(UUID tenant, EphemeralBody body) {

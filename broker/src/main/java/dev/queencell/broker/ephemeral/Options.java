@@ -1,10 +1,11 @@
 package dev.queencell.broker.ephemeral;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.json.Utf8;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import java.util.List;
-import tools.jackson.databind.JsonNode;
+import java.util.Objects;
 
 /**
  * The options of an ephemeral queue as they are in force. The components are named as on the wire.
@@ -25,7 +26,9 @@ record Options(
   private static final String REJECT = "reject";
   private static final String DROP_OLDEST = "dropOldest";
 
-  static final Options DEFAULTS = read(Json.object());
+  private static final Fields NONE = Fields.of(new byte[0]);
+
+  static final Options DEFAULTS = read(NONE);
 
   /** A waiting pop that finds fewer than {@code count} messages waits up to {@code ms} for more. */
   record WindowBuffer(long ms, long count) {}
@@ -35,10 +38,9 @@ record Options(
    *
    * @throws HttpProblem 400 for an unknown name or a wrong value
    */
-  static Options read(JsonNode sent) {
+  static Options read(Fields sent) {
     only(
         sent,
-        "options",
         List.of(
             "maxBytes",
             "maxLength",
@@ -47,48 +49,35 @@ record Options(
             "leaseSeconds",
             "retryLimit",
             "windowBuffer"));
-    var window = sent.path("windowBuffer");
-    only(window, "windowBuffer", List.of("ms", "count"));
-    var policy = sent.hasNonNull("policy") ? sent.get("policy").stringValue("") : REJECT;
+    var window = Objects.requireNonNullElse(sent.object("windowBuffer"), NONE);
+    only(window, List.of("ms", "count"));
+    var policy = sent.textOr(REJECT, "policy", Limits.NAME_BYTES_MAX);
     if (!policy.equals(REJECT) && !policy.equals(DROP_OLDEST)) {
       throw HttpProblem.badRequest("policy must be reject or dropOldest");
     }
     return new Options(
-        number(sent, "maxBytes", BYTES_DEFAULT, 1, BYTES_MAX),
-        number(sent, "maxLength", 10_000, 1, COUNT_MAX),
+        sent.countOr(BYTES_DEFAULT, "maxBytes", 1, BYTES_MAX),
+        sent.countOr(10_000, "maxLength", 1, COUNT_MAX),
         policy,
-        number(sent, "ttlSeconds", 0, 0, Limits.DELAY_SECONDS_MAX),
-        number(sent, "leaseSeconds", 30, 1, Limits.LEASE_SECONDS_MAX),
-        number(sent, "retryLimit", 5, 0, COUNT_MAX),
+        sent.countOr(0, "ttlSeconds", 0, Limits.DELAY_SECONDS_MAX),
+        sent.countOr(30, "leaseSeconds", 1, Limits.LEASE_SECONDS_MAX),
+        sent.countOr(5, "retryLimit", 0, COUNT_MAX),
         new WindowBuffer(
-            number(window, "ms", 0, 0, WAIT_MS_MAX),
-            number(window, "count", 0, 0, Limits.BATCH_MAX)));
+            window.countOr(0, "ms", 0, WAIT_MS_MAX),
+            window.countOr(0, "count", 0, Limits.BATCH_MAX)));
   }
 
   boolean dropsOldest() {
     return policy.equals(DROP_OLDEST);
   }
 
-  private static void only(JsonNode sent, String where, List<String> names) {
-    if (!sent.isObject() && !sent.isNull() && !sent.isMissingNode()) {
-      throw HttpProblem.badRequest(where + " must be an object");
-    }
-    for (var name : sent.propertyNames()) {
+  private static void only(Fields sent, List<String> names) {
+    for (var name : sent.names()) {
       if (!names.contains(name)) {
-        throw HttpProblem.badRequest(
-            "%s has '%s'; it takes %s".formatted(where, name, String.join(", ", names)));
+        throw sent.wrong(
+            Utf8.storable(name, Limits.NAME_BYTES_MAX),
+            "is no option; there are " + String.join(", ", names));
       }
     }
-  }
-
-  private static long number(JsonNode sent, String name, long fallback, long min, long max) {
-    if (!sent.hasNonNull(name)) {
-      return fallback;
-    }
-    var value = sent.get(name);
-    if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
-      throw HttpProblem.badRequest(name + " must be a whole number from 0");
-    }
-    return Math.clamp(value.longValue(), min, max);
   }
 }

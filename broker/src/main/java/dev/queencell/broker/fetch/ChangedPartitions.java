@@ -1,5 +1,7 @@
 package dev.queencell.broker.fetch;
 
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Writer;
@@ -31,6 +33,7 @@ final class ChangedPartitions {
   private static final Statements SQL = Statements.beside(ChangedPartitions.class);
   private static final int ENTRIES_MAX = 64;
   private static final int PAGE_MAX = 1_000;
+  private static final int TEXT_BYTES_MAX = 1_024;
 
   /** In place of a time: all partitions, by name. */
   private static final long BY_NAME = -1;
@@ -43,18 +46,18 @@ final class ChangedPartitions {
 
   private record Entry(String queue, long sinceMicros, String after, int limit) {
     static Entry read(Fields entry) {
-      var text = entry.text("since");
-      var since = text == null ? Instant.EPOCH : Times.parse(text);
+      var text = entry.textOr("", "since", TEXT_BYTES_MAX);
+      var since = text.isEmpty() ? Instant.EPOCH : Times.parse(text);
       if (since == null) {
-        throw entry.bad("since", "a time such as 2026-01-31T12:00:00Z");
+        throw entry.wrong("since", "must be a time such as 2026-01-31T12:00:00Z");
       }
       long micros =
           Math.max(0, TimeUnit.MICROSECONDS.convert(Duration.between(Instant.EPOCH, since)));
       return new Entry(
-          entry.queue(),
-          text == null ? BY_NAME : micros,
-          entry.text("after"),
-          entry.clamped("limit", PAGE_MAX, 1, PAGE_MAX));
+          entry.text("queue", Limits.NAME_BYTES_MAX),
+          text.isEmpty() ? BY_NAME : micros,
+          entry.textOr("", "after", TEXT_BYTES_MAX),
+          (int) entry.countOr(PAGE_MAX, "limit", 1, PAGE_MAX));
     }
   }
 
@@ -74,7 +77,7 @@ final class ChangedPartitions {
 
     /** The place that an entry starts behind; null for a cursor of no such list. */
     static Place before(Entry entry) {
-      if (entry.after() == null) {
+      if (entry.after().isEmpty()) {
         return new Place(Long.MIN_VALUE, "");
       }
       try {
@@ -98,7 +101,8 @@ final class ChangedPartitions {
    * @param rowsMax of all entries together; beyond it, a page has one row
    */
   ObjectNode answer(UUID tenant, Fields body, int rowsMax) {
-    var entries = body.entries(ENTRIES_MAX).stream().map(Entry::read).toList();
+    var entries =
+        body.require("entries").objects("entries", ENTRIES_MAX).stream().map(Entry::read).toList();
     long safeMicros = calls.onWriter(tenant, ChangedPartitions::tellSafeTime);
     var answer = Json.object().put("safeTime", time(safeMicros)).put("safeTimeDegraded", false);
     var pages = answer.putArray("entries");

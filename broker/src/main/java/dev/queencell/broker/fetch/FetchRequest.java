@@ -1,5 +1,8 @@
 package dev.queencell.broker.fetch;
 
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.Names;
 import java.util.List;
 
 /**
@@ -17,18 +20,28 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax) {
   record Entry(String queue, String partition, long offset, int bytesMax) {
     static Entry read(Fields entry) {
       return new Entry(
-          entry.queue(),
-          entry.partition(),
-          entry.number("offset"),
-          entry.clamped("maxBytes", ENTRY_BYTES_DEFAULT, 1, BYTES_MAX));
+          entry.text("queue", Limits.NAME_BYTES_MAX),
+          partitionOf(entry),
+          entry.require("offset").countOr(0, "offset", 0, Long.MAX_VALUE),
+          (int) entry.countOr(ENTRY_BYTES_DEFAULT, "maxBytes", 1, BYTES_MAX));
     }
   }
 
+  /** The number 3 names the partition "3". */
+  private static String partitionOf(Fields entry) {
+    if (entry.has("partition") && Fields.numberOf(entry.raw("partition")) != null) {
+      return entry.raw("partition").text();
+    }
+    var name = entry.textOr("", "partition", Limits.NAME_BYTES_MAX);
+    return name.isEmpty() ? Names.DEFAULT_PARTITION : name;
+  }
+
   static FetchRequest read(Fields body) {
-    var entries = body.entries(ENTRIES_MAX).stream().map(Entry::read).toList();
-    int waitMs = body.clamped("maxWaitMs", 0, 0, WAIT_MS_MAX);
-    boolean waits = body.clamped("minBytes", 1, 0, 1) > 0 && !entries.isEmpty();
+    var entries =
+        body.require("entries").objects("entries", ENTRIES_MAX).stream().map(Entry::read).toList();
+    int waitMs = (int) body.countOr(0, "maxWaitMs", 0, WAIT_MS_MAX);
+    boolean waits = body.countOr(1, "minBytes", 0, 1) > 0 && !entries.isEmpty();
     return new FetchRequest(
-        entries, waits ? waitMs : 0, body.clamped("maxBytes", BYTES_MAX, 1, BYTES_MAX));
+        entries, waits ? waitMs : 0, (int) body.countOr(BYTES_MAX, "maxBytes", 1, BYTES_MAX));
   }
 }

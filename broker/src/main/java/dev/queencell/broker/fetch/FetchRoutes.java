@@ -3,13 +3,13 @@ package dev.queencell.broker.fetch;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.TenantShares;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.selector.ClientWatch;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -93,7 +93,7 @@ public final class FetchRoutes implements MeterBinder {
     FetchRequest request;
     long waitBytes;
     try (var body = bodies.read(ctx, BODY_BYTES_MAX)) {
-      request = FetchRequest.read(new Fields(Json.readObject(body.bytes()), ""));
+      request = FetchRequest.read(Fields.of(body.bytes()));
       waitBytes =
           WAIT_BYTES
               + 2L * body.bytes().length
@@ -159,7 +159,7 @@ public final class FetchRoutes implements MeterBinder {
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx, BODY_BYTES_MAX);
         var share = answers.take(tenant, ANSWER_BYTES_MIN, LIST_BYTES_MAX)) {
-      var fields = new Fields(Json.readObject(body.bytes()), "");
+      var fields = Fields.of(body.bytes());
       Answer.send(ctx, 200, changed.answer(tenant, fields, (int) (share.bytes() / LIST_ROW_BYTES)));
     }
   }

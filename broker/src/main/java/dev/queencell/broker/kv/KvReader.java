@@ -2,9 +2,9 @@ package dev.queencell.broker.kv;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryPage;
-import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Range;
 import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.kv.KvOperation.Check;
 import dev.queencell.broker.kv.KvOperation.Delete;
@@ -53,7 +53,8 @@ final class KvReader {
           new Put(key(fields), value(fields), ttlMicros(fields), expect(fields), required);
       case "putIfAbsent" -> {
         if (Objects.requireNonNullElse(expect(fields), 0L) != 0) {
-          throw fields.wrong("kv_bad_expect", "expect", "must be 0 or absent in putIfAbsent");
+          throw Refusal.wrong(
+              fields, "kv_bad_expect", "expect", "must be 0 or absent in putIfAbsent");
         }
         yield new Put(key(fields), value(fields), ttlMicros(fields), 0L, required);
       }
@@ -61,7 +62,8 @@ final class KvReader {
       case "check" -> new Check(key(fields), expect(fields.require("expect")), required);
       case "incr" -> {
         if (fields.raw("expect") != null) {
-          throw fields.wrong("kv_bad_expect", "expect", "has no place in incr; use min and max");
+          throw Refusal.wrong(
+              fields, "kv_bad_expect", "expect", "has no place in incr; use min and max");
         }
         yield new Incr(
             key(fields),
@@ -72,7 +74,8 @@ final class KvReader {
             required);
       }
       default ->
-          throw fields.wrong(
+          throw Refusal.wrong(
+              fields,
               "kv_unknown_op",
               "op",
               "is '%s'; it is get, getMany, getPrefix, put, putIfAbsent, delete, incr or check"
@@ -82,7 +85,8 @@ final class KvReader {
 
   static void refuseTenant(Fields fields) {
     if (fields.namesTenant()) {
-      throw fields.wrong("kv_tenant_not_an_input", "tenant", "comes from the request's identity");
+      throw Refusal.wrong(
+          fields, "kv_tenant_not_an_input", "tenant", "comes from the request's identity");
     }
   }
 
@@ -100,12 +104,15 @@ final class KvReader {
 
   private Scan getPrefix(Fields fields) {
     if (inTransaction) {
-      throw fields.wrong(
-          "kv_get_prefix_not_allowed_in_transaction", "op", "can't be getPrefix in a transaction");
+      throw Refusal.wrong(
+          fields,
+          "kv_get_prefix_not_allowed_in_transaction",
+          "op",
+          "can't be getPrefix in a transaction");
     }
     var scan = page(fields, "ns");
     if (scan.range().prefix().key().isEmpty()) {
-      throw fields.wrong("kv_prefix_required", "prefix", "is missing or empty");
+      throw Refusal.wrong(fields, "kv_prefix_required", "prefix", "is missing or empty");
     }
     return scan;
   }
@@ -162,7 +169,8 @@ final class KvReader {
   private static Long ttlMicros(Fields fields) {
     boolean forever = fields.flagOr(false, "forever");
     if (forever == fields.has("ttlSeconds")) {
-      throw fields.wrong(
+      throw Refusal.wrong(
+          fields,
           "kv_expiry_not_specified",
           "ttlSeconds",
           "or forever:true must be given, and only one of them");
@@ -185,7 +193,8 @@ final class KvReader {
         || BigDecimal.valueOf(whole).compareTo(number) != 0
         || whole < min
         || whole > max) {
-      throw fields.wrong(code, name, "must be a whole number from %d to %d".formatted(min, max));
+      throw Refusal.wrong(
+          fields, code, name, "must be a whole number from %d to %d".formatted(min, max));
     }
     return whole;
   }

@@ -2,10 +2,10 @@ package dev.queencell.broker.kv;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.entries.EntryStore;
-import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;

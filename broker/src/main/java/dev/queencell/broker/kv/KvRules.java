@@ -1,6 +1,6 @@
 package dev.queencell.broker.kv;
 
-import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.kv.KvOperation.Check;
 import dev.queencell.broker.kv.KvOperation.Delete;
 import dev.queencell.broker.kv.KvOperation.Get;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.kv;
 
 import dev.queencell.broker.entries.EntryStore;
-import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Range;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;

@@ -1,6 +1,7 @@
 package dev.queencell.broker.kv;
 
-import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Fields;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -36,7 +37,8 @@ record LockOperation(
       case "release" -> new LockOperation(op, name, null, 0, readToken(fields), slot);
       case "get" -> new LockOperation(op, name, null, 0, 0, List.of());
       default ->
-          throw fields.wrong("kv_unknown_op", "op", "must be acquire, renew, release or get");
+          throw Refusal.wrong(
+              fields, "kv_unknown_op", "op", "must be acquire, renew, release or get");
     };
   }
 

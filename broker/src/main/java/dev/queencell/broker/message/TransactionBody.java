@@ -2,7 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Transactions.Operation;
-import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
 import dev.queencell.broker.kv.KvBatch;

@@ -2,7 +2,7 @@ package dev.queencell.broker.streams;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;

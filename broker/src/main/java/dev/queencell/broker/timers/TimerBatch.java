@@ -1,7 +1,7 @@
 package dev.queencell.broker.timers;
 
-import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;

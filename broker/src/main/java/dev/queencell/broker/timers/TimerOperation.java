@@ -1,8 +1,8 @@
 package dev.queencell.broker.timers;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.entries.Fields;
 import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.EntryKey;

@@ -4,9 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -87,7 +88,7 @@ class EphemeralQueuesTest {
 
   @Test
   void unreadMessagesExpireAndTheirDeclaredQueueStays() {
-    queues.declare(tenant, "q", Options.read(Json.object().put("ttlSeconds", 2)));
+    queues.declare(tenant, "q", Options.read(Fields.of("ttlSeconds", Slice.utf8("2"))));
     long empty = queues.cellBytes();
     push(tenant, 1);
     clock.addAndGet(1_999_999_999);

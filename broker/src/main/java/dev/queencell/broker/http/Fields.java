@@ -1,7 +1,6 @@
-package dev.queencell.broker.entries;
+package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
 import dev.queencell.broker.json.Utf8;
@@ -161,6 +160,18 @@ public final class Fields {
     return has(name) ? Math.clamp((long) number(name).doubleValue(), min, max) : absent;
   }
 
+  /** A number that must be whole and not negative, clamped. */
+  public long countOr(long absent, String name, long min, long max) {
+    var number = number(name);
+    if (number == null) {
+      return absent;
+    }
+    if (number.signum() < 0 || number.stripTrailingZeros().scale() > 0) {
+      throw wrong(name, "must be a whole number from 0");
+    }
+    return Math.max(min, number.min(BigDecimal.valueOf(max)).longValue());
+  }
+
   /** The number that a JSON text is; null for another value, or a number too long to count with. */
   public static BigDecimal numberOf(Slice json) {
     try {
@@ -219,10 +230,5 @@ public final class Fields {
 
   public HttpProblem wrong(String name, String problem) {
     return HttpProblem.badRequest(place(name) + " " + problem);
-  }
-
-  /** The same with a code of its own. */
-  public Refusal wrong(String code, String name, String problem) {
-    return new Refusal(400, code, place(name) + " " + problem);
   }
 }
