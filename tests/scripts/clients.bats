@@ -21,6 +21,9 @@ setup_file() {
     "${QUEENCELL_PYTHON:-python3}" -m venv "$BATS_FILE_TMPDIR/queen-$version"
     "$BATS_FILE_TMPDIR/queen-$version/bin/pip" --disable-pip-version-check -q install "queen-mq==$version"
   done
+  # The library's streams send no Host header of their own: at this address the key selects the cluster.
+  mkdir -p -- "$CELL_HOME/conf"
+  echo 'QUEEN_PROXY_SHARED_HOSTS=127.0.0.1' >"$CELL_HOME/conf/proxy.local.env"
   kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 1
 }
@@ -80,6 +83,27 @@ comes_through() {
     "$(python "$version")" "$ROOT/tools/clients/python_roundtrip.py" "$(setting QUEENCELL_PROXY_URL)" "$(api_key)" t0.localhost
     "$(python "$version")" "$ROOT/tools/clients/python_roundtrip.py" "$(setting QUEENCELL_BROKER_URL)"
   done
+}
+
+# families KEY URL [--gated]: with every version of the library.
+families() {
+  local version
+  for version in "${CLIENT_VERSIONS[@]}"; do
+    QUEEN_KEY=$1 "$(python "$version")" "$ROOT/tools/clients/python_families.py" "${@:2}"
+  done
+}
+
+# tenant_key SLUG PLAN: makes a tenant, and prints its key.
+tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$2" | sed -n 's/^key  *\(qk_.*\)/\1/p'; }
+
+@test "state, locks, timers, ephemeral queues and streams of the published library work where they are granted" {
+  local key proxy
+  proxy=$(setting QUEENCELL_PROXY_URL)
+  families '' "$(setting QUEENCELL_BROKER_URL)"
+  families "$(tenant_key gated dev)" "$proxy" --gated
+  key=$(tenant_key granted pro)
+  "$ROOT/tools/tenant.sh" --home "$CELL_HOME" override granted kv=on timers=on ephemeral=on
+  families "$key" "$proxy"
 }
 
 @test "consumers of the published library go on by themselves through every restart, and nothing is lost" {
