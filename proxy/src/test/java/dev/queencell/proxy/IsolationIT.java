@@ -339,7 +339,8 @@ class IsolationIT {
             line.body(things),
             pretence.headers());
     assertTrue(
-        answer.status() >= 400,
+        // The proxy answers its own probes to anybody.
+        answer.status() >= 400 || List.of("/live", "/ready").contains(line.template()),
         () -> "%s as %s answered %s".formatted(line, pretence, answer.text()));
     assertFalse(answer.text().contains(SECRET), line::toString);
   }
