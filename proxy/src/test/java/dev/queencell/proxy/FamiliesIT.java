@@ -122,6 +122,17 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
+  void aBodyThatTheProxyCannotReadCarriesNoRiderPastItsGate() {
+    tenant = state.tenant("dev");
+    var odd = "{'operations':[{'type':'push','queue':'q','payload':{'\\ud800':1}}]";
+    done(post("transaction", odd + "}"));
+    for (var name : List.of("kv", "\\u006bv")) {
+      assertEquals(4, post("transaction", odd + ",'" + name + "':[" + PUT + "]}").status() / 100);
+    }
+    assertTrue(post("transaction", "{'operations':[").text().contains("bad_request"));
+  }
+
+  @Test
   void storedStateFillsTheQuotaWhichBlocksOnlyGrowth() {
     var large = Stream.generate(UUID::randomUUID).limit(200).toList().toString();
     done(riders(PUT.replace("mine", large), SCHEDULE));

@@ -9,7 +9,9 @@ import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.route.Feature;
 import dev.queencell.proxy.route.Route;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Judges one request in the contract's order of evaluation and has it forwarded. Refusals are
@@ -200,6 +202,9 @@ final class Admission {
       throw block;
     }
     if (found == null) {
+      if (shape == PushScan.Shape.TRANSACTION && !mayHaveRiders(body)) {
+        return body;
+      }
       // The broker might find riders or schedules where this parser found no JSON.
       throw Refusals.invalidRequest("bad body: not valid JSON");
     }
@@ -211,6 +216,12 @@ final class Admission {
     }
     addState(state.bytes());
     return body;
+  }
+
+  /** Whether the name of a rider, or an escape that could spell one, stands anywhere in a body. */
+  private static boolean mayHaveRiders(byte[] body) {
+    var text = new String(body, StandardCharsets.ISO_8859_1);
+    return Stream.of("\"kv\"", "\"timers\"", "\\u006", "\\u007").anyMatch(text::contains);
   }
 
   private static boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
