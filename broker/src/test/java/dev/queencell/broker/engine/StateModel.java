@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.entries.EntryStore;
-import dev.queencell.broker.entries.Fields;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.kv.KvBatch;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.OwnerEngine;
