@@ -122,7 +122,7 @@ final class EphemeralQueue {
     long owed = Math.min(deliveries + sizes.getCount() * groups.size(), kept * groups.size());
     room.accept(heapBytes(groups.size(), kept, keptBytes, owed) - heapBytes());
     usedNanos = now;
-    for (var payload : payloads) {
+    for (var payload : survivors(payloads, sizes.getSum())) {
       var message = new Message(nextNumber++, partition, payload, now);
       messages.put(message.number, message);
       payloadBytes += payload.length;
@@ -133,6 +133,25 @@ final class EphemeralQueue {
         count(Drop.BOUNDS);
       }
     }
+  }
+
+  /**
+   * The end of a push that fits the bounds. All before it is dropped, and never offered to a group.
+   */
+  private List<byte[]> survivors(List<byte[]> payloads, long totalBytes) {
+    int first = 0;
+    for (long bytes = totalBytes; isOver(payloads.size() - first, bytes); first++) {
+      bytes -= payloads.get(first).length;
+      count(Drop.BOUNDS);
+    }
+    while (first > 0 && !messages.isEmpty()) {
+      dropOldest();
+      count(Drop.BOUNDS);
+    }
+    for (var group : groups.values()) {
+      group.skipped += first;
+    }
+    return payloads.subList(first, payloads.size());
   }
 
   private static long nameBytes(String partition) {

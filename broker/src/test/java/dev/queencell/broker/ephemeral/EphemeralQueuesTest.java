@@ -8,6 +8,7 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -64,6 +65,27 @@ class EphemeralQueuesTest {
     idle();
     assertEquals(0, queues.count());
     assertEquals(0, queues.cellBytes());
+  }
+
+  @Test
+  void aPushLargerThanItsQueueLeavesOnlyItsOwnEnd() {
+    queues.declare(
+        tenant,
+        "q",
+        Options.read(Fields.of("maxBytes", Slice.utf8("5")).with("policy", "dropOldest")));
+    drain("g");
+    push(tenant, 1);
+    long skipped =
+        queues.use(
+            tenant,
+            "q",
+            (queue, now, room) -> {
+              queue.push("p", Collections.nCopies(100, new byte[2]), now, room);
+              return queue.groups.get("g").skipped;
+            });
+    assertEquals(99, skipped);
+    assertEquals(99, queues.dropped(EphemeralQueue.Drop.BOUNDS));
+    assertEquals(2, drain("g"));
   }
 
   @Test
