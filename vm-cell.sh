@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Brings a cell up, changes it, shows it and takes it down. See -h; the parts are in tools/lib/.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd aot up change down try upgrade
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd aot network restore up change down try upgrade
 
 usage() {
   cat <<'END'
@@ -30,6 +30,14 @@ Options
                      a URL takes several hosts by commas, and ?sslmode=MODE&sslrootcert=FILE
   --state-pg WHERE   the tenant state: embedded or such a URL                    (up; default embedded)
                      or in QUEENCELL_STATE_PG
+  --listen ADDRESS   where the proxy listens; 0.0.0.0 is everywhere              (up; default 127.0.0.1)
+  --tls-cert FILE, --tls-key FILE, --no-tls
+                     TLS at the proxy, in PEM; renewed files are picked up       (up; default none)
+  --listen-broker ADDRESS
+                     where the broker listens; only on a closed network          (up; default 127.0.0.1)
+  --cell NAME        a new cell's name in the tenant state                       (up; default bench)
+  --replace-brokers  the tenant state forgets the cell's other brokers           (up)
+  --restore DIR      make a new cell from a backup, see docs/backup.md           (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)
@@ -55,7 +63,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= port-base= build no-build no-way-back force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= port-base= build no-build no-way-back force' ;;
     down) names='purge force' ;;
     rollback) ;;
     status) names=json ;;

@@ -16,7 +16,8 @@ change_running_cell() {
 }
 
 refuse_what_needs_a_restart() {
-  local differs=''
+  local differs
+  differs=$(changed_network_option)
   if [[ -n $OPT_PORT_BASE && $OPT_PORT_BASE != "${QUEENCELL_PORT_BASE:-}" ]]; then differs=--port-base; fi
   if [[ -n $OPT_CAP && $OPT_CAP != "$QUEENCELL_CAP_WANTED" && $OPT_CAP != "$QUEENCELL_CAP" ]]; then differs=--cap; fi
   if [[ -n $OPT_PG ]] && ! same_pg PG "$OPT_PG"; then differs=--pg; fi

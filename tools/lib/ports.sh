@@ -19,6 +19,13 @@ set_ports() {
   done
 }
 
+# endpoint URL: prints HOST/PORT, as Bash's sockets take it.
+endpoint() {
+  local place=${1#*://}
+  place=${place//[][]/}
+  printf '%s/%s' "${place%:*}" "${place##*:}"
+}
+
 port_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 # port_owner PORT: who listens there, as far as this user may see; empty when unknown.
@@ -45,18 +52,19 @@ need_free_ports() {
 
 HTTP_TIMEOUT_S=$((10 * PATIENCE))
 
-# http METHOD PORT PATH [HEADER] [BODY]: one call to 127.0.0.1. Sets HTTP_STATUS (0: no answer) and
+# http METHOD [HOST/]PORT PATH [HEADER] [BODY]: one call, by default to 127.0.0.1. Sets HTTP_STATUS (0: no answer) and
 # HTTP_BODY. Only for the cell's own services, which end the connection after their answer.
 # HTTP_HOST names a cluster to the proxy.
 http() {
   # Lengths count bytes.
-  local LC_ALL=C body=${5:-} answer='' connection
+  local LC_ALL=C body=${5:-} answer='' connection place=$2
+  if [[ $place != */* ]]; then place=127.0.0.1/$place; fi
   HTTP_STATUS=0 HTTP_BODY=''
-  if ! { exec {connection}<>"/dev/tcp/127.0.0.1/$2"; } 2>/dev/null; then return 0; fi
+  if ! { exec {connection}<>"/dev/tcp/$place"; } 2>/dev/null; then return 0; fi
   # A service that dies in between is "no answer", not a broken pipe.
   (
     trap '' PIPE
-    printf '%s %s HTTP/1.1\r\nHost: %s:%s\r\nConnection: close\r\n%s' "$1" "$3" "${HTTP_HOST:-127.0.0.1}" "$2" "${4:+$4$'\r\n'}"
+    printf '%s %s HTTP/1.1\r\nHost: %s:%s\r\nConnection: close\r\n%s' "$1" "$3" "${HTTP_HOST:-127.0.0.1}" "${place#*/}" "${4:+$4$'\r\n'}"
     printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body"
   ) 2>/dev/null 1>&"$connection" || true
   IFS= read -r -d '' -t "$HTTP_TIMEOUT_S" answer <&"$connection" || true

@@ -27,7 +27,10 @@ make_secrets() {
   local name file
   for name in "${SECRET_NAMES[@]}"; do
     file=$(secret_file "$name")
-    if [[ -s $file ]]; then continue; fi
+    if [[ -s $file ]]; then
+      own "$file"
+      continue
+    fi
     random_secret | write_secret "$file"
   done
 }

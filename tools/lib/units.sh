@@ -120,13 +120,14 @@ build_java_unit() {
     broker)
       add_database PG PG
       UNIT_ENV+=(
-        "PORT=$QUEENCELL_PORT_BROKER" "QUEEN_BIND_ADDR=127.0.0.1" "QUEENCELL_BROKER_URL=$QUEENCELL_BROKER_URL"
+        "PORT=$QUEENCELL_PORT_BROKER" "QUEEN_BIND_ADDR=${QUEENCELL_LISTEN_BROKER:-127.0.0.1}" "QUEENCELL_BROKER_URL=$QUEENCELL_BROKER_URL"
         "QUEEN_TENANCY_HEADER=true" "QUEEN_KV_TRUSTED_PROXY=true" "FILE_BUFFER_DIR=$QUEENCELL_HOME/run/spool"
       )
       ;;
     proxy)
+      if [[ -n ${QUEENCELL_TLS_CERT:-} ]]; then UNIT_ENV+=("QUEEN_PROXY_TLS_CERT=$QUEENCELL_TLS_CERT" "QUEEN_PROXY_TLS_KEY=$QUEENCELL_TLS_KEY"); fi
       UNIT_ENV+=(
-        "QUEEN_PROXY_PORT=$QUEENCELL_PORT_PROXY" "QUEEN_PROXY_BIND_ADDR=127.0.0.1"
+        "QUEEN_PROXY_PORT=$QUEENCELL_PORT_PROXY" "QUEEN_PROXY_BIND_ADDR=${QUEENCELL_LISTEN:-127.0.0.1}"
         "QUEENCELL_PROXY_ADMIN_PORT=$QUEENCELL_PORT_PROXY_ADMIN"
         "QUEENCELL_STATE_URL=$QUEENCELL_STATE_URL" "QUEENCELL_EDGE_TOKEN_FILE=$(secret_file edge-token)"
         "QUEEN_PROXY_SPOOL_DIR=$QUEENCELL_HOME/spool/proxy" "QUEEN_PROXY_OPERATOR_ENABLED=true"
@@ -148,8 +149,9 @@ unit_healthy() {
   case $1 in
     pg | statepg) postmaster_ready "$1" ;;
     state) http_ok "$QUEENCELL_PORT_STATE" /healthz ;;
-    broker) http_ok "$QUEENCELL_PORT_BROKER" /health ;;
-    proxy) http_ok "$QUEENCELL_PORT_PROXY" /healthz ;;
+    broker) http_ok "$(endpoint "$QUEENCELL_BROKER_URL")" /health ;;
+    # Bash speaks no TLS. The admin port opens after the tenants'.
+    proxy) if [[ -n ${QUEENCELL_TLS_CERT:-} ]]; then http_ok "$QUEENCELL_PORT_PROXY_ADMIN" /healthz; else http_ok "$(endpoint "$QUEENCELL_PROXY_URL")" /healthz; fi ;;
   esac
 }
 

@@ -2,7 +2,6 @@
 # `vm-cell.sh up`: from nothing to a running cell, or from a running cell to one with other caps.
 # Sourced by vm-cell.sh after everything else; reads its OPT_… variables (empty: not given).
 
-CELL_SLUG=bench
 OPERATOR_EMAIL=operator@localhost
 DISK_FREE_MIN_MB=512
 
@@ -10,7 +9,7 @@ DISK_FREE_MIN_MB=512
 CELL_ENV_KEYS=(
   HOME CELL_SLUG CELL_CPUS CELL_MEM CAP CAPPED CAP_WANTED CAP_WHY ENFORCE PGSS
   PORT_BASE PORT_PG PORT_STATEPG PORT_STATE PORT_BROKER PORT_PROXY PORT_PROXY_ADMIN
-  BROKER_URL PROXY_URL STATE_URL ADMIN_TOKEN_FILE
+  BROKER_URL PROXY_URL STATE_URL ADMIN_TOKEN_FILE LISTEN LISTEN_BROKER TLS_CERT TLS_KEY
   PG_MODE PG_BIN PG_HOST PG_DB PG_JDBC_URL PG_USER PG_PASSWORD_FILE
   STATEPG_MODE STATEPG_HOST STATEPG_DB STATEPG_JDBC_URL STATEPG_USER STATEPG_PASSWORD_FILE
   "${PG_PARAMETERS[@]/#/PG_}" "${PG_PARAMETERS[@]/#/STATEPG_}"
@@ -48,6 +47,7 @@ ensure_up() {
   own_home
   check_account_access
   check_settings
+  if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
   if [[ -e $QUEENCELL_HOME/up ]] && set_backend && some_unit_running; then
     change_running_cell
   else
@@ -60,6 +60,7 @@ ensure_up() {
 check_up_options() {
   OPT_PG=${OPT_PG:-${QUEENCELL_PG:-}} OPT_STATE_PG=${OPT_STATE_PG:-${QUEENCELL_STATE_PG:-}}
   unset QUEENCELL_PG QUEENCELL_STATE_PG
+  check_network_options
   if [[ -n $OPT_CELL_CPUS ]]; then check_cell_cpus "$OPT_CELL_CPUS"; fi
   take_whole_machine
   if [[ -n $OPT_CELL_MEM ]]; then check_cell_mem "$OPT_CELL_MEM"; fi
@@ -80,6 +81,8 @@ refuse_foreign_home() {
   if [[ -e $QUEENCELL_HOME/cell.env || -e $QUEENCELL_HOME/.lock ]]; then return 0; fi
   for one in "${PURGED[@]}"; do
     if is_unused "$QUEENCELL_HOME/$one"; then continue; fi
+    # A machine that joins a cell brings these two along.
+    if [[ $one == secrets && $(ls -A -- "$QUEENCELL_HOME/secrets") == operator-password$'\n'session-secret ]]; then continue; fi
     # Settings may be there before the first `up`.
     if [[ $one == conf && -z $(find "$QUEENCELL_HOME/conf" -type f ! -name '*.local.env*' 2>/dev/null) ]]; then continue; fi
     die "$QUEENCELL_HOME is no cell's home and has a '$one' already, which a cell would take for its own; choose another --home"
@@ -117,14 +120,13 @@ take_settings() {
   describe_pg PG
   describe_pg STATEPG
   QUEENCELL_SLICE=queencell$QUEENCELL_PORT_BASE
-  QUEENCELL_CELL_SLUG=$CELL_SLUG
-  QUEENCELL_BROKER_URL=http://127.0.0.1:$QUEENCELL_PORT_BROKER
-  QUEENCELL_PROXY_URL=http://127.0.0.1:$QUEENCELL_PORT_PROXY
+  take_network
   QUEENCELL_STATE_URL=http://127.0.0.1:$QUEENCELL_PORT_STATE
   QUEENCELL_ADMIN_TOKEN_FILE=$(secret_file admin-token)
 }
 
 bring_up() {
+  check_network
   begin_upgrade
   note_settings_before
   FRESH=1
@@ -134,6 +136,7 @@ bring_up() {
   rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity
   step 'check ports and disk' check_room
   step 'copy the jars' install_jars
+  if [[ -n ${OPT_RESTORE:-} ]]; then step 'copy the backup' restore_files; fi
   make_secrets
   keep_external_password
   : >"$QUEENCELL_HOME/up"
@@ -156,6 +159,7 @@ bring_up() {
     */external) step 'start queencell-pg' start_all pg ;;
     *) step 'start queencell-pg and queencell-statepg' start_all pg statepg ;;
   esac
+  if [[ -n ${OPT_RESTORE:-} ]]; then step 'restore the dumps' restore_dumps; fi
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
   if aot_wanted; then step 'train the JVMs for fast starts, once per build' train_aot; fi
   step 'start queencell-state and queencell-broker' start_all state broker
@@ -247,17 +251,6 @@ write_cell_env() {
   done | write_file "$QUEENCELL_HOME/cell.env" 0644
 }
 
-register_cell() {
-  local token
-  token=$(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")
-  http POST "$QUEENCELL_PORT_STATE" /api/cp/cells "x-queen-cp-token: $token" \
-    "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"}"
-  if [[ $HTTP_STATUS != 20[01] ]]; then
-    die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(logs_command state)"
-  fi
-  STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL"
-}
-
 # make_operator: the account gets the password that its file holds now. Queues work without the account, so
 # a refusal does not end `up`.
 make_operator() {
@@ -302,6 +295,7 @@ undo_failed_up() {
     rm -f -- "$QUEENCELL_HOME/up"
   fi
   if [[ -n $FRESH ]]; then (restore_settings); fi
+  if [[ -n $FRESH && -n ${OPT_RESTORE:-} ]]; then undo_restore; fi
   if ((${#STARTED_UNITS[@]} > 0)); then note "stopped what this call had started: ${STARTED_UNITS[*]}"; fi
   rm -rf -- "$(way_back).draft"
   if [[ -n $FRESH ]]; then note_failed_upgrade; fi

@@ -16,11 +16,23 @@ declare -A WITNESS_CONSUMERS=()
 # witness_call broker|proxy METHOD PATH [BODY]
 witness_call() {
   local HTTP_TIMEOUT_S=$WITNESS_TIMEOUT_S
-  if [[ $1 == proxy ]]; then
-    HTTP_HOST=$WITNESS_HOST http "$2" "$QUEENCELL_PORT_PROXY" "/api/v1/$3" "Authorization: Bearer $WITNESS_KEY" "${4:-}"
+  if [[ $1 == proxy && -n ${QUEENCELL_TLS_CERT:-} ]]; then
+    witness_call_tls "${@:2}"
+  elif [[ $1 == proxy ]]; then
+    HTTP_HOST=$WITNESS_HOST http "$2" "$(endpoint "$QUEENCELL_PROXY_URL")" "/api/v1/$3" "Authorization: Bearer $WITNESS_KEY" "${4:-}"
   else
-    http "$2" "$QUEENCELL_PORT_BROKER" "/api/v1/$3" '' "${4:-}"
+    http "$2" "$(endpoint "$QUEENCELL_BROKER_URL")" "/api/v1/$3" '' "${4:-}"
   fi
+}
+
+# witness_call_tls METHOD PATH [BODY]: Bash speaks no TLS, so this takes curl and openssl. The certificate need
+# not name this machine; its pinned key identifies the proxy.
+witness_call_tls() {
+  local answer pin
+  pin=$(openssl x509 -in "$QUEENCELL_TLS_CERT" -pubkey -noout | openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | base64)
+  answer=$(curl -s --noproxy '*' --insecure --pinnedpubkey "sha256//$pin" -m "$WITNESS_TIMEOUT_S" -w '%{http_code}' -X "$1" ${3:+-d "$3"} \
+    -H "Host: $WITNESS_HOST" -H @- "$QUEENCELL_PROXY_URL/api/v1/$2" <<<"Authorization: Bearer $WITNESS_KEY") || answer=000
+  HTTP_STATUS=$((10#${answer: -3})) HTTP_BODY=${answer%???}
 }
 
 # witness_push WAY QUEUE ID: whether the push was answered as kept.

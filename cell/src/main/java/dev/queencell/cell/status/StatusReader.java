@@ -44,7 +44,7 @@ record StatusReader(
       health.put("statepg", questions.submit(health(statePg)));
       health.put("state", questions.submit(() -> http.ask(home.get("STATE_URL") + "/healthz")));
       health.put("broker", questions.submit(() -> http.ask(home.get("BROKER_URL") + "/health")));
-      health.put("proxy", questions.submit(() -> http.ask(home.get("PROXY_URL") + "/healthz")));
+      health.put("proxy", questions.submit(() -> http.ask(proxyUrl() + "/healthz")));
       var disk = questions.submit(this::disk);
 
       var unitRuns = new LinkedHashMap<String, UnitRun>();
@@ -81,6 +81,13 @@ record StatusReader(
               home.get("OPERATOR"),
               home.get("OPERATOR_PASSWORD_FILE")));
     }
+  }
+
+  /** With TLS the admin port answers: the certificate need not name this machine. */
+  private String proxyUrl() {
+    return home.get("TLS_CERT").isEmpty()
+        ? home.get("PROXY_URL")
+        : "http://127.0.0.1:" + home.port("proxy_admin");
   }
 
   private Caps caps() {

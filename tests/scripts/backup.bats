@@ -1,0 +1,110 @@
+#!/usr/bin/env bats
+# The commands of docs/backup.md, read from that page, on a cell that listens with TLS on addresses of its
+# own. Needs the jars, and for the backups PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
+
+load kit
+load cells
+
+setup_file() {
+  load kit
+  load cells
+  need_jars_built
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  export FOLDER CELL_HOME="$FOLDER/a cell" QUEENCELL_AOT=0 KEY PATH=${QUEENCELL_PG_PROGRAMS:+$QUEENCELL_PG_PROGRAMS:}$PATH
+  openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cell -addext subjectAltName=IP:127.0.0.2 -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
+  chmod a+r "$FOLDER/key.pem"
+  kit up --port-base "$(free_port_base)" --cap none --cell first --listen 127.0.0.2 --listen-broker 127.0.0.3 \
+    --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
+  KEY=$("$ROOT/tools/tenant.sh" --home "$CELL_HOME" create acme --plan bench | grep -o 'qk_.*')
+}
+
+teardown_file() {
+  load kit
+  load cells
+  kit down --purge >/dev/null 2>&1 || true
+}
+
+setup() { OWN_HOME=$FOLDER/new-$BATS_TEST_NUMBER BACKUP=$FOLDER/backup-$BATS_TEST_NUMBER; }
+teardown() { own down --purge >/dev/null 2>&1 || true; }
+
+at_proxy() { curl -sS --noproxy '*' --cacert "$FOLDER/cert.pem" "$(setting QUEENCELL_PROXY_URL)$1" "${@:2}"; }
+acme() { at_proxy "/api/v1/$1" -H 'Host: acme.localhost' -H "Authorization: Bearer $KEY" "${@:2}"; }
+push() { acme push -d "{\"items\":[{\"queue\":\"q$BATS_TEST_NUMBER\",\"transactionId\":\"$1\",\"payload\":\"$1\"}]}"; }
+take() { acme "pop/queue/q$BATS_TEST_NUMBER?autoAck=true&batch=$1" | grep -o '"data":"[a-z]*' | cut -d '"' -f 4 | paste -sd ' '; }
+
+# page HEADING…: runs the commands below these headings.
+page() {
+  local heading commands=''
+  for heading in "$@"; do
+    commands+=$(awk -v h="## $heading" '/^## / {on = $0 == h} /^```/ {code = !code; next} on && code' "$ROOT/docs/backup.md")$'\n'
+  done
+  (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP NEW_HOME=$OWN_HOME PORT_BASE=$(free_port_base) \
+    bash -euc "${commands/vm-cell.sh up/vm-cell.sh up --no-build --cap none}" 3>&-)
+}
+
+# restores HEADING FILE: the backup under that heading is refused while FILE is cut short, and restored when whole.
+restores() {
+  if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
+  acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"dedupWindowSeconds\":3600}}"
+  push read && push unread
+  [[ $(take 1) == read ]]
+  page 'Begin a backup' "$1"
+  push later
+
+  cp "$BACKUP/$2" "$FOLDER/whole" && truncate -s 4000 "$BACKUP/$2"
+  run page Restore
+  exits 1
+  has "can't be restored"
+  cp "$FOLDER/whole" "$BACKUP/$2"
+  page Restore
+
+  CELL_HOME=$OWN_HOME run push read
+  has '"duplicate"'
+  CELL_HOME=$OWN_HOME push new
+  [[ $(CELL_HOME=$OWN_HOME take 10) == 'unread new' ]]
+  [[ $(take 10) == 'unread later' ]]
+}
+
+@test "a dump is restored into a new cell" {
+  restores Dump statepg.dump
+}
+
+@test "a base backup is restored into a new cell" {
+  restores 'Base backup' pg/global/pg_control
+}
+
+@test "a restore never replaces a cell, and a running cell keeps its addresses" {
+  run kit up --restore "$FOLDER"
+  exits 1
+  has 'choose another --home'
+  run kit up --listen 127.0.0.1
+  exits 1
+  has "can't change its --listen"
+  all_well
+}
+
+@test "addresses and certificates that can't work are refused" {
+  run own up --listen 127.0.0.1:80
+  exits 2
+  run own up --listen-broker 0.0.0.0
+  exits 2
+  run own up --tls-cert "$FOLDER/cert.pem"
+  exits 2
+  run own up --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/none"
+  exits 1
+  has "can't read $FOLDER/none"
+}
+
+@test "the session's cookie is Secure under TLS, whatever the client says" {
+  run at_proxy /auth/login -i -H 'X-Forwarded-Proto: http' --data-urlencode "email=$(setting QUEENCELL_OPERATOR)" \
+    --data-urlencode "password@$CELL_HOME/secrets/operator-password"
+  has '; Secure'
+}
+
+@test "the loader trusts the home's certificate, and records its machine" {
+  "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 1
+  run "$ROOT/loader.sh" --home "$CELL_HOME" -mode cloud -rate 50 -duration 3 -out "$FOLDER" -run-id tls
+  exits 0
+  has url=https://127.0.0.2
+  grep -q cpuBusyShare "$FOLDER/tls.json"
+}

@@ -1,0 +1,110 @@
+# shellcheck shell=bash
+# A cell among other machines: where it listens, its TLS, and its entry in the tenant state. Sourced by
+# vm-cell.sh beside up.sh.
+
+LOOPBACK=127.0.0.1
+CELL_SLUG_DEFAULT=bench
+
+check_network_options() {
+  local option
+  : "${OPT_LISTEN:=}" "${OPT_LISTEN_BROKER:=}" "${OPT_TLS_CERT:=}" "${OPT_TLS_KEY:=}" "${OPT_NO_TLS:=}" "${OPT_CELL:=}"
+  check_address --listen "$OPT_LISTEN"
+  check_address --listen-broker "$OPT_LISTEN_BROKER"
+  if is_wildcard "$OPT_LISTEN_BROKER"; then wrong_use "--listen-broker is '$OPT_LISTEN_BROKER'; it takes the one address at which other machines reach this broker"; fi
+  if [[ ${OPT_TLS_CERT:+1} != "${OPT_TLS_KEY:+1}" ]]; then wrong_use "TLS takes both --tls-cert and --tls-key"; fi
+  if [[ -n $OPT_NO_TLS && -n $OPT_TLS_CERT ]]; then wrong_use "--no-tls and --tls-cert exclude each other"; fi
+  if [[ -n $OPT_CELL && ! $OPT_CELL =~ ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$ ]]; then wrong_use "--cell is '$OPT_CELL'; it takes 1 to 63 of a-z, 0-9 and '-', no '-' at either end"; fi
+  # Links stay links: a renewal points them to new files.
+  for option in OPT_TLS_CERT OPT_TLS_KEY; do
+    if [[ ${!option} == [!/]* ]]; then printf -v "$option" '%s/%s' "$PWD" "${!option}"; fi
+  done
+}
+
+# check_address OPTION VALUE
+check_address() {
+  if [[ -z $2 || $2 =~ ^[A-Za-z0-9][A-Za-z0-9.-]{0,252}$ ]] || [[ $2 == *:*:* && $2 =~ ^[0-9A-Fa-f:.]{2,45}$ ]]; then return 0; fi
+  wrong_use "$1 is '$2'; it takes an IP address or a name of this machine, without brackets or port (see --port-base)"
+}
+
+is_wildcard() { [[ $1 =~ ^[0.:]+$ ]]; }
+is_loopback() { [[ $1 == @(127.*|::1|localhost) ]]; }
+
+# url_host ADDRESS: how a URL names what listens there.
+url_host() {
+  if is_wildcard "$1"; then
+    printf '%s' "$LOOPBACK"
+  elif [[ $1 == *:* ]]; then
+    printf '[%s]' "$1"
+  else
+    printf '%s' "$1"
+  fi
+}
+
+# take_network: options win over what the home remembers, that over the defaults.
+take_network() {
+  FORMER_BROKER_URL=${QUEENCELL_BROKER_URL:-}
+  QUEENCELL_CELL_SLUG=${QUEENCELL_CELL_SLUG:-${OPT_CELL:-$CELL_SLUG_DEFAULT}}
+  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then die "this cell is called $QUEENCELL_CELL_SLUG, and its clusters know it so; --cell names a new cell"; fi
+  QUEENCELL_LISTEN=${OPT_LISTEN:-${QUEENCELL_LISTEN:-$LOOPBACK}}
+  QUEENCELL_LISTEN_BROKER=${OPT_LISTEN_BROKER:-${QUEENCELL_LISTEN_BROKER:-$LOOPBACK}}
+  QUEENCELL_TLS_CERT=${OPT_TLS_CERT:-${QUEENCELL_TLS_CERT:-}} QUEENCELL_TLS_KEY=${OPT_TLS_KEY:-${QUEENCELL_TLS_KEY:-}}
+  if [[ -n ${OPT_NO_TLS:-} ]]; then QUEENCELL_TLS_CERT='' QUEENCELL_TLS_KEY=''; fi
+  QUEENCELL_BROKER_URL=http://$(url_host "$QUEENCELL_LISTEN_BROKER"):$QUEENCELL_PORT_BROKER
+  QUEENCELL_PROXY_URL=http${QUEENCELL_TLS_CERT:+s}://$(url_host "$QUEENCELL_LISTEN"):$QUEENCELL_PORT_PROXY
+}
+
+# check_network: refuses files that the proxy could not read, and warns of what the network can see.
+check_network() {
+  local file
+  for file in "$QUEENCELL_TLS_CERT" "$QUEENCELL_TLS_KEY"; do
+    if [[ -n $file ]] && ! as_account test -r "$file"; then die "the services' user '$ACCOUNT' can't read $file" "$(quoted namei -l "$file")"; fi
+  done
+  if ! is_loopback "$QUEENCELL_LISTEN" && [[ -z $QUEENCELL_TLS_CERT ]]; then
+    note "the proxy listens on $QUEENCELL_LISTEN without TLS: keys and passwords cross the network in plain text"
+  fi
+  if ! is_loopback "$QUEENCELL_LISTEN_BROKER"; then
+    note "whoever reaches $QUEENCELL_BROKER_URL can act as any tenant, unless the broker asks for tokens; keep that network closed"
+  fi
+}
+
+# changed_network_option: prints an option that differs from the running cell's, if there is one.
+changed_network_option() {
+  local option given
+  local -A running=([listen]=${QUEENCELL_LISTEN:-$LOOPBACK} [listen_broker]=${QUEENCELL_LISTEN_BROKER:-$LOOPBACK}
+    [tls_cert]=${QUEENCELL_TLS_CERT:-} [tls_key]=${QUEENCELL_TLS_KEY:-} [cell]=${QUEENCELL_CELL_SLUG:-})
+  for option in "${!running[@]}"; do
+    given=OPT_${option^^}
+    if [[ -n ${!given:-} && ${!given} != "${running[$option]}" ]]; then
+      printf -- '--%s' "${option/_/-}"
+      return 0
+    fi
+  done
+  if [[ -n ${OPT_NO_TLS:-} && -n ${running[tls_cert]} ]]; then printf TLS; fi
+}
+
+post_to_state() { http POST "$QUEENCELL_PORT_STATE" "$1" "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" "$2"; }
+
+# register_cell: other machines may share an external tenant state, so there the broker joins a known cell.
+register_cell() {
+  local alone=${OPT_REPLACE_BROKERS:-}${OPT_RESTORE:-}
+  STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
+  if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
+  if [[ $HTTP_STATUS == 404 ]]; then
+    post_to_state /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"${alone:+,\"standby_urls\":[]}}"
+  fi
+  if [[ $HTTP_STATUS != 20[01] ]]; then
+    die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(logs_command state)"
+  fi
+}
+
+join_cell() {
+  local body="\"url\":\"$QUEENCELL_BROKER_URL\"${FORMER_BROKER_URL:+,\"former_url\":\"$FORMER_BROKER_URL\"}"
+  http GET "$(endpoint "$QUEENCELL_BROKER_URL")" /status
+  if [[ $HTTP_BODY =~ \"role\":\"standby\".*\"ownerUrl\":\"([^\"]+)\" ]]; then
+    body+=",\"owner_url\":\"${BASH_REMATCH[1]}\"" STEP_NOTE+=", standby of ${BASH_REMATCH[1]}"
+  fi
+  post_to_state "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body}"
+  if [[ $HTTP_STATUS == 409 && $HTTP_BODY =~ \"error\":\"([^\"]+)\" ]]; then
+    die "${BASH_REMATCH[1]}. To join, use that cell's --pg while its owner runs; for a new cell, say --cell NAME; where those brokers are gone for good, say --replace-brokers"
+  fi
+}
