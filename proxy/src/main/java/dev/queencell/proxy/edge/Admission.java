@@ -224,11 +224,14 @@ final class Admission {
     return Stream.of("\"kv\"", "\"timers\"", "\\u006", "\\u007").anyMatch(text::contains);
   }
 
-  private static boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
+  private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
+    boolean cyclePasses =
+        shape == PushScan.Shape.CYCLE
+            && !exchange.use().storage().isFarOver(exchange.cluster().limits().retainedBytes());
     return found != null
         && found.items() == 0
         && !found.state().grows()
-        && (shape == PushScan.Shape.CYCLE || found.state().hasKv() || found.state().hasTimers());
+        && (cyclePasses || found.state().hasKv() || found.state().hasTimers());
   }
 
   private void require(boolean used, Feature feature) {

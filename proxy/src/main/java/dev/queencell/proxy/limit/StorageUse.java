@@ -16,6 +16,8 @@ public final class StorageUse {
   private static final long RELEASE_TENTHS = 9;
   private static final long TENTHS = 10;
 
+  private static final long FAR_OVER_BYTES = 1L << 30;
+
   private long measuredBytes = UNKNOWN;
   private long inFlightBytes;
   private boolean blocked;
@@ -69,6 +71,11 @@ public final class StorageUse {
     }
     judge(capBytes);
     return blocked || Math.max(0, measuredBytes) + inFlightBytes + stateBytes >= capBytes;
+  }
+
+  /** True when even the cycles of streams must stop, whose state may grow under a block. */
+  public synchronized boolean isFarOver(long capBytes) {
+    return capBytes != ClusterLimits.UNLIMITED && measuredBytes - FAR_OVER_BYTES > capBytes;
   }
 
   private void judge(long capBytes) {

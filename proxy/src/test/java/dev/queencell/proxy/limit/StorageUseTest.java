@@ -103,4 +103,13 @@ class StorageUseTest {
     }
     assertEquals(100, passed.get());
   }
+
+  @Test
+  void storageIsFarOverOnlyAGibibyteBeyondItsCap() {
+    var storage = new StorageUse();
+    storage.measured((1L << 30) + 100, 100);
+    assertFalse(storage.isFarOver(100));
+    assertTrue(storage.isFarOver(99));
+    assertFalse(storage.isFarOver(ClusterLimits.UNLIMITED));
+  }
 }
