@@ -152,7 +152,8 @@ record StatusReader(
       used.put(name, sizeBytes(home.folder().resolve(name)));
     }
     used.put("all", sizeBytes(home.folder()));
-    return new Disk(used, Files.getFileStore(home.folder()).getUsableSpace());
+    // Not by the file store, which Java does not find in a chroot.
+    return new Disk(used, home.folder().toFile().getUsableSpace());
   }
 
   /** The sum of a folder's files. Files come and go while a database runs: those gone count 0. */
