@@ -2,6 +2,7 @@ package dev.queencell.cell;
 
 import dev.queencell.cell.cgroup.CgroupCommand;
 import dev.queencell.cell.output.Program;
+import dev.queencell.cell.plan.PlanAloneCommand;
 import dev.queencell.cell.plan.PlanCommand;
 import dev.queencell.cell.postgres.PgCommand;
 import dev.queencell.cell.prepare.PrepareCommand;
@@ -21,6 +22,7 @@ public final class CellMain extends Program {
   private static final List<Class<?>> SUBCOMMANDS =
       List.of(
           PlanCommand.class,
+          PlanAloneCommand.class,
           PrepareCommand.class,
           UpgradeCommand.class,
           CgroupCommand.class,

@@ -29,6 +29,31 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
 
   private static final int COLLECTOR_THREADS_MAX = 8;
 
+  /** The smallest container that gives a broker the heap of the smallest cell. */
+  private static final long ALONE_BYTES_MIN = 320 * MIB;
+
+  /** The rest of a container is for mapped files, socket buffers and probes. */
+  private static final double ALONE_SHARE = 0.8;
+
+  /** A service that has the host, a container, to itself. */
+  static JvmPlan alone(String name, Budget.Host host) {
+    if (!List.of("broker", "proxy", "state").contains(name)) {
+      throw new IllegalArgumentException(
+          "no JVM '%s'; it takes one of broker, proxy, state".formatted(name));
+    }
+    if (host.memoryBytes() < ALONE_BYTES_MIN) {
+      throw new IllegalArgumentException(
+          "%s may use %d MiB here; it needs a memory limit of %d MiB or more"
+              .formatted(name, host.memoryBytes() / MIB, ALONE_BYTES_MIN / MIB));
+    }
+    var budget = new Budget(host.cpus(), host.memoryBytes(), true, true);
+    long direct = budget.share(0.06, 32 * MIB, 256 * MIB);
+    long code = budget.share(0.06, 40 * MIB, 128 * MIB);
+    double rest = (double) budget.share(ALONE_SHARE, 0, 16 * Budget.GIB);
+    long heap = (long) ((rest - direct - code - UNBOUNDED_BYTES) / (1 + COLLECTOR_SHARE));
+    return new JvmPlan(name, heap / MIB * MIB, direct, code, host.cpus());
+  }
+
   static JvmPlan broker(Budget budget) {
     return new JvmPlan(
         "broker",

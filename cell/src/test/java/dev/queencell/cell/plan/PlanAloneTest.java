@@ -1,0 +1,30 @@
+package dev.queencell.cell.plan;
+
+import static dev.queencell.cell.plan.Budget.MIB;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+/** The budget of a service in a container of its own. */
+class PlanAloneTest {
+  @Test
+  void aServiceUsesMostOfItsContainerAndNeverAll() {
+    for (long bytes = 320 * MIB; bytes <= 16_384 * MIB; bytes += 64 * MIB) {
+      var plan = JvmPlan.alone("broker", new Budget.Host(3, bytes));
+      assertTrue(plan.ceilingBytes() > bytes * 0.7 && plan.ceilingBytes() < bytes * 0.9);
+      assertTrue(plan.heapBytes() >= 128 * MIB, plan::toString);
+      assertEquals(3, plan.processors());
+    }
+  }
+
+  @Test
+  void aContainerThatIsTooSmallIsRefused() {
+    var small = new Budget.Host(1, 128 * MIB);
+    assertEquals(
+        "proxy may use 128 MiB here; it needs a memory limit of 320 MiB or more",
+        assertThrows(IllegalArgumentException.class, () -> JvmPlan.alone("proxy", small))
+            .getMessage());
+  }
+}
