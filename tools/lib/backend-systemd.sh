@@ -18,6 +18,7 @@ SYSTEMD_AS_ROOT=(
   ProtectControlGroups=yes ProtectClock=yes ProtectHostname=yes RestrictNamespaces=yes
   "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK"
 )
+declare -gA SYSTEMD_AFTER=([state]=statepg [broker]=pg [proxy]='state broker')
 
 sd() {
   if ((EUID == 0)); then systemctl "$@"; else systemctl --user "$@"; fi
@@ -84,6 +85,8 @@ systemd_start() {
       run+=("--property=$property")
     done
   fi
+  # When the machine shuts down, a service ends before those that it needs.
+  for property in ${SYSTEMD_AFTER[$name]:-}; do run+=("--property=After=$(systemd_unit "$property")"); done
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
