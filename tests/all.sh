@@ -25,7 +25,7 @@ if (($# > 0)); then
 fi
 need_programs mvn npx bats shellcheck shfmt
 # shellcheck source=/dev/null # checked on its own
-JAVA_HOME=$(source tools/lib/say.sh && source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
+JAVA_HOME=$(source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
 export JAVA_HOME
 
 printf 'Building, then %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOB_LOGS"

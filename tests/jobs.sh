@@ -32,16 +32,8 @@ stop_jobs() {
 trap stop_jobs EXIT
 trap 'exit 130' INT TERM HUP
 
-need_programs() {
-  local program missing=''
-  for program in "$@"; do
-    if ! command -v "$program" >/dev/null; then missing+=" $program"; fi
-  done
-  if [[ -n $missing ]]; then
-    printf '%s: install the programs that are missing:%s\n' "$0" "$missing" >&2
-    exit 1
-  fi
-}
+# shellcheck source=/dev/null # checked on its own
+source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
 
 # start_job NAME COMMAND…: waits for a free place first. Linux shares the CPUs out by session, so a
 # session for each job keeps a test with many threads from starving the others.
