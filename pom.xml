@@ -11,6 +11,12 @@
   <name>Queen Cell</name>
   <description>A message-queue cell on PostgreSQL that can be capped, filled with tenants and measured.</description>
 
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+    </license>
+  </licenses>
+
   <modules>
     <module>http</module>
     <module>cell</module>
@@ -79,6 +85,10 @@
     <xz.version>1.12</xz.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
 
+    <cyclonedx-plugin.version>2.9.1</cyclonedx-plugin.version>
+    <flatten-plugin.version>1.7.3</flatten-plugin.version>
+    <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
+    <source-plugin.version>3.3.1</source-plugin.version>
   </properties>
 
   <dependencyManagement>
@@ -369,7 +379,8 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.7.0</version>
+          <!-- 3.7 needs Maven 3.9. -->
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -553,6 +564,15 @@
   </build>
 
   <profiles>
+    <!-- The packages of docs/installing.md; an ordinary build does not pay for them. -->
+    <profile>
+      <id>dist</id>
+      <modules>
+        <module>
+          packaging
+        </module>
+      </modules>
+    </profile>
     <!-- google-java-format parses with the compiler of the JVM it runs in, so that it can read this
          code only where Maven itself runs on a JDK of the code's own release. -->
     <profile>

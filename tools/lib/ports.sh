@@ -72,6 +72,13 @@ http() {
   if [[ $answer =~ ^HTTP/1\.[01]\ ([0-9]{3}) ]]; then HTTP_STATUS=${BASH_REMATCH[1]} HTTP_BODY=${answer#*$'\r\n\r\n'}; fi
 }
 
+# json_string TEXT: in quotes, for a body.
+json_string() {
+  local backslash=\\ text
+  text=${1//"$backslash"/"$backslash$backslash"} text=${text//\"/"$backslash"\"}
+  printf '"%s"' "$text"
+}
+
 http_ok() {
   http GET "$1" "$2"
   [[ $HTTP_STATUS == 200 ]]

@@ -256,9 +256,9 @@ write_cell_env() {
 make_operator() {
   local file password
   file=$(secret_file operator-password)
-  password=$(secret_text "$file") password=${password//\\/\\\\} password=${password//\"/\\\"}
+  password=$(json_string "$(secret_text "$file")")
   http PUT "$QUEENCELL_PORT_STATE" /api/cp/operators/first "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" \
-    "{\"email\":\"$OPERATOR_EMAIL\",\"password\":\"$password\",\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
+    "{\"email\":\"$OPERATOR_EMAIL\",\"password\":$password,\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
   if [[ $HTTP_STATUS == 200 ]]; then
     QUEENCELL_OPERATOR=$OPERATOR_EMAIL QUEENCELL_OPERATOR_PASSWORD_FILE=$file STEP_NOTE=$OPERATOR_EMAIL
   else

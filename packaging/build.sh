@@ -1,0 +1,104 @@
+#!/usr/bin/env bash
+# Packs the built jars. All formats hold one tree: the scripts as they lie in the repository, lib/ with the
+# jars, and runtime/, by which the scripts know that they are a package.
+# shellcheck source=/dev/null # checked on its own
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh" home jdk account jars
+PACKAGING=$QUEENCELL_ROOT/packaging
+for part in notices deb/pack image/pack; do
+  # shellcheck source=/dev/null # each is checked on its own
+  source "$PACKAGING/$part.sh"
+done
+
+# All of Java SE, since libraries reach for its parts by reflection, and the tools to look into a running JVM.
+RUNTIME_MODULES=java.se,jdk.charsets,jdk.jcmd,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net,jdk.security.auth,jdk.unsupported,jdk.zipfs
+
+usage() {
+  cat <<'END'
+Usage: packaging/build.sh [OPTIONS] tar|deb|image…
+
+Packs the jars as they are built. `mvn -Pdist -DskipTests package -Ddist='WORDS'` builds jars, licences
+and SBOM, and then runs this script with the WORDS.
+
+  --out DIR       where the packages and SHA256SUMS go        (default packaging/target/dist)
+  --jmods DIR     the jmods of a JDK of the same release for another processor: packs for that one
+  --base FILE     the image's system, a tar with glibc, Bash and coreutils
+                                                              (default: Debian 12, made by mmdebstrap)
+  --version TEXT  the version in the packages' names          (default: that of pom.xml)
+  --trial         for tests: fast compression, and neither licences nor SBOM
+
+Example: packaging/build.sh tar deb
+END
+}
+
+# link_runtime: sets ARCH, DEBIAN_ARCH and MACHINE, the three names of the processor.
+link_runtime() {
+  local runtime=$TREE/runtime said library
+  said=$("$QUEENCELL_JDK/bin/jlink" -J-XX:TieredStopAtLevel=1 ${OPT_JMODS:+--module-path "$OPT_JMODS"} --add-modules "$RUNTIME_MODULES" \
+    --no-header-files --no-man-pages --compress "zip-$LEVEL" --output "$runtime" 2>&1) || die "$said"
+  # The field e_machine of the launcher's ELF header.
+  case $(od -An -j18 -N1 -tx1 -- "$runtime/bin/java") in
+    *3e) ARCH=x64 DEBIAN_ARCH=amd64 MACHINE=x86_64 OTHER_POSTGRES=arm_64 ;;
+    *b7) ARCH=arm64 DEBIAN_ARCH=arm64 MACHINE=aarch64 OTHER_POSTGRES=x86_64 ;;
+    *) die 'the JDK is for another processor than x64 and arm64, the two that have a PostgreSQL here' ;;
+  esac
+  if [[ $MACHINE == "$HOSTTYPE" ]]; then "$runtime/bin/java" -Xshare:dump >/dev/null; fi
+  for library in /usr/{lib/"$MACHINE"-linux-gnu,"$MACHINE"-linux-gnu/lib}/lib{stdc++.so.6,gcc_s.so.1}; do
+    if [[ -e $library ]]; then install -D -m 0644 -t "$runtime/cxx" -- "$library"; fi
+  done
+  cat -- "$runtime"/{release,lib/modules,lib/server/libjvm.so,lib/security/cacerts} | sha256sum | cut -c1-12 >"$runtime/id"
+  NAME=queen-cell-$VERSION-linux-$ARCH
+  STEP_NOTE="$ARCH, $(size_text "$runtime")"
+}
+
+copy_product() {
+  local one
+  mkdir -- "$TREE"/{bin,lib}
+  (cd -- "$QUEENCELL_ROOT" && cp -R --parents -- ./*.sh ./*.md LICENSE tools docs loader/README.md packaging/image/*.yaml "$TREE/")
+  rm -f -- "$TREE"/tools/test-*.sh
+  for one in "$TREE"/*.sh "$TREE"/tools/*.sh; do ln -sr -- "$one" "$TREE/bin/"; done
+  for one in "${JAR_MODULES[@]}"; do cp -- "$(jar_path "$one")" "$TREE/lib/"; done
+  zip -qd "$TREE/lib/cell.jar" "postgres-linux-$OTHER_POSTGRES.txz"
+  say "$NAME" >"$TREE/RELEASE"
+  if [[ -z $OPT_TRIAL ]]; then write_notices; fi
+  chmod -R u+w,go-w,a+rX -- "$TREE"
+}
+
+pack_tar() {
+  PACKED=$NAME.tar.gz
+  tell_progress size_text "$WORK/$PACKED"
+  tar -C "$WORK" --sort=name --owner=0 --group=0 --numeric-owner --transform "s/^tree/$NAME/S" -c tree | gzip "-n$LEVEL" >"$WORK/$PACKED"
+}
+
+# pack FORMAT: only a whole package reaches OUT.
+pack() {
+  "pack_$1"
+  mv -f -- "$WORK/$PACKED" "$OUT/"
+  STEP_NOTE="$OUT/$PACKED, $(size_text "$OUT/$PACKED")"
+}
+
+take_options 'out= jmods= base= version= trial' 3 "$@"
+needed=(tar gzip zip sed grep find)
+for format in "${WORDS[@]:-}"; do
+  case $format in
+    tar) ;;
+    deb) needed+=(dpkg-deb) ;;
+    image) if [[ -z $OPT_BASE ]]; then needed+=(mmdebstrap); fi ;;
+    *) wrong_use "no format '$format'; it takes tar, deb or image" ;;
+  esac
+done
+need_programs "${needed[@]}"
+VERSION=${OPT_VERSION:-$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$QUEENCELL_ROOT/pom.xml")}
+if [[ ! $VERSION =~ ^[0-9][A-Za-z0-9.-]{0,39}$ ]]; then wrong_use "--version is '$VERSION'; it takes up to 40 letters, digits, dots and dashes, a digit first"; fi
+if [[ -n $OPT_JMODS && ! -f $OPT_JMODS/java.base.jmod ]]; then wrong_use "--jmods: '$OPT_JMODS' has no java.base.jmod"; fi
+if [[ -n $OPT_BASE && ! -f $OPT_BASE ]]; then wrong_use "--base: there is no file '$OPT_BASE'"; fi
+if [[ -z $OPT_TRIAL && ! -f $PACKAGING/target/bom.json ]]; then die 'licences and SBOM are not built' 'mvn -Pdist -DskipTests package'; fi
+for module in "${JAR_MODULES[@]}"; do need_built "$module"; done
+find_jdk jlink
+make_out "${OPT_OUT:-$PACKAGING/target/dist}"
+WORK=$(mktemp -d -p "$OUT")
+trap 'rm -rf -- "$WORK"' EXIT
+TREE=$WORK/tree LEVEL=$((OPT_TRIAL ? 1 : 6))
+step 'link the Java runtime' link_runtime
+step 'copy scripts, jars and documents' copy_product
+for format in "${WORDS[@]}"; do step "pack the $format" pack "$format"; done
+(cd -- "$OUT" && find . -maxdepth 1 -type f -name 'queen-cell*' -exec sha256sum {} + >SHA256SUMS)

@@ -1,0 +1,94 @@
+# A cell in containers. The secrets come from a file .env beside this one, see docs/containers.md.
+name: queen-cell
+
+x-service: &service
+  image: ${QUEENCELL_IMAGE:-localhost/queen-cell:0.1.0-SNAPSHOT}
+  restart: unless-stopped
+  init: true
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  stop_grace_period: 20s
+  depends_on:
+    postgres: { condition: service_healthy }
+
+x-probe: &probe
+  interval: 5s
+  start_period: 2m
+
+services:
+  postgres:
+    image: postgres:18
+    restart: unless-stopped
+    user: postgres
+    command: [postgres, -c, shared_buffers=512MB, -c, jit=off]
+    mem_limit: 2g
+    shm_size: 256m
+    environment:
+      POSTGRES_USER: queencell
+      POSTGRES_PASSWORD: ${PG_PASSWORD:?see docs/containers.md}
+    volumes: ["postgres:/var/lib/postgresql"]
+    healthcheck:
+      <<: *probe
+      test: [CMD, pg_isready, -h, 127.0.0.1, -U, queencell]
+
+  state:
+    <<: *service
+    command: [state]
+    cpus: 1
+    mem_limit: 512m
+    environment:
+      PXDB_HOST: postgres
+      PXDB_DB: queencell
+      PXDB_PASSWORD: ${PG_PASSWORD:?see docs/containers.md}
+      QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/containers.md}
+      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/containers.md}
+      QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/containers.md}
+      QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/containers.md}
+      QUEEN_PROXY_OPERATOR_ENABLED: "true"
+      QUEENCELL_STATE_CELL: main
+      QUEENCELL_BROKER_URL: http://broker:6632
+    healthcheck:
+      <<: *probe
+      test: [CMD, queencell, probe, "6720", /ready]
+
+  # The broker believes the tenant that a request names: never publish its port.
+  broker:
+    <<: *service
+    command: [broker]
+    cpus: 1
+    mem_limit: 1g
+    environment:
+      PG_HOST: postgres
+      PG_PASSWORD: ${PG_PASSWORD:?see docs/containers.md}
+      QUEENCELL_BROKER_URL: http://broker:6632
+      QUEEN_TENANCY_HEADER: "true"
+      QUEEN_KV_TRUSTED_PROXY: "true"
+    volumes: ["broker:/var/lib/queencell"]
+    healthcheck:
+      <<: *probe
+      test: [CMD, queencell, probe, "6632", /ready]
+
+  proxy:
+    <<: *service
+    command: [proxy]
+    cpus: 1
+    mem_limit: 512m
+    depends_on:
+      state: { condition: service_healthy }
+      broker: { condition: service_healthy }
+    environment:
+      QUEENCELL_STATE_URL: http://state:6720
+      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/containers.md}
+      QUEEN_PROXY_OPERATOR_ENABLED: "true"
+      QUEEN_PROXY_ENFORCE: "true"
+    ports: ["127.0.0.1:6711:6711"]
+    volumes: ["proxy:/var/lib/queencell"]
+    healthcheck:
+      <<: *probe
+      test: [CMD, queencell, probe, "6711", /ready]
+
+volumes:
+  postgres:
+  broker:
+  proxy:

@@ -1,0 +1,63 @@
+#!/usr/bin/env bash
+# The image's entry point: becomes one service, sized for the container's limits. Settings come from the
+# environment, which is why this script does without the prelude.
+set -euo pipefail
+ROOT=/usr/lib/queencell
+for part in say ports secrets; do
+  # shellcheck source=/dev/null # each is checked on its own
+  source "$ROOT/tools/lib/$part.sh"
+done
+
+STATE_PORT=${QUEENCELL_STATE_PORT:-6720}
+STATE_READY_MS=$((300000 * PATIENCE))
+SHORT_JVM=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx48m)
+
+# secret NAME: from the file that NAME_FILE names, else from the variable.
+secret() {
+  local file=$1_FILE
+  if [[ -n ${!file:-} ]]; then secret_text "${!file}"; else printf '%s' "${!1:-}"; fi
+}
+
+serve() {
+  local plan tmp=/var/lib/queencell/tmp-$1
+  local -a flags
+  if ((EUID == 0)); then die 'no service runs as root; leave the user as the image has it'; fi
+  plan=$("${SHORT_JVM[@]}" -Xlog:disable -jar "$ROOT/lib/cell.jar" plan-alone "$1")
+  mapfile -t flags <<<"$plan"
+  # Native libraries are unpacked there, and all else may be read-only.
+  rm -rf -- "$tmp"
+  mkdir -- "$tmp" || die "/var/lib/queencell must be a volume that user $EUID can write"
+  if [[ $1 == state && -n ${QUEENCELL_STATE_CELL:-} ]]; then
+    if [[ -z ${QUEENCELL_BROKER_URL:-} ]]; then die 'QUEENCELL_STATE_CELL needs QUEENCELL_BROKER_URL, the address of its broker'; fi
+    { (register) || kill $$; } &
+  fi
+  note "$1 gets ${flags[*]}"
+  exec java "${flags[@]}" "-Djava.io.tmpdir=$tmp" -jar "$ROOT/lib/${1/state/state-db}.jar"
+}
+
+# register: the cell and its operator, as `vm-cell.sh up` does.
+register() {
+  local cell password
+  cell=$(json_string "$QUEENCELL_STATE_CELL") password=$(secret QUEENCELL_OPERATOR_PASSWORD)
+  wait_until "$STATE_READY_MS" http_ok "$STATE_PORT" /healthz || die 'the tenant-state service did not become healthy'
+  control POST cells "{\"slug\":$cell,\"base_url\":$(json_string "$QUEENCELL_BROKER_URL")}"
+  if [[ -n $password ]]; then
+    control PUT operators/first "{\"email\":\"operator@localhost\",\"password\":$(json_string "$password"),\"cell\":$cell}"
+  fi
+  note "registered the cell $cell"
+}
+
+control() {
+  http "$1" "$STATE_PORT" "/api/cp/$2" "x-queen-cp-token: $(secret QUEENCELL_ADMIN_TOKEN)" "$3"
+  if [[ $HTTP_STATUS != 20[01] ]]; then die "/api/cp/$2 answered $HTTP_STATUS ${HTTP_BODY:0:200}"; fi
+}
+
+case ${1:-}/$# in
+  broker/1 | proxy/1 | state/1) serve "$1" ;;
+  probe/3) http_ok "$2" "$3" ;;
+  tenant/*)
+    exec "${SHORT_JVM[@]}" -cp "$ROOT/lib/state-db.jar" dev.queencell.state.cli.TenantCommand \
+      --state-url "http://127.0.0.1:$STATE_PORT" --admin-token-file <(secret QUEENCELL_ADMIN_TOKEN) "${@:2}"
+    ;;
+  *) SAID_STATUS=2 die "it takes broker, proxy, state, 'probe PORT PATH', or in the container of state 'tenant COMMAND…'" ;;
+esac

@@ -1,0 +1,149 @@
+# A cell on Kubernetes, with a PostgreSQL that somebody else runs. The Secret queen-cell holds the passwords and
+# tokens, see docs/containers.md. Each JVM is sized for the limits of its container.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: queen-cell }
+data:
+  PG_HOST: postgres.example
+  PG_USER: queencell
+  PG_DB: queencell
+  PG_SSLMODE: require
+  PXDB_HOST: postgres.example
+  PXDB_USER: queencell
+  PXDB_DB: queencell
+  PXDB_SSLMODE: require
+  QUEENCELL_STATE_CELL: main
+  QUEENCELL_STATE_URL: http://queen-cell-state:6720
+  QUEENCELL_BROKER_URL: http://queen-cell-broker:6632
+  QUEEN_TENANCY_HEADER: "true"
+  QUEEN_KV_TRUSTED_PROXY: "true"
+  QUEEN_PROXY_OPERATOR_ENABLED: "true"
+  QUEEN_PROXY_ENFORCE: "true"
+---
+# The broker believes the tenant that a request names, so only the cell's own pods may reach it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: queen-cell }
+spec:
+  podSelector:
+    matchLabels: { app: queen-cell }
+    matchExpressions: [{ key: service, operator: In, values: [broker, state] }]
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{ podSelector: { matchLabels: { app: queen-cell } } }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: queen-cell-state }
+spec:
+  selector: { app: queen-cell, service: state }
+  ports: [{ name: http, port: 6720 }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: queen-cell-state }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: queen-cell, service: state } }
+  template:
+    metadata: { labels: { app: queen-cell, service: state } }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
+      containers:
+        - name: state
+          image: localhost/queen-cell:0.1.0-SNAPSHOT
+          args: [state]
+          envFrom: [{ configMapRef: { name: queen-cell } }]
+          env:
+            - { name: PXDB_PASSWORD, valueFrom: { secretKeyRef: { name: queen-cell, key: PG_PASSWORD } } }
+            - { name: QUEENCELL_ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: ADMIN_TOKEN } } }
+            - { name: QUEENCELL_EDGE_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: EDGE_TOKEN } } }
+            - { name: QUEEN_PROXY_JWT_SECRET, valueFrom: { secretKeyRef: { name: queen-cell, key: SESSION_SECRET } } }
+            - { name: QUEENCELL_OPERATOR_PASSWORD, valueFrom: { secretKeyRef: { name: queen-cell, key: OPERATOR_PASSWORD } } }
+          ports: [{ name: http, containerPort: 6720 }]
+          resources: { requests: { cpu: 100m }, limits: { cpu: "1", memory: 512Mi } }
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 150 }
+          livenessProbe: { httpGet: { path: /live, port: http }, timeoutSeconds: 5 }
+          readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 5, timeoutSeconds: 5 }
+          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }]
+      volumes: [{ name: data, emptyDir: {} }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: queen-cell-broker }
+spec:
+  selector: { app: queen-cell, service: broker }
+  ports: [{ name: http, port: 6632 }]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: queen-cell-broker }
+spec:
+  serviceName: queen-cell-broker
+  replicas: 1
+  selector: { matchLabels: { app: queen-cell, service: broker } }
+  template:
+    metadata: { labels: { app: queen-cell, service: broker } }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
+      containers:
+        - name: broker
+          image: localhost/queen-cell:0.1.0-SNAPSHOT
+          args: [broker]
+          envFrom: [{ configMapRef: { name: queen-cell } }]
+          env:
+            - { name: PG_PASSWORD, valueFrom: { secretKeyRef: { name: queen-cell, key: PG_PASSWORD } } }
+          ports: [{ name: http, containerPort: 6632 }]
+          resources: { limits: { cpu: "1", memory: 1Gi } }
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 150 }
+          livenessProbe: { httpGet: { path: /live, port: http }, timeoutSeconds: 5 }
+          # Not /ready: while the database is away, pushes must still reach the spool.
+          readinessProbe: { httpGet: { path: /live, port: http }, periodSeconds: 5, timeoutSeconds: 5 }
+          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 2Gi } } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: queen-cell-proxy }
+spec:
+  selector: { app: queen-cell, service: proxy }
+  ports: [{ name: http, port: 6711 }]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: queen-cell-proxy }
+spec:
+  serviceName: queen-cell-proxy
+  replicas: 1
+  selector: { matchLabels: { app: queen-cell, service: proxy } }
+  template:
+    metadata: { labels: { app: queen-cell, service: proxy } }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
+      containers:
+        - name: proxy
+          image: localhost/queen-cell:0.1.0-SNAPSHOT
+          args: [proxy]
+          envFrom: [{ configMapRef: { name: queen-cell } }]
+          env:
+            - { name: QUEENCELL_EDGE_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: EDGE_TOKEN } } }
+          ports: [{ name: http, containerPort: 6711 }]
+          resources: { limits: { cpu: "1", memory: 512Mi } }
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 150 }
+          livenessProbe: { httpGet: { path: /live, port: http }, timeoutSeconds: 5 }
+          readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 5, timeoutSeconds: 5 }
+          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }

@@ -1,0 +1,107 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.queencell</groupId>
+    <artifactId>queen-cell</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>queen-cell-package</artifactId>
+  <packaging>pom</packaging>
+  <name>Queen Cell: packages</name>
+
+  <properties>
+    <!-- The command line of build.sh. -->
+    <dist>tar</dist>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>cell</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>state-db</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>broker</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>proxy</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>loader</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>measure</artifactId>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+        <version>${cyclonedx-plugin.version}</version>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>makeBom</goal>
+            </goals>
+            <configuration>
+              <projectType>application</projectType>
+              <outputFormat>json</outputFormat>
+              <includeLicenseText>true</includeLicenseText>
+              <includeProvidedScope>false</includeProvidedScope>
+              <includeBomSerialNumber>false</includeBomSerialNumber>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- In a fat jar the libraries' licence files replace each other. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <excludeGroupIds>dev.queencell</excludeGroupIds>
+              <includes>**/*LICENSE*,**/*NOTICE*,**/COPYING*</includes>
+              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+              <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/build.sh</executable>
+              <commandlineArgs>${dist}</commandlineArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>
