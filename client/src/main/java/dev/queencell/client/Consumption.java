@@ -173,7 +173,8 @@ public final class Consumption implements AutoCloseable {
     private void work(PopResult batch) {
       var status = AckStatus.COMPLETED;
       String error = null;
-      try (var _ = new LeaseRenewal(client, batch.leaseId(), settings)) {
+      var renewal = new LeaseRenewal(client, batch.leaseId(), settings);
+      try (renewal) {
         handler.handle(batch.messages());
       } catch (Exception e) {
         status = AckStatus.FAILED;

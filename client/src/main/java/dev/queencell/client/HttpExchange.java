@@ -224,14 +224,22 @@ final class HttpExchange implements AutoCloseable {
     if (Thread.currentThread().isInterrupted()) {
       return QueenTransportException.Failure.INTERRUPTED;
     }
-    return switch (e) {
-      case ConnectionRequestTimeoutException _ -> QueenTransportException.Failure.POOL_EXHAUSTED;
-      case ConnectTimeoutException _ -> QueenTransportException.Failure.CONNECT_TIMEOUT;
-      case SocketTimeoutException _ -> QueenTransportException.Failure.TIMEOUT;
-      case InterruptedIOException _ -> QueenTransportException.Failure.INTERRUPTED;
-      case ConnectException _ -> QueenTransportException.Failure.REFUSED;
-      default -> QueenTransportException.Failure.RESET;
-    };
+    if (e instanceof ConnectionRequestTimeoutException) {
+      return QueenTransportException.Failure.POOL_EXHAUSTED;
+    }
+    if (e instanceof ConnectTimeoutException) {
+      return QueenTransportException.Failure.CONNECT_TIMEOUT;
+    }
+    if (e instanceof SocketTimeoutException) {
+      return QueenTransportException.Failure.TIMEOUT;
+    }
+    if (e instanceof InterruptedIOException) {
+      return QueenTransportException.Failure.INTERRUPTED;
+    }
+    if (e instanceof ConnectException) {
+      return QueenTransportException.Failure.REFUSED;
+    }
+    return QueenTransportException.Failure.RESET;
   }
 
   /** Turns a non-success answer into its exception, with the body's {@code error} and code. */

@@ -1,0 +1,101 @@
+package dev.queencell.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.cell.process.Ports;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The promises of the client's page: its example runs, and a consumer outlives its broker. */
+@Timeout(300)
+class LibraryIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @TempDir static Path folder;
+
+  private static final Duration DEADLINE = Duration.ofMinutes(2);
+  private static JavaProcess.Launch launch;
+  private static JavaProcess broker;
+  private static URI url;
+
+  @BeforeAll
+  static void startBroker() {
+    launch =
+        JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
+            .env("PORT", Integer.toString(Ports.free()))
+            .env("FILE_BUFFER_DIR", folder.resolve("spool").toString())
+            .env("PG_HOST", DATABASE.host())
+            .env("PG_PORT", Integer.toString(DATABASE.port()))
+            .env("PG_USER", DATABASE.user())
+            .env("PG_PASSWORD", DATABASE.password())
+            .env("PG_DB", DATABASE.database());
+    broker = launch.start();
+    url = broker.awaitReady();
+  }
+
+  @AfterAll
+  static void stopBroker() {
+    broker.close();
+  }
+
+  @Test
+  void theFirstExampleOfThePageCompilesAndRuns() throws IOException {
+    var page = Files.readString(Path.of("../docs/java-client.md"));
+    var block = Pattern.compile("(?s)```java\n(.*?)```").matcher(page);
+    assertTrue(block.find());
+    var source = Files.writeString(folder.resolve("Orders.java"), block.group(1));
+    try (var example = JavaProcess.ofClass(source.toString()).argument(url.toString()).start()) {
+      example.awaitLine(Pattern.compile("\\{\"order\":1}"), DEADLINE);
+    }
+  }
+
+  @Test
+  void aConsumerGoesOnAfterItsBrokerWasKilledInTheMiddleOfABatch() throws InterruptedException {
+    var seen = new LinkedBlockingQueue<String>();
+    var killed = new CountDownLatch(1);
+    var pop = PopRequest.fromQueue("restarts").waitUpTo(5_000);
+    try (var consumer = new QueenTransport(url);
+        var _ =
+            consumer
+                .client(Caller.ANONYMOUS)
+                .consume(
+                    Consumption.Settings.of(pop, 240),
+                    batch -> {
+                      batch.forEach(message -> seen.add(new String(message.payload(), UTF_8)));
+                      killed.await();
+                    })) {
+      push("1");
+      var first = seen.take();
+      broker.kill9();
+      broker.close();
+      killed.countDown();
+      assertEquals("1", first);
+      broker = launch.start();
+      broker.awaitReady();
+      push("2");
+      assertEquals("2", seen.take());
+    }
+  }
+
+  private static void push(String payload) {
+    try (var producer = new QueenTransport(url)) {
+      var batch = new PushBatch().add("restarts", "p0", payload.getBytes(UTF_8));
+      assertTrue(producer.client(Caller.ANONYMOUS).push(batch).allAccepted());
+    }
+  }
+}
