@@ -73,3 +73,11 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   has 'a rollback was interrupted'
   [[ ! -e $OWN_HOME/lib/broker.jar ]]
 }
+
+@test "a copy is made anew when the former release may have run since" {
+  for jar in {lib,before-upgrade}/{broker,state-db}.jar; do install -D "$ROOT/LICENSE" "$OWN_HOME/$jar"; done
+  touch "$OWN_HOME"/{cell.env,before-upgrade/made}
+  install -D /dev/null "$OWN_HOME/pg/stored-since"
+  kit_shell "QUEENCELL_HOME='$OWN_HOME'; find_jdk; begin_upgrade"
+  [[ -e $OWN_HOME/before-upgrade/pg/stored-since ]]
+}

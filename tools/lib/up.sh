@@ -54,6 +54,7 @@ ensure_up() {
     take_settings
     bring_up
   fi
+  end_upgrade
   trap - EXIT INT TERM
 }
 
@@ -166,7 +167,6 @@ bring_up() {
   step 'register the cell' register_cell
   step 'make the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
-  end_upgrade
 }
 
 check_room() {

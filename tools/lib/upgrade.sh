@@ -15,6 +15,10 @@ rollback_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" rollback --home "$QUEEN
 begin_upgrade() {
   local changes
   if [[ -e $(way_back)/restoring ]]; then die "a rollback was interrupted; finish it with: $(rollback_command)"; fi
+  # With the former jars still in place, the former release may have stored more since the copy.
+  if same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/broker.jar && same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/state-db.jar; then
+    drop_way_back
+  fi
   if [[ ! -f $QUEENCELL_HOME/cell.env || -z $(newer_jars) ]]; then return 0; fi
   if [[ ! -d $QUEENCELL_HOME/pg && ! -d $QUEENCELL_HOME/statepg && ! -f $QUEENCELL_HOME/lib/broker.jar ]]; then return 0; fi
   if ! changes=$(tools_jar upgrade --home "$QUEENCELL_HOME" --broker "$(jar_path broker)" --state "$(jar_path state-db)" 2>&1); then
@@ -64,7 +68,12 @@ copy_jars() {
   done
 }
 
-end_upgrade() { if [[ -d $(way_back) ]]; then step 'remove the way back, since the cell is healthy' drop_way_back; fi; }
+end_upgrade() {
+  local name
+  if [[ ! -d $(way_back) ]]; then return 0; fi
+  for name in $(cell_units); do unit_healthy "$name" || return 0; done
+  step 'remove the way back, since the cell is healthy' drop_way_back
+}
 
 # Renamed first: a half removed copy must never be put back.
 drop_way_back() {
