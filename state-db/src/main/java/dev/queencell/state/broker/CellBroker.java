@@ -7,10 +7,14 @@ import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The routes of a broker that concern its whole cell, under the cell's secret. Thread-safe. */
 public final class CellBroker {
+  /** The broker that serves a cell, with its counters. */
+  public record Owner(String url, ObjectNode metrics) {}
+
   /** Paths below {@code /api/v1} that only tell. */
   public static final List<String> VIEWS =
       List.of(
@@ -45,7 +49,25 @@ public final class CellBroker {
    * @throws HttpProblem 503 {@code unavailable} when the broker gives no answer
    */
   public BrokerNamespace.Answer get(String cell, String path) {
-    return call(cells.find(cell), "GET", path, null);
+    var found = cells.find(cell);
+    return call(found, found.brokerUrls(), "GET", path, null);
+  }
+
+  /** Finds the owner among the brokers: a standby answers {@code /metrics} with its own zeros. */
+  public Optional<Owner> owner(String cell) {
+    var found = cells.find(cell);
+    for (var url : found.brokerUrls()) {
+      try {
+        var metrics =
+            Json.readObjectOrEmpty(call(found, List.of(url), "GET", "/metrics", null).body());
+        if (metrics.path("role").asString("").equals("owner")) {
+          return Optional.of(new Owner(url, metrics));
+        }
+      } catch (HttpProblem e) {
+        // This broker is away; the next one may have taken over.
+      }
+    }
+    return Optional.empty();
   }
 
   /** Sets a switch. The audit row comes first, so that no switch changes without one. */
@@ -53,13 +75,12 @@ public final class CellBroker {
     var found = cells.find(cell);
     var meta = Json.object().put("cell", found.slug()).put("body", body.toString());
     ledger.change(mutation -> mutation.audit(null, null, "broker_called", "POST " + path, meta));
-    return call(found, "POST", path, Json.bytes(body));
+    return call(found, found.brokerUrls(), "POST", path, Json.bytes(body));
   }
 
   private static BrokerNamespace.Answer call(
-      Cells.Cell cell, String method, String path, byte[] body) {
-    try (var broker =
-        new BrokerNamespace(cell.brokerUrls(), cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
+      Cells.Cell cell, List<String> urls, String method, String path, byte[] body) {
+    try (var broker = new BrokerNamespace(urls, cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
       var answer = broker.call(method, path, body, ANSWER_BYTES_MAX);
       // The console would take the broker's 401 for the end of its own session.
       if (answer.status() == 401) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -52,6 +53,7 @@ public final class CellHistory {
   private final Deque<ObjectNode> samples = new ArrayDeque<>();
   private Reading before = new Reading();
   private long rounds;
+  private String owner;
 
   public CellHistory(Sources sources, Ledger ledger) {
     this.sources = sources;
@@ -70,7 +72,13 @@ public final class CellHistory {
   /** Takes one sample. */
   public void sample() {
     var now = new Reading();
-    var role = readBroker(now);
+    var ownerBefore = owner;
+    owner = readBroker(now);
+    if (owner != null && !owner.equals(ownerBefore)) {
+      // The counters of two brokers have no difference.
+      before.put("brokerUptime", Double.NaN);
+      rounds = 0;
+    }
     now.put("seconds", System.nanoTime() / 1e9);
     if (sources.cgroup() != null) {
       new ControlGroup(CGROUP_MOUNT, sources.cgroup()).readInto(now);
@@ -78,14 +86,14 @@ public final class CellHistory {
     if (sources.proxyAdminPort() > 0) {
       readProxy(now);
     }
-    if (role != null) {
+    if (owner != null) {
       now.put(
           "backlog",
           rounds++ % SAMPLES_PER_BACKLOG == 0
               ? number(ask("/api/v1/resources/overview"), "/messages/pending")
               : before.get("backlog"));
     }
-    keep(between(before, now).put("at_ms", System.currentTimeMillis()).put("broker_role", role));
+    keep(between(before, now).put("at_ms", System.currentTimeMillis()).put("owner", owner));
     before = now;
   }
 
@@ -131,9 +139,16 @@ public final class CellHistory {
     samples.addLast(sample);
   }
 
-  /** Adds the broker's counters; answers its role, or null when the broker is away. */
+  /** Adds the owner's counters; answers its address, or null when no owner answers. */
   private String readBroker(Reading now) {
-    var page = ask("/metrics");
+    Optional<CellBroker.Owner> found;
+    try {
+      found = broker.owner(sources.cell());
+    } catch (HttpProblem e) {
+      // The cell is not registered yet, or the tenant state's database is away.
+      return null;
+    }
+    var page = found.map(CellBroker.Owner::metrics).orElseGet(Json::object);
     for (var name : List.of("pushMessages", "popMessages", "commits", "commitNanos")) {
       now.put(name, number(page, "/engine/" + name));
     }
@@ -141,7 +156,7 @@ public final class CellHistory {
     now.put("brokerUptime", number(page, "/uptime"));
     now.put("brokerMemoryBytes", number(page, "/memory/rss"));
     now.put("brokerCpuSeconds", (number(page, "/cpu/user") + number(page, "/cpu/system")) / 1e6);
-    return page.path("role").asString(null);
+    return found.map(CellBroker.Owner::url).orElse(null);
   }
 
   private ObjectNode ask(String path) {

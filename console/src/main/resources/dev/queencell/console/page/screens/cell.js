@@ -160,7 +160,7 @@ function AtProxy({ cells, query }) {
     const cell = cells.find(({ slug }) => slug === (query.cell ?? sampled)) ?? cells[0];
     if (!cell) return html`<${Empty} title="No cell is registered" command="./vm-cell.sh up" />`;
     const isSampled = cell.slug === sampled;
-    const role = isSampled ? samples.at(-1)?.broker_role : undefined;
+    const owner = isSampled ? samples.at(-1)?.owner : undefined;
     const tabs = cells.map(({ slug }) => ({
       title: slug,
       href: here({ cell: slug }),
@@ -170,11 +170,11 @@ function AtProxy({ cells, query }) {
       Cell: cell.slug,
       Brokers: [cell.base_url, ...cell.standby_urls].join(", "),
       Clusters: cell.capacity == null ? cell.clusters : `${cell.clusters} of ${cell.capacity}`,
-      Role: role,
+      Owner: owner,
     };
     return html`
       ${cells.length > 1 && html`<${Tabs} label="Cells" tabs=${tabs} />`}
-      ${role === null && html`<${Strip} tone="bad" title="The broker does not answer"><code>vm-cell.sh status</code> tells why.<//>`}
+      ${owner === null && html`<${Strip} tone="bad" title="No broker serves the cell"><code>vm-cell.sh status</code> tells why.<//>`}
       <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts}>
         ${isSampled ? html`<${LastHour} samples=${samples} />` : html`<${Strip}>The console on this cell's own machine shows its last hour.<//>`}
       <//>`;
