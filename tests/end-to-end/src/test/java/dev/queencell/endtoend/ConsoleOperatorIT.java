@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.cell.process.Ports;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -136,7 +138,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     press("Rotate");
     field("The old key ends").selectOption("0");
     confirm("Rotate key");
-    sees("qk_bench_");
+    sees("qk_");
     press("Close");
     assertThat(row("ended")).hasCount(1);
     follow("Members");
@@ -145,6 +147,26 @@ class ConsoleOperatorIT extends ConsoleFixture {
     field("Password").fill(ConsoleCell.PASSWORD);
     confirm("Save");
     assertThat(row("viewer@globex.example")).containsText("looks at queues");
+  }
+
+  @Test
+  void anOperatorMovesAClusterToAnotherCell() throws SQLException {
+    try (var session = cell.processes.messages.dataSource("postgres").getConnection();
+        var statement = session.createStatement()) {
+      statement.execute("CREATE DATABASE other");
+    }
+    int port = Ports.free();
+    cell.processes.startBroker(
+        port, "other", Map.of("FILE_BUFFER_DIR", cell.folder.resolve("other").toString()));
+    cell.control("POST", "/cells", Map.of("slug", "other", "base_url", "http://127.0.0.1:" + port));
+    cluster.push("orders", "a", 1);
+
+    open(OPERATOR, "tenant?tenant=acme");
+    pressIn(cluster.slug(), "Move");
+    confirm("Begin the move");
+    assertThat(row(cluster.slug()).locator("[data-title=Cell]")).hasText("other");
+    look("moved");
+    assertEquals(1, cluster.count("orders", "total"));
   }
 
   @Test

@@ -142,7 +142,7 @@ function Folders({ folders, open }) {
       title: "Contents",
       kind: "wide",
       cell: (row) =>
-        row.problem ?? html`${KINDS[row.kind]} <span class="quiet">${row.ceiling?.text}</span>`,
+        row.problem ?? html`${KINDS[row.kind]}<div class="quiet">${row.ceiling?.text}</div>`,
     },
     { title: "Points", kind: "number", cell: (row) => (row.problem ? null : row.points) },
     { title: "Report", kind: "buttons", cell: report },

@@ -25,6 +25,7 @@ import {
 import { AuditLog } from "../parts/audit.js";
 import { KeyList, MakeKey } from "../parts/keys.js";
 import { Grant, MemberList } from "../parts/members.js";
+import { Move, MoveState } from "../parts/move.js";
 import {
   MonthFilter,
   MonthUsage,
@@ -141,13 +142,14 @@ function Deletion({ path, slug }) {
   return html`<${Loaded} from=${purge}>${show}<//>`;
 }
 
-function Clusters({ clusters, plans, chosen }) {
+function Clusters({ clusters, plans, cells, chosen }) {
   const buttons = (cluster) =>
     cluster.tenant_status !== "deleting" &&
     html`
     <a class="button" href=${link("overview", { cluster: cluster.slug })}>Open</a>
     <${Opens} dialog=${SetPlan} of=${{ cluster, plans }}>Change plan<//>
-    <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Cluster status<//>`;
+    <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Cluster status<//>
+    ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move<//>`}`;
   const columns = [
     {
       title: "Cluster",
@@ -189,7 +191,8 @@ export default function Tenant({ query }) {
     return html`
       <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
-        <${Clusters} clusters=${clusters} plans=${plans} chosen=${cluster} />
+        ${cells.length > 1 && cluster && status !== "deleting" && html`<${MoveState} cluster=${cluster} />`}
+        <${Clusters} clusters=${clusters} plans=${plans} cells=${cells} chosen=${cluster} />
         ${cluster && html`<${Tabs} label="Views" tabs=${tabs} />`}
         ${
           cluster && TABS[tab]

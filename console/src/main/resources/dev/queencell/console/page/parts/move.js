@@ -1,0 +1,52 @@
+// The move of a cluster to another cell.
+import {
+  Dialog,
+  Field,
+  Loaded,
+  Strip,
+  get,
+  html,
+  post,
+  refresh,
+  setQuery,
+  useEffect,
+  usePoll,
+} from "../kit.js";
+
+const path = (cluster) => `/api/cp/clusters/${cluster.id}/move`;
+
+export function Move({ cluster, cells }) {
+  async function begin({ cell, seconds, drop }) {
+    await post(path(cluster), {
+      cell,
+      max_seconds: Number(seconds),
+      drop_ephemeral: Boolean(drop),
+    });
+    setQuery({ of: cluster.slug });
+  }
+  const others = cells.map(({ slug }) => slug).filter((slug) => slug !== cluster.cell);
+  return html`
+    <${Dialog} title="Move ${cluster.slug}" action="Begin the move" onSubmit=${begin}>
+      <p>The cluster's requests wait while its data is copied.</p>
+      <${Field} label="To cell" name="cell" options=${others} />
+      <${Field} label="Seconds for the copy" name="seconds" type="number" min="1" value="300" required
+        hint="A move that takes longer is undone." />
+      <${Field} label="Drop the messages of ephemeral queues" name="drop" type="checkbox" />
+    <//>`;
+}
+
+/** Tells of the cluster's last move while it runs, and when it was undone. */
+export function MoveState({ cluster }) {
+  const load = usePoll(() => get(path(cluster)), [cluster.id]);
+  const arrived = load.data?.state === "done" && load.data.target !== cluster.cell;
+  useEffect(() => {
+    if (arrived) refresh();
+  }, [arrived]);
+  const show = ({ state, target, undone_because, last_error }) =>
+    !["none", "done"].includes(state) &&
+    html`
+    <${Strip} tone="warn" title="The move of ${cluster.slug} to ${target} is ${state}">
+      ${undone_because} ${last_error}
+    <//>`;
+  return html`<${Loaded} from=${load}>${show}<//>`;
+}
