@@ -5,6 +5,7 @@ import dev.queencell.loader.measure.IntervalFiles;
 import dev.queencell.loader.measure.Usage;
 import dev.queencell.loader.options.Options;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -15,6 +16,7 @@ import java.util.function.BooleanSupplier;
 public final class LoadRun {
   private static final long LOOK_EVERY_NANOS = 50_000_000;
   private static final long LIVE_EVERY_NANOS = 1_000_000_000;
+  private static final long LAST_PUSHES_NANOS = 5_000_000_000L;
 
   private final Bench bench;
   private final Load load;
@@ -110,9 +112,17 @@ public final class LoadRun {
     await(drainNanos, () -> load.inFlight() == 0 && drainage.drained().getAsBoolean());
   }
 
-  /** Pushes that are still underway end by their own timeout at the latest. */
-  private void awaitPushes() {
+  /**
+   * Pushes that are still underway end by their own timeout at the latest. An interrupted run waits
+   * briefly too: a push that is accepted after the broker has told its backlog would count as
+   * missing.
+   */
+  private void awaitPushes() throws InterruptedException {
+    long deadline = System.nanoTime() + LAST_PUSHES_NANOS;
     await(options.get(RunOptions.TIMEOUT) * 1_000_000L, () -> load.inFlight() == 0);
+    while (load.inFlight() > 0 && System.nanoTime() - deadline < 0) {
+      TimeUnit.NANOSECONDS.sleep(LOOK_EVERY_NANOS);
+    }
   }
 
   /** Returns when it is done, when the time is up, or when an end was asked for. */

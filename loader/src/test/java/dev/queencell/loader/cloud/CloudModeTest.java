@@ -24,6 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -152,7 +154,7 @@ class CloudModeTest {
       throws Exception {
     // Long enough for a slow machine's first acks, short enough to end within the drain.
     server.leaseMs(fault.equals("drop-ack") ? 6_000 : 30_000);
-    var record = run("-duration 2 -rate 150 -fault " + fault + "=" + n);
+    var record = run("-duration 4 -rate 75 -fault " + fault + "=" + n);
 
     assertEquals(3, exit, this::report);
     assertEquals("FAIL", record.path("verdict").asString());
@@ -164,7 +166,7 @@ class CloudModeTest {
   @ParameterizedTest
   @CsvSource({"dup-push, duplicate", "lose-msg, missing", "swap, orderViolations"})
   void faultsHitTheTenantThatIsNamed(String fault, String count) throws Exception {
-    var record = run("-fault-tenant 1 -fault " + fault + "=3");
+    var record = run("-duration 4 -rate 75 -fault-tenant 1 -fault " + fault + "=3");
 
     assertEquals(3, exit, this::report);
     assertCounts(record, Map.of(count, 3));
@@ -196,7 +198,7 @@ class CloudModeTest {
   @Test
   void allFaultsTogetherAreStillCountedApart() throws Exception {
     server.leaseMs(6_000);
-    var record = run("-fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
+    var record = run("-duration 4 -rate 75 -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
 
     assertEquals(3, exit, this::report);
     assertCounts(
@@ -318,6 +320,23 @@ class CloudModeTest {
     assertTrue(record.path("partial").asBoolean());
     assertTrue(record.path("steadySeconds").asDouble() < 30);
     assertEquals(0, record.path("missing").asInt());
+  }
+
+  @Test
+  void anInterruptedRunIsJudgedAfterItsLastPushHasBeenAnswered() throws Exception {
+    var first = new AtomicBoolean(true);
+    server.onPush(
+        () -> {
+          if (first.getAndSet(false)) {
+            interruption.raise();
+            // A slow answer is the subject here.
+            new CompletableFuture<>().completeOnTimeout(true, 1, TimeUnit.SECONDS).join();
+          }
+        });
+    var record = run("-duration 600 -rate 5");
+    assertEquals(130, exit);
+    assertEquals(record.at("/totals/offered"), record.at("/totals/accepted"), this::report);
+    assertCounts(record, Map.of());
   }
 
   @Test

@@ -96,7 +96,8 @@ class ThroughputModeTest {
   @Test
   void faultsAreInjectedHereToo() throws Exception {
     server.leaseMs(5_000);
-    var run = openLoop("-verify -manual-ack -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1");
+    var run =
+        openLoop("-duration 4 -verify -manual-ack -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1");
 
     assertEquals(3, run.exit(), run::said);
     assertEquals(6, run.record().path("duplicate").asInt(), run::said);
