@@ -174,7 +174,9 @@ class SharedLimitIT {
       bench.state.process().resume();
     }
     double seconds = (System.nanoTime() - startNs) / 1e9;
-    assertTrue(admitted <= burst + reserves + seconds, admitted + " in " + seconds + " s");
+    // A share of the rate is at least one a second.
+    assertTrue(
+        admitted <= burst + reserves + PROXIES * seconds, admitted + " in " + seconds + " s");
     assertTrue(admitted >= burst / 2, "a share each still passes: " + admitted);
     double fallbacks =
         proxies.stream()
