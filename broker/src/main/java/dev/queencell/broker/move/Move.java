@@ -6,6 +6,7 @@ import static dev.queencell.broker.move.TenantTable.refusal;
 import dev.queencell.broker.writer.MoveTasks;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.Tx;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,16 +94,22 @@ final class Move implements AutoCloseable {
     var rows = copy().read(in);
     require(tx.change("moves/arrive", tenant, id) == 1);
     try {
+      session.clearWarnings();
       session.commit();
+      Commits.requireConfirmed(session.getWarnings());
     } finally {
       term.end();
     }
     return rows;
   }
 
-  void admit() throws SQLException {
-    require(is(ARRIVED) || is(HERE));
-    become(HERE);
+  /** Lets the tenant in; false when the database has lost the copy, by a failover or a restore. */
+  boolean admit() throws SQLException {
+    boolean stored = is(ARRIVED) || is(HERE);
+    if (stored) {
+      become(HERE);
+    }
+    return stored;
   }
 
   /** The source has the state "expected" where both cells are one database. */
@@ -151,6 +158,7 @@ final class Move implements AutoCloseable {
 
   private TenantCopy copy() throws SQLException {
     session.setNetworkTimeout(Runnable::run, STATEMENT_MS_MAX);
+    tx.change("moves/allow_time", Integer.toString(STATEMENT_MS_MAX));
     return new TenantCopy(term, session);
   }
 

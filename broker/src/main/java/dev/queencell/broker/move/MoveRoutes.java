@@ -117,7 +117,7 @@ public final class MoveRoutes {
           return false;
         }
         case "import" -> move.store(ctx.req().getInputStream()).forEach(answer::put);
-        case "admit" -> move.admit();
+        case "admit" -> answer.put("lost", !move.admit());
         case "reopen" -> move.reopen();
         case "release" -> deleted = move.release();
         case "discard" -> deleted = move.discard();

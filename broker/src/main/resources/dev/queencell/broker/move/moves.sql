@@ -13,5 +13,8 @@ UPDATE queen.tenant_moves SET state = 'arrived' WHERE tenant = ? AND move = ? AN
 -- COPY takes no parameters, so the statements of a move read their tenant from the session.
 SELECT set_config('queen.tenant', ?, false), set_config('jit', 'off', false);
 
+-- name: allow_time
+SELECT set_config('statement_timeout', ?, false);
+
 -- name: prune_former_partitions
 DELETE FROM queen.former_partitions WHERE expires_at < now();

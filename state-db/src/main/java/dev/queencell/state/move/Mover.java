@@ -27,8 +27,8 @@ import tools.jackson.databind.JsonNode;
  * </pre>
  *
  * One transaction switches. Every failure before it undoes the move, also the death of this
- * process; every other step is repeated until it succeeds. Thread-safe; several processes share the
- * work.
+ * process; every other step is repeated until it succeeds. Only a target that has lost its copy
+ * makes the move switch back. Thread-safe; several processes share the work.
  */
 public final class Mover {
   private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
@@ -89,7 +89,10 @@ public final class Mover {
           yield begun.isEmpty() ? begun : copy(begun.get(), source, target);
         }
         case "copying" -> undo(move, "the tenant-state service was interrupted during the copy");
-        case "switched" -> take(target, "admit", move, "releasing");
+        case "switched" ->
+            target.take("admit").path("lost").asBoolean(false)
+                ? undo(move, "the database of cell %s has lost the copy".formatted(move.target()))
+                : advance(move, "releasing");
         case "releasing" -> take(source, "release", move, "done");
         case "undoing" -> take(source, "reopen", move, "discarding");
         case "discarding" -> take(target, "discard", move, "undone");
@@ -145,8 +148,7 @@ public final class Mover {
                       move.id(),
                       move.state());
           if (next.isPresent()) {
-            mutation.tx().change("moves/switch", move.target(), move.clusterId());
-            mutation.clusterChanged(move.clusterId(), move.slug());
+            place(mutation, move, move.target());
             audit(mutation, move, "cluster_moved");
           }
           return next;
@@ -162,6 +164,7 @@ public final class Mover {
                   .tx()
                   .one("moves/advance", Move.class, "undoing", null, why, move.id(), move.state());
           if (next.isPresent()) {
+            place(mutation, move, move.source());
             audit(mutation, move, "cluster_move_undone");
           }
           return next;
@@ -174,6 +177,11 @@ public final class Mover {
             mutation
                 .tx()
                 .one("moves/advance", Move.class, state, null, null, move.id(), move.state()));
+  }
+
+  private static void place(Mutation mutation, Move move, String cell) throws SQLException {
+    mutation.tx().change("moves/switch", cell, move.clusterId());
+    mutation.clusterChanged(move.clusterId(), move.slug());
   }
 
   /** Tenants may read the audit trail, so it leaves out reasons, which name brokers. */

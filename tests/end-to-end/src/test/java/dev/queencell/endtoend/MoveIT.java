@@ -285,6 +285,25 @@ class MoveIT {
     assertEquals(List.of("before", "after"), tenant.take("orders"));
   }
 
+  @Test
+  void aTargetThatHasLostTheArrivalGivesTheClusterBack() throws IOException {
+    var tenant = ProxiedTenant.create(cell, "lost", "left");
+    tenant.push("orders", "kept");
+    sql(
+        "right",
+        """
+     CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END';
+     CREATE TRIGGER forget BEFORE UPDATE ON queen.tenant_moves FOR EACH ROW
+     WHEN (NEW.state = 'arrived') EXECUTE FUNCTION forget()
+     """);
+    try {
+      assertStays("lost right", "has lost the copy");
+    } finally {
+      sql("right", "DROP FUNCTION forget CASCADE");
+    }
+    assertEquals(List.of("kept"), tenant.take("orders"));
+  }
+
   private static void killAndStart(String process) {
     switch (process) {
       case "state" -> {
