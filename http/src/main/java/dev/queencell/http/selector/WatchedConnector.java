@@ -8,6 +8,8 @@ import java.nio.channels.SocketChannel;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import jdk.net.ExtendedSocketOptions;
 import org.eclipse.jetty.io.Connection;
@@ -37,6 +39,11 @@ public final class WatchedConnector extends ServerConnector {
   private static final int ACCEPTORS = 1;
 
   private static final int SELECTORS = 1;
+
+  /** Has at most one task for each connection; its thread starts with the first TLS handshake. */
+  private final ExecutorService handshakes =
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().daemon().name("tls-handshakes").factory());
 
   private final ClientProbes probes;
   private final Consumer<WatchedConnector> onStart;
@@ -68,6 +75,15 @@ public final class WatchedConnector extends ServerConnector {
     onStart.accept(this);
   }
 
+  @Override
+  protected void doStop() throws Exception {
+    try {
+      super.doStop();
+    } finally {
+      handshakes.shutdownNow();
+    }
+  }
+
   /**
    * The closed listener ends the thread that accepts. An interrupt would lose the connection that
    * it is just accepting: nobody would serve it, and nobody close it. Only a thread that waits for
@@ -94,7 +110,7 @@ public final class WatchedConnector extends ServerConnector {
     }
     probeWhenSilent(channel);
     return new WatchedEndPoint(
-        channel, selector, key, getScheduler(), getExecutor(), getIdleTimeout());
+        channel, selector, key, getScheduler(), getExecutor(), handshakes, getIdleTimeout());
   }
 
   private Manager manager() {

@@ -10,6 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
@@ -45,6 +46,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   private final ManagedSelector selector;
   private SelectionKey selectionKey;
   private final Executor executor;
+  private final Executor handshakes;
   private final long idleTimeoutMs;
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -72,11 +74,13 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
       SelectionKey key,
       Scheduler scheduler,
       Executor executor,
+      Executor handshakes,
       long idleTimeoutMs) {
     super(channel, selector, key, scheduler);
     this.selector = selector;
     this.selectionKey = key;
     this.executor = executor;
+    this.handshakes = handshakes;
     this.idleTimeoutMs = idleTimeoutMs;
     setIdleTimeout(idleTimeoutMs);
   }
@@ -194,6 +198,12 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     }
     // Asked after the interest is noted as served: who wants to read from here on notes it anew.
     boolean wanted = isFillInterested();
+    if (wanted && getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
+      // The first answer of TLS takes milliseconds of arithmetic, for which no request should wait.
+      kept = false;
+      handshakes.execute(task);
+      return null;
+    }
     kept = wanted && Invocable.getInvocationType(task) == Invocable.InvocationType.NON_BLOCKING;
     if (!wanted && glance != null) {
       lookAside();
