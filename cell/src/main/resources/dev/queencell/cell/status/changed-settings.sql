@@ -1,5 +1,6 @@
 -- What this server was set to that PostgreSQL would not choose by itself. Reads the server's memory
--- only: no index, no lock. Left out: where files are, what initdb records, what a session sets.
+-- only: no index, no lock. Left out: where files are, what initdb records, what a session sets,
+-- and what may carry a password.
 SELECT name, current_setting(name) AS value
 FROM pg_settings
 WHERE source IN ('configuration file', 'command line', 'environment variable')
@@ -9,4 +10,5 @@ WHERE source IN ('configuration file', 'command line', 'environment variable')
   AND category NOT LIKE 'Preset Options%'
   AND name NOT IN ('port', 'listen_addresses', 'unix_socket_directories', 'log_line_prefix',
                    'log_timezone', 'TimeZone')
+  AND name !~ 'conninfo|passphrase'
 ORDER BY name;
