@@ -52,6 +52,6 @@ export function Table({
 /** Links through a list that the server pages. `next` is { offset } or { after }, or false. */
 export const Pager = ({ query, next }) => html`
   <div class="actions">
-    ${(query.offset || query.after) && html`<a class="button" href=${here()}>First page</a>`}
+    ${(query.offset > 0 || query.after) && html`<a class="button" href=${here()}>First page</a>`}
     ${next && html`<a class="button" href=${here(next)}>Next page</a>`}
   </div>`;

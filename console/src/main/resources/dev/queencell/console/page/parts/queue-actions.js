@@ -18,7 +18,7 @@ export function Pause({ queue }) {
 
 export const Resume = ({ queue }) => html`
   <${Dialog} title="Resume ${queue}" action="Resume" onSubmit=${() => configure(queue, { paused: null })}>
-    <p>Pushes and pops work again at once.</p>
+    <p>The paused calls work again at once.</p>
   <//>`;
 
 /** A dialog for what can't be undone: it asks for the queue's name. */

@@ -75,14 +75,14 @@ const BY_REASON = {
   consuming,
   retrying,
   leased,
-  paused: ({ pausedBy }) => ({
+  paused: ({ pausedBy, waitingConsumers }) => ({
     tone: "warn",
     word: "Paused",
-    why: `Pops are paused for ${pausedBy === "cell" ? "the whole cell" : "this queue"}, so consumers get nothing.`,
+    why: `Pops are paused for ${pausedBy === "cell" ? "the whole cell" : "this queue"}, so consumers get nothing.${pausedBy !== "cell" && waitingConsumers === 0 ? " No consumer waits either." : ""}`,
     advice:
       pausedBy === "cell"
         ? "The operator resumes them on the screen Cell."
-        : "An admin resumes them on the queue's screen.",
+        : "Admins and operators have the button Resume at the top of the queue.",
   }),
   delayed: (group) => ({
     word: "Delayed",
