@@ -415,7 +415,8 @@ else
 fi
 WAYS=(broker)
 if [[ " ${MODES[*]} " == *' cloud '* ]]; then
-  WAYS+=(proxy)
+  # Bash speaks no TLS.
+  if [[ -z ${QUEENCELL_TLS_CERT:-} ]]; then WAYS+=(proxy); fi
   "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants 3 </dev/null >"$OUT/tenants.txt" 2>&1 ||
     die_with_log 'no tenants' "$OUT/tenants.txt" "$(quoted cat "$OUT/tenants.txt")"
 fi

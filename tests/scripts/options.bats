@@ -196,6 +196,18 @@ ends_with() {
   [[ ${lines[1]} == 'postgresql://a:1,[::1]:5432,b:5432/d%20b?target_session_attrs=read-write&sslmode=verify-full&sslrootcert=system&channel_binding=require' ]]
 }
 
+@test "a database's identity outlives a crash, and goes with another URL or with down" {
+  home=$BATS_TEST_TMPDIR/crashed
+  mkdir -p "$home"/{run,secrets}
+  touch "$home"/run/{pg,statepg}.identity
+  QUEENCELL_HOME=$home kit_shell 'QUEENCELL_PG_JDBC_URL=a QUEENCELL_STATEPG_JDBC_URL=a; write_cell_env
+    QUEENCELL_STATEPG_JDBC_URL=b; note_settings_before; forget_replaced_databases'
+  [[ $(ls "$home/run") == pg.identity ]]
+  rm "$home/cell.env"
+  "$ROOT/vm-cell.sh" down --home "$home"
+  [[ ! -e $home/run/pg.identity ]]
+}
+
 @test "a --pg URL is taken apart and decoded" {
   run kit_shell 'parse_pg "postgres://us%40er:p%2Fw%3A1@db.example:6543/my_db"
     echo "$QUEENCELL_PG_MODE $QUEENCELL_PG_USER $PG_EXTERNAL_PASSWORD $QUEENCELL_PG_HOST $QUEENCELL_PG_EXTERNAL_PORT $QUEENCELL_PG_DB"

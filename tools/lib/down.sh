@@ -31,6 +31,8 @@ cmd_down() {
   else
     say "the cell in $QUEENCELL_HOME is down already"
   fi
+  # Whoever takes a cell down may restore its databases.
+  rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity
   if [[ -n $OPT_PURGE ]]; then step 'remove the data' purge_home; fi
 }
 

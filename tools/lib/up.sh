@@ -133,8 +133,7 @@ bring_up() {
   FRESH=1
   # What services that were killed had unpacked.
   rm -rf -- "$QUEENCELL_HOME/run/tmp"
-  # Whoever brings a cell up may have restored its database, or named another.
-  rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity
+  forget_replaced_databases
   step 'check ports and disk' check_room
   step 'copy the jars' install_jars
   if [[ -n ${OPT_RESTORE:-} ]]; then step 'copy the backup' restore_files; fi
@@ -184,6 +183,14 @@ check_room() {
   if (($(thousandths "$QUEENCELL_CELL_MEM") > $(thousandths "$(machine_mem_gib)"))); then
     note "--cell-mem $QUEENCELL_CELL_MEM is more than this machine's $(machine_mem_gib) GiB; that cap can't bite"
   fi
+}
+
+# forget_replaced_databases: after a crash the services still refuse a former primary, unless `up` names another URL.
+forget_replaced_databases() {
+  local key
+  for key in PG STATEPG; do
+    if [[ $SETTINGS_BEFORE != *"QUEENCELL_${key}_JDBC_URL='$(pg_get "$key" JDBC_URL)'"* ]]; then rm -f -- "$QUEENCELL_HOME/run/${key,,}.identity"; fi
+  done
 }
 
 keep_external_password() {
