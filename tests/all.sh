@@ -8,15 +8,23 @@ source tests/jobs.sh
 # The modules whose tests take longest start first, and the others after the scripts' tests.
 SLOW_MODULES=(broker tests/end-to-end loader proxy state-db http)
 
-# start_module_job MODULE: its unit and integration tests. Maven finds the other modules' classes only
-# after the phase compile, which must write nothing while other jobs read them.
+# This test restarts a broker under full load, within its clients' time-out: it needs the whole machine.
+ALONE='CellCrashIT#aRestart*'
+
+# start_java_job NAME MODULE TESTS: Maven finds the other modules' classes only after the phase compile,
+# which must write nothing while other jobs read them.
+start_java_job() {
+  start_job "$1" mvn -B -pl "$2" -am compile surefire:test -Dtest="$3" -Dsurefire.failIfNoSpecifiedTests=false \
+    -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip
+}
+
+# start_module_job MODULE: its unit and integration tests.
 start_module_job() {
   local classes
   if [[ ! -d $1/src/test/java ]]; then return 0; fi
   classes=$(find "$1/src/test/java" \( -name '*Test.java' -o -name '*IT.java' \) -printf '%P,')
   if [[ -z $classes ]]; then return 0; fi
-  start_job "${1##*/}" mvn -B -pl "$1" -am compile surefire:test -Dtest="${classes%,}" -Dsurefire.failIfNoSpecifiedTests=false \
-    -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip
+  start_java_job "${1##*/}" "$1" "$classes!$ALONE"
 }
 
 if (($# > 0)); then
@@ -33,6 +41,8 @@ printf 'Building, then %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$
 start_job build mvn -B --fail-at-end -T2 package -Dmaven.compiler.fork=false -Dtest=AwaitTest -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
 finish_jobs
 
+start_java_job alone tests/end-to-end "$ALONE"
+await_jobs 0
 for module in "${SLOW_MODULES[@]}"; do start_module_job "$module"; done
 # shellcheck disable=SC2119 # no file means all files
 start_script_jobs

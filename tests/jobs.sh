@@ -2,8 +2,8 @@
 # Runs test jobs side by side, for all.sh and run.sh. Each job writes to its own log. A job that fails
 # stops no other, and the output ends with every failure. Sourced in the repository's top folder.
 
-# Tests wait about half of their time. A job takes up to 2 GiB.
-JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 3 ? 2 * $(nproc) : 6))}
+# Tests wait about a third of their time. A job takes up to 2 GiB.
+JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
 JOB_DEADLINE=40m
 JOB_LOGS=target/test-logs
 FAILURE_LINES_MAX=150
