@@ -568,9 +568,7 @@
     <profile>
       <id>dist</id>
       <modules>
-        <module>
-          packaging
-        </module>
+        <module>packaging</module>
       </modules>
     </profile>
     <!-- google-java-format parses with the compiler of the JVM it runs in, so that it can read this
