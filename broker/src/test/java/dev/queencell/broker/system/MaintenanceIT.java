@@ -216,7 +216,7 @@ class MaintenanceIT {
         "no_peers",
         api.get("/internal/api/inter-instance/stats").json().get("reason").stringValue());
     for (var path : List.of("/api/v1/system/kv-timers", "/api/v1/system/ephemeral")) {
-      assertEquals("no_such_route", api.get(path).json().get("code").stringValue());
+      assertEquals(400, api.post(path, "{}").status());
     }
   }
 }
