@@ -180,9 +180,15 @@ await_unit() {
   local how
   if wait_until "$UNIT_READY_DEADLINE_MS" unit_settled "$1" && [[ $UNIT_OUTCOME == healthy ]]; then return 0; fi
   how="it was not well after $((UNIT_READY_DEADLINE_MS / 1000)) s"
-  if [[ ${UNIT_OUTCOME:-} == ended ]]; then how="the process ended ($("${BACKEND}_exit" "$1"))"; fi
+  if [[ ${UNIT_OUTCOME:-} == ended ]]; then
+    wait_until $((2000 * PATIENCE)) exit_is_known "$1" || true
+    how="the process ended ($("${BACKEND}_exit" "$1"))"
+  fi
   die_with_log "$how" "$(unit_log "$1")" "$(logs_command "$1")"
 }
+
+# A supervisor notes how its process ended a moment after the process is gone.
+exit_is_known() { [[ -n $("${BACKEND}_exit" "$1") ]]; }
 
 unit_settled() {
   UNIT_OUTCOME=''
