@@ -2,9 +2,6 @@ package dev.queencell.client;
 
 import java.util.ArrayList;
 import java.util.List;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
 
 /**
  * The answer to a batch of acks.
@@ -17,6 +14,11 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
   /** The reason of an ack that came after its lease had ended. */
   public static final String LEASE_EXPIRED = "invalid or expired lease";
 
+  private static final byte[] SUCCESS = JsonBytes.ascii("success");
+  private static final byte[] DLQ = JsonBytes.ascii("dlq");
+  private static final byte[] ERROR = JsonBytes.ascii("error");
+  private static final byte[] TRUE = JsonBytes.ascii("true");
+
   /**
    * An ack that was not carried out.
    *
@@ -26,17 +28,14 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
 
   static AckResult parse(byte[] body, int expected) {
     var counts = new Counts();
-    try (var parser = Json.MAPPER.createParser(body)) {
-      var first = parser.nextToken();
-      if (first == JsonToken.START_OBJECT) {
-        counts.readRow(parser);
-      } else if (first == JsonToken.START_ARRAY) {
-        while (parser.nextToken() == JsonToken.START_OBJECT) {
-          counts.readRow(parser);
-        }
+    var json = new JsonCursor("ack", body);
+    if (json.take('{')) {
+      counts.readRow(json);
+    } else {
+      json.expect('[');
+      while (json.nextRow()) {
+        counts.readRow(json);
       }
-    } catch (JacksonException e) {
-      throw BadAnswer.of("ack", e);
     }
     if (counts.rows != expected) {
       throw BadAnswer.of("ack", "%d rows for %d acks".formatted(counts.rows, expected));
@@ -55,18 +54,19 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
     private int succeeded;
     private int deadLettered;
 
-    void readRow(JsonParser parser) {
+    void readRow(JsonCursor json) {
       boolean success = false;
       boolean dlq = false;
       var error = "";
-      while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-        var name = parser.currentName();
-        var token = parser.nextToken();
-        switch (name) {
-          case "success" -> success = token == JsonToken.VALUE_TRUE;
-          case "dlq" -> dlq = token == JsonToken.VALUE_TRUE;
-          case "error" -> error = token == JsonToken.VALUE_STRING ? parser.getString() : "";
-          default -> parser.skipChildren();
+      while (json.nextName()) {
+        if (json.is(SUCCESS)) {
+          success = json.value().is(TRUE);
+        } else if (json.is(DLQ)) {
+          dlq = json.value().is(TRUE);
+        } else if (json.is(ERROR)) {
+          error = json.value().string();
+        } else {
+          json.value();
         }
       }
       if (success) {

@@ -1,37 +1,48 @@
 package dev.queencell.client;
 
 import java.io.IOException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import org.apache.hc.client5.http.HttpRoute;
-import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
-import org.apache.hc.client5.http.io.ConnectionEndpoint;
-import org.apache.hc.client5.http.io.HttpClientConnectionManager;
-import org.apache.hc.client5.http.io.LeaseRequest;
-import org.apache.hc.core5.http.protocol.HttpContext;
-import org.apache.hc.core5.io.CloseMode;
-import org.apache.hc.core5.util.TimeValue;
-import org.apache.hc.core5.util.Timeout;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
+import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 
 /**
- * The connections of an exchange. Closes one that comes back when enough idle ones are kept, and
- * counts the requests that had to wait for one. Thread-safe.
+ * The connections to one server. The most recently used one is taken first, so that few stay warm.
+ * While any is open, a watchdog ends those that were silent for too long. Thread-safe.
  */
-final class ConnectionPool implements HttpClientConnectionManager {
+final class ConnectionPool {
   /** What a busy machine takes for a free connection is no wait for another request's end. */
-  static final long WAIT_MIN_NANOS = 5_000_000;
+  private static final long WAIT_MIN_NANOS = 5_000_000;
 
-  private final PoolingHttpClientConnectionManager pool;
-  private final int idleMax;
+  private static final long WATCH_PAUSE_MIN_NANOS = 10_000_000;
+
+  private final String host;
+  private final int port;
+  private final TlsSocketStrategy tls;
+  private final QueenTransport.Options options;
+  private final Semaphore places;
   private final LongAdder waits = new LongAdder();
+  private final Set<Connection> open = new HashSet<>();
+  private final ArrayDeque<Connection> idle = new ArrayDeque<>();
+  private Thread watchdog;
+  private boolean closed;
 
-  /**
-   * @param idleMax how many connections are kept while nothing uses them
-   */
-  ConnectionPool(PoolingHttpClientConnectionManager pool, int idleMax) {
-    this.pool = pool;
-    this.idleMax = idleMax;
+  /** Opens nothing yet; {@code tls} is null for plain HTTP. */
+  ConnectionPool(String host, int port, TlsSocketStrategy tls, QueenTransport.Options options) {
+    this.host = host;
+    this.port = port;
+    this.tls = tls;
+    this.options = options;
+    places = new Semaphore(options.connectionsMax(), true);
   }
 
   /** Requests so far that waited, whether they got a connection or not. */
@@ -39,58 +50,133 @@ final class ConnectionPool implements HttpClientConnectionManager {
     return waits.sum();
   }
 
-  @Override
-  public LeaseRequest lease(String id, HttpRoute route, Timeout timeout, Object state) {
-    var request = pool.lease(id, route, timeout, state);
-    return new LeaseRequest() {
-      @Override
-      public ConnectionEndpoint get(Timeout most)
-          throws InterruptedException, ExecutionException, TimeoutException {
-        long asked = System.nanoTime();
-        try {
-          return request.get(most);
-        } finally {
-          if (System.nanoTime() - asked >= WAIT_MIN_NANOS) {
-            waits.increment();
-          }
+  /** A connection for one request, after which the caller calls {@link #release}. */
+  Connection lease(long timeoutMs) throws IOException {
+    awaitPlace(timeoutMs);
+    try {
+      for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
+        if (kept.alive()) {
+          return kept;
+        }
+        discard(kept);
+      }
+      return connect();
+    } catch (IOException | RuntimeException | Error e) {
+      places.release();
+      throw e;
+    }
+  }
+
+  void release(Connection connection) {
+    if (!connection.reusable() || !keep(connection)) {
+      discard(connection);
+    }
+    places.release();
+  }
+
+  private void awaitPlace(long timeoutMs) throws IOException {
+    try {
+      if (places.tryAcquire(0, TimeUnit.MILLISECONDS)) {
+        return;
+      }
+      long asked = System.nanoTime();
+      boolean found = places.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
+      if (System.nanoTime() - asked >= WAIT_MIN_NANOS) {
+        waits.increment();
+      }
+      if (!found) {
+        throw new ConnectionRequestTimeoutException("all connections stayed in use");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
+  }
+
+  /** Tries the host's addresses in turn. */
+  private Connection connect() throws IOException {
+    var addresses = InetAddress.getAllByName(host);
+    for (int i = 0; ; i++) {
+      var connection = watched(new Connection());
+      try {
+        connection.open(new InetSocketAddress(addresses[i], port), host, tls, options);
+        return connection;
+      } catch (IOException | RuntimeException e) {
+        discard(connection);
+        if (i == addresses.length - 1) {
+          throw e;
         }
       }
+    }
+  }
 
-      @Override
-      public boolean cancel() {
-        return request.cancel();
+  private synchronized Connection watched(Connection connection) {
+    if (closed) {
+      throw new IllegalStateException("the transport is closed");
+    }
+    open.add(connection);
+    if (watchdog == null) {
+      watchdog = Thread.ofPlatform().daemon().name("queen-timeouts").start(this::watch);
+    }
+    return connection;
+  }
+
+  private synchronized Connection takeIdle() {
+    return idle.pollLast();
+  }
+
+  private synchronized boolean keep(Connection connection) {
+    return !closed && idle.size() < options.idleConnectionsMax() && idle.add(connection);
+  }
+
+  private void discard(Connection connection) {
+    connection.close();
+    synchronized (this) {
+      open.remove(connection);
+    }
+  }
+
+  /** No request has a shorter timeout than the options', so a new one need not wake this loop. */
+  private void watch() {
+    long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.responseTimeoutMs());
+    for (var all = toWatch(); !all.isEmpty(); all = toWatch()) {
+      long now = System.nanoTime();
+      long pause = Math.min(timeoutNanos, Connection.IDLE_MAX_NANOS);
+      for (var connection : all) {
+        long patience = connection.patienceNanos(now);
+        if (patience > 0) {
+          pause = Math.min(pause, patience);
+        } else {
+          connection.expire();
+          forget(connection);
+        }
       }
-    };
+      LockSupport.parkNanos(Math.max(pause, WATCH_PAUSE_MIN_NANOS));
+    }
   }
 
-  @Override
-  public void release(ConnectionEndpoint endpoint, Object state, TimeValue keepAlive) {
-    // The count costs a lock, which a pool that keeps all of them need not pay.
-    boolean enough = idleMax < pool.getMaxTotal() && pool.getTotalStats().getAvailable() >= idleMax;
-    pool.release(endpoint, state, enough ? null : keepAlive);
+  private synchronized List<Connection> toWatch() {
+    if (open.isEmpty()) {
+      watchdog = null;
+    }
+    return List.copyOf(open);
   }
 
-  @Override
-  public void connect(ConnectionEndpoint endpoint, TimeValue timeout, HttpContext context)
-      throws IOException {
-    pool.connect(endpoint, timeout, context);
+  private synchronized void forget(Connection connection) {
+    open.remove(connection);
+    idle.remove(connection);
   }
-
-  @Override
-  public void upgrade(ConnectionEndpoint endpoint, HttpContext context) throws IOException {
-    pool.upgrade(endpoint, context);
-  }
-
-  /**
-   * Does nothing: the client calls it when one request ends with an error of the machine, such as
-   * no memory, and that must not end all others for good.
-   */
-  @Override
-  public void close(CloseMode mode) {}
 
   /** Ends all connections. */
-  @Override
-  public void close() {
-    pool.close();
+  void close() {
+    List<Connection> all;
+    synchronized (this) {
+      closed = true;
+      all = List.copyOf(open);
+      open.clear();
+      idle.clear();
+      LockSupport.unpark(watchdog);
+    }
+    all.forEach(Connection::close);
   }
 }

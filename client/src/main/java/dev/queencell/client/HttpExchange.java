@@ -1,111 +1,82 @@
 package dev.queencell.client;
 
-import java.io.EOFException;
+import dev.queencell.client.Connection.Answer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.apache.hc.client5.http.ConnectTimeoutException;
-import org.apache.hc.client5.http.config.ConnectionConfig;
-import org.apache.hc.client5.http.config.RequestConfig;
-import org.apache.hc.client5.http.impl.classic.HttpClients;
-import org.apache.hc.client5.http.impl.classic.MinimalHttpClient;
-import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
-import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
 import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
-import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
-import org.apache.hc.core5.http.ContentType;
-import org.apache.hc.core5.http.Header;
-import org.apache.hc.core5.http.HttpEntity;
-import org.apache.hc.core5.http.HttpHost;
-import org.apache.hc.core5.http.io.SocketConfig;
-import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
-import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
-import org.apache.hc.core5.http.message.BasicHeader;
-import org.apache.hc.core5.pool.PoolReusePolicy;
 import org.apache.hc.core5.ssl.SSLContexts;
-import org.apache.hc.core5.util.TimeValue;
-import org.apache.hc.core5.util.Timeout;
 import tools.jackson.core.JacksonException;
 
 /**
- * One request, one answer, over a pool of kept-alive connections; beside its {@link ConnectionPool}
- * the only class that knows which HTTP library is underneath.
+ * One request, one answer, over a pool of kept-alive connections. Only this class, its {@link
+ * ConnectionPool} and their {@link Connection}s know the HTTP library, which parses answers and
+ * sets up TLS.
  *
- * <p>The bare client is used: no cookies, redirects, compression, authentication cache or retries.
- * The most recently used connection is taken first, so that few stay warm; one that was idle for
- * {@link #VALIDATE_AFTER_IDLE_MS} is checked before use, one that was idle for longer than {@link
- * #IDLE_MAX_MS} is replaced before the server's own idle timeout can cut it under a request.
- * Thread-safe; blocks the calling thread, which should be a virtual one.
+ * <p>There are no cookies, redirects, compression or retries. Thread-safe; blocks the calling
+ * thread, which should be a virtual one.
  */
 final class HttpExchange implements AutoCloseable {
-
-  /** The check costs a read with a 1 ms timeout, so busy connections must not pay for it. */
-  private static final long VALIDATE_AFTER_IDLE_MS = 5_000;
-
-  private static final long IDLE_MAX_MS = 60_000;
-  private static final int ANSWER_MAX_BYTES = 64 * 1024 * 1024;
   private static final int ERROR_TEXT_MAX = 300;
-  private static final byte[] EMPTY = new byte[0];
 
-  private final HttpHost target;
+  /** A body up to this size is copied behind the head, so that both leave in one write. */
+  private static final int JOINED_BODY_MAX_BYTES = 64 * 1024;
+
+  private static final int HEAD_BYTES = 160;
+  private static final byte[] VERSION = JsonBytes.ascii(" HTTP/1.1\r\nUser-Agent: queen-cell\r\n");
+  private static final byte[] JSON = JsonBytes.ascii("Content-Type: application/json\r\n");
+  private static final byte[] LENGTH = JsonBytes.ascii("Content-Length: ");
+  private static final byte[] LINE_END = JsonBytes.ascii("\r\n");
+
+  private final Headers ownHost;
   private final ConnectionPool pool;
-  private final MinimalHttpClient http;
-  private final ConcurrentMap<Long, RequestConfig> configs = new ConcurrentHashMap<>();
 
   /** Headers made once and sent often. */
   static final class Headers {
-    private final List<Header> list = new ArrayList<>();
+    private final JsonBytes lines = new JsonBytes(0);
+    private boolean hasHost;
 
     /** Adds one; an empty value adds nothing. */
     Headers with(String name, String value) {
       if (!value.isEmpty()) {
-        list.add(new BasicHeader(name, value));
+        var line = name + ": " + value.replace('\r', ' ').replace('\n', ' ');
+        lines.raw(line.getBytes(StandardCharsets.ISO_8859_1)).raw(LINE_END);
+        hasHost |= name.equals("Host");
       }
       return this;
     }
+
+    private void writeTo(JsonBytes request) {
+      request.raw(lines.buffer(), 0, lines.length());
+    }
   }
 
-  /** What came back. The body is handed over, not shared: copying it would cost every message. */
-  @SuppressWarnings("ArrayRecordComponent")
-  record Answer(int status, byte[] body, int retryAfterSeconds) {}
-
   HttpExchange(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
-    target = new HttpHost(baseUrl.getScheme(), baseUrl.getHost(), portOf(baseUrl));
-    var connections =
-        PoolingHttpClientConnectionManagerBuilder.create()
-            .setTlsSocketStrategy(trusted.isEmpty() ? null : trusting(trusted))
-            .setMaxConnTotal(options.connectionsMax())
-            .setMaxConnPerRoute(options.connectionsMax())
-            .setConnPoolPolicy(PoolReusePolicy.LIFO)
-            .setDefaultSocketConfig(
-                SocketConfig.custom().setTcpNoDelay(true).setSoKeepAlive(true).build())
-            .setDefaultConnectionConfig(
-                ConnectionConfig.custom()
-                    .setConnectTimeout(Timeout.ofMilliseconds(options.connectTimeoutMs()))
-                    .setValidateAfterInactivity(TimeValue.ofMilliseconds(VALIDATE_AFTER_IDLE_MS))
-                    .setIdleTimeout(Timeout.ofMilliseconds(IDLE_MAX_MS))
-                    .build())
-            .build();
-    pool = new ConnectionPool(connections, options.idleConnectionsMax());
-    http = HttpClients.createMinimal(pool);
+    var host = baseUrl.getHost();
+    ownHost = new Headers().with("Host", host + ":" + portOf(baseUrl));
+    var tls = "https".equals(baseUrl.getScheme()) ? trusting(trusted) : null;
+    pool = new ConnectionPool(host, portOf(baseUrl), tls, options);
   }
 
   private static DefaultClientTlsStrategy trusting(List<Certificate> trusted) {
+    if (trusted.isEmpty()) {
+      return DefaultClientTlsStrategy.createDefault();
+    }
     try {
       var store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
@@ -151,73 +122,49 @@ final class HttpExchange implements AutoCloseable {
       byte[] body,
       int bodyLength,
       long responseTimeoutMs) {
-    var request = new BasicClassicHttpRequest(method, path);
-    for (var header : headers.list) {
-      request.addHeader(header);
+    int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
+    var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
+    writeLine(request, method, path);
+    if (!headers.hasHost) {
+      ownHost.writeTo(request);
     }
-    if (body != null) {
-      request.setEntity(new ByteArrayEntity(body, 0, bodyLength, ContentType.APPLICATION_JSON));
+    headers.writeTo(request);
+    if (body != null || !method.equals("GET")) {
+      request.raw(LENGTH).asciiText(Integer.toString(bodyLength)).raw(LINE_END);
     }
-    var context = HttpClientContext.create();
-    context.setRequestConfig(
-        configs.computeIfAbsent(responseTimeoutMs, HttpExchange::requestConfig));
-    try (var response = http.executeOpen(target, request, context)) {
-      var answer = read(response);
-      if (answer.status() >= 200 && answer.status() < 300) {
-        return answer;
+    if (body == null) {
+      request.raw(LINE_END);
+    } else {
+      request.raw(JSON).raw(LINE_END).raw(body, 0, joined);
+    }
+    Answer answer;
+    try {
+      var connection = pool.lease(responseTimeoutMs);
+      try {
+        answer = connection.exchange(request, body, bodyLength - joined, responseTimeoutMs);
+      } finally {
+        pool.release(connection);
       }
-      throw refusal(method + " " + path, answer);
     } catch (IOException e) {
       throw new QueenTransportException(method + " " + path, failureOf(e), e);
     }
-  }
-
-  private static RequestConfig requestConfig(long responseTimeoutMs) {
-    return RequestConfig.custom()
-        .setResponseTimeout(Timeout.ofMilliseconds(responseTimeoutMs))
-        .setConnectionRequestTimeout(Timeout.ofMilliseconds(responseTimeoutMs))
-        .build();
-  }
-
-  private static Answer read(ClassicHttpResponse response) throws IOException {
-    var retryAfter = response.getFirstHeader("Retry-After");
-    return new Answer(
-        response.getCode(),
-        readBody(response.getEntity()),
-        retryAfter == null ? -1 : seconds(retryAfter.getValue()));
-  }
-
-  private static byte[] readBody(HttpEntity entity) throws IOException {
-    if (entity == null) {
-      return EMPTY;
+    if (answer.status() >= 300) {
+      throw refusal(method + " " + path, answer);
     }
-    try (var in = entity.getContent()) {
-      long announced = entity.getContentLength();
-      if (announced > ANSWER_MAX_BYTES) {
-        throw new IOException("answer of " + announced + " bytes is over the limit");
-      }
-      if (announced < 0) {
-        var body = in.readNBytes(ANSWER_MAX_BYTES + 1);
-        if (body.length > ANSWER_MAX_BYTES) {
-          throw new IOException("answer is over " + ANSWER_MAX_BYTES + " bytes");
-        }
-        return body;
-      }
-      var body = new byte[(int) announced];
-      if (in.readNBytes(body, 0, body.length) < body.length) {
-        throw new EOFException("the answer ended early");
-      }
-      return body;
-    }
+    return answer;
   }
 
-  private static int seconds(String retryAfter) {
-    try {
-      return Math.max(0, Integer.parseInt(retryAfter.strip()));
-    } catch (NumberFormatException e) {
-      // The HTTP-date form is not part of the contract.
-      return -1;
+  private static void writeLine(JsonBytes request, String method, String path) {
+    request.asciiText(method).asciiText(path.startsWith("/") ? " " : " /");
+    var bytes = path.getBytes(StandardCharsets.UTF_8);
+    int from = 0;
+    for (int i = 0; i < bytes.length; i++) {
+      if (bytes[i] <= ' ') {
+        request.raw(bytes, from, i - from).raw('%').asciiText(HexFormat.of().toHexDigits(bytes[i]));
+        from = i + 1;
+      }
     }
+    request.raw(bytes, from, bytes.length - from).raw(VERSION);
   }
 
   private static QueenTransportException.Failure failureOf(IOException e) {
@@ -252,7 +199,7 @@ final class HttpExchange implements AutoCloseable {
       // State and timers repeat the code under "error".
       error = node.path(node.has("detail") ? "detail" : "error").asString("");
     } catch (JacksonException e) {
-      error = new String(answer.body(), java.nio.charset.StandardCharsets.UTF_8);
+      error = new String(answer.body(), StandardCharsets.UTF_8);
     }
     if (error.length() > ERROR_TEXT_MAX) {
       error = error.substring(0, ERROR_TEXT_MAX) + "…";

@@ -69,18 +69,21 @@ final class JsonBytes {
   JsonBytes string(String text) {
     raw('"');
     var utf8 = text.getBytes(StandardCharsets.UTF_8);
-    reserve(utf8.length);
-    for (byte b : utf8) {
+    int from = 0;
+    for (int i = 0; i < utf8.length; i++) {
+      byte b = utf8[i];
       if (b == '"' || b == '\\') {
-        raw('\\').raw((char) b);
+        raw(utf8, from, i - from).raw('\\');
+        from = i;
       } else if (b >= 0 && b < ' ') {
-        raw('\\').raw('u').raw('0').raw('0').raw((char) HEX[b >> 4]).raw((char) HEX[b & 15]);
-      } else {
-        reserve(1);
-        buffer[length++] = b;
+        raw(utf8, from, i - from)
+            .asciiText("\\u00")
+            .raw((char) HEX[b >> 4])
+            .raw((char) HEX[b & 15]);
+        from = i + 1;
       }
     }
-    return raw('"');
+    return raw(utf8, from, utf8.length - from).raw('"');
   }
 
   private void reserve(int count) {

@@ -3,9 +3,7 @@ package dev.queencell.client;
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
+import java.util.stream.Stream;
 
 /**
  * The messages of one pop, as slices of the answer's bytes: one pass finds where each value lies,
@@ -24,6 +22,22 @@ public final class PopResult {
   static final int ATTEMPT = 14;
   static final int FIELDS = 15;
 
+  /** The names of those fields, in their order. */
+  private static final byte[][] NAMES =
+      Stream.of(
+              "transactionId",
+              "partitionId",
+              "partition",
+              "leaseId",
+              "id",
+              "createdAt",
+              "data",
+              "deliveryAttempt")
+          .map(JsonBytes::ascii)
+          .toArray(byte[][]::new);
+
+  private static final byte[] MESSAGES = JsonBytes.ascii("messages");
+  private static final byte[] NULL = JsonBytes.ascii("null");
   private static final int CAPACITY_MESSAGES = 16;
 
   /** Nothing popped. */
@@ -41,64 +55,45 @@ public final class PopResult {
 
   static PopResult parse(byte[] body) {
     var result = new PopResult(body, new int[FIELDS * CAPACITY_MESSAGES], 0);
-    try (var parser = Json.MAPPER.createParser(body)) {
-      if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw BadAnswer.of("pop", "expected an object");
-      }
-      while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-        boolean messages = parser.currentName().equals("messages");
-        if (parser.nextToken() == JsonToken.START_ARRAY && messages) {
-          while (parser.nextToken() == JsonToken.START_OBJECT) {
-            result.readMessage(parser);
-          }
-        } else {
-          parser.skipChildren();
+    var json = new JsonCursor("pop", body);
+    json.expect('{');
+    while (json.nextName()) {
+      if (json.is(MESSAGES) && json.take('[')) {
+        while (json.nextRow()) {
+          result.readMessage(json);
         }
+      } else {
+        json.value();
       }
-    } catch (JacksonException e) {
-      throw BadAnswer.of("pop", e);
     }
     return result;
   }
 
-  private void readMessage(JsonParser parser) {
+  private void readMessage(JsonCursor json) {
     int base = size * FIELDS;
     if (base == fields.length) {
       fields = Arrays.copyOf(fields, fields.length * 2);
     }
-    Arrays.fill(fields, base, base + FIELDS, 0);
-    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-      var name = parser.currentName();
-      var token = parser.nextToken();
-      int field = fieldOf(name);
-      if (name.equals("deliveryAttempt") && token == JsonToken.VALUE_NUMBER_INT) {
-        fields[base + ATTEMPT] = parser.getIntValue();
-      } else if (field < 0 || (token == JsonToken.VALUE_NULL && field != PAYLOAD)) {
-        parser.skipChildren();
-      } else {
-        fields[base + field] = (int) parser.currentTokenLocation().getByteOffset();
-        if (token.isStructStart()) {
-          parser.skipChildren();
-        } else {
-          parser.finishToken();
-        }
-        fields[base + field + 1] = (int) parser.currentLocation().getByteOffset();
+    while (json.nextName()) {
+      int field = fieldOf(json);
+      json.value();
+      if (field == ATTEMPT) {
+        fields[base + ATTEMPT] = json.number();
+      } else if (field == PAYLOAD || (field >= 0 && !json.is(NULL))) {
+        fields[base + field] = json.start();
+        fields[base + field + 1] = json.end();
       }
     }
     size++;
   }
 
-  private static int fieldOf(String name) {
-    return switch (name) {
-      case "transactionId" -> TRANSACTION_ID;
-      case "partitionId" -> PARTITION_ID;
-      case "partition" -> PARTITION;
-      case "leaseId" -> LEASE_ID;
-      case "id" -> ID;
-      case "createdAt" -> CREATED_AT;
-      case "data" -> PAYLOAD;
-      default -> -1;
-    };
+  private static int fieldOf(JsonCursor json) {
+    for (int i = 0; i < NAMES.length; i++) {
+      if (json.is(NAMES[i])) {
+        return 2 * i;
+      }
+    }
+    return -1;
   }
 
   public int size() {

@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
@@ -85,17 +84,7 @@ public final class PoppedMessage {
   }
 
   private String text(int field) {
-    int start = result.field(base + field);
-    int end = result.field(base + field + 1);
-    if (start == end) {
-      return "";
-    }
-    var body = result.body();
-    for (int i = start; i < end; i++) {
-      if (body[i] == '\\') {
-        return Json.MAPPER.readTree(body, start, end - start).asString();
-      }
-    }
-    return new String(body, start + 1, end - start - 2, StandardCharsets.UTF_8);
+    return JsonCursor.string(
+        result.body(), result.field(base + field), result.field(base + field + 1));
   }
 }

@@ -3,14 +3,15 @@ package dev.queencell.client;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonToken;
 
 /**
  * The answer to a push: a status per item in request order, read at once; ids only on demand, since
  * most producers never look at them. Immutable.
  */
 public final class PushResult {
+  private static final byte[] STATUS = JsonBytes.ascii("status");
+  private static final byte[] QUEUED = JsonBytes.ascii("\"queued\"");
+
   private final byte[] body;
   private final PushStatus[] statuses;
 
@@ -29,28 +30,21 @@ public final class PushResult {
   static PushResult parse(byte[] body, int expected) {
     var statuses = new PushStatus[expected];
     int count = 0;
-    try (var parser = Json.MAPPER.createParser(body)) {
-      if (parser.nextToken() != JsonToken.START_ARRAY) {
-        throw BadAnswer.of("push", "expected an array");
+    var json = new JsonCursor("push", body);
+    json.expect('[');
+    while (json.nextRow()) {
+      if (count == expected) {
+        throw BadAnswer.of("push", "more rows than the " + expected + " items sent");
       }
-      while (parser.nextToken() == JsonToken.START_OBJECT) {
-        var status = PushStatus.FAILED;
-        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-          var name = parser.currentName();
-          parser.nextToken();
-          if (name.equals("status")) {
-            status = PushStatus.of(parser.getString());
-          } else {
-            parser.skipChildren();
-          }
+      var status = PushStatus.FAILED;
+      while (json.nextName()) {
+        if (json.is(STATUS)) {
+          status = json.value().is(QUEUED) ? PushStatus.QUEUED : PushStatus.of(json.string());
+        } else {
+          json.value();
         }
-        if (count == expected) {
-          throw BadAnswer.of("push", "more rows than the " + expected + " items sent");
-        }
-        statuses[count++] = status;
       }
-    } catch (JacksonException e) {
-      throw BadAnswer.of("push", e);
+      statuses[count++] = status;
     }
     if (count < expected) {
       throw BadAnswer.of("push", "%d rows for %d items".formatted(count, expected));

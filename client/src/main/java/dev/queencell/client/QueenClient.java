@@ -192,7 +192,7 @@ public final class QueenClient {
     return waitMs == 0 ? timeoutMs : Math.max(timeoutMs, waitMs + POP_MARGIN_MS);
   }
 
-  private HttpExchange.Answer call(
+  private Connection.Answer call(
       String method, String path, byte[] body, int length, long responseTimeoutMs) {
     for (int attempts = 1; ; attempts++) {
       try {

@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 
 class ClientArchitectureTest {
   @Test
-  void onlyOneClassKnowsTheHttpLibraryUnderneath() {
+  void onlyTheExchangeAndItsConnectionsKnowTheHttpLibraryUnderneath() {
     var classes =
         new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.queencell.client");
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.(HttpExchange|ConnectionPool)(\\$.*)?")
+        .haveNameNotMatching(".*\\.(HttpExchange|ConnectionPool|Connection)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.hc..")

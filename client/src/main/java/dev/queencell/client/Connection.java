@@ -1,0 +1,227 @@
+package dev.queencell.client;
+
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import org.apache.hc.client5.http.ConnectTimeoutException;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
+import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
+import org.apache.hc.core5.http.ContentLengthStrategy;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpResponse;
+import org.apache.hc.core5.http.HttpVersion;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.DefaultContentLengthStrategy;
+import org.apache.hc.core5.http.impl.io.ChunkedInputStream;
+import org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParser;
+import org.apache.hc.core5.http.impl.io.IdentityInputStream;
+import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
+import org.apache.hc.core5.io.Closer;
+
+/**
+ * One HTTP/1.1 connection, used by one request at a time.
+ *
+ * <p>The socket has no timeout, because a timed read on a virtual thread wakes the JDK's timer
+ * thread twice. The connection notes a deadline instead, and the pool's watchdog calls {@link
+ * #expire}.
+ */
+final class Connection {
+  /** An idle connection ends before the server's own idle timeout can cut it under a request. */
+  static final long IDLE_MAX_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  /** The check costs a read with a 1 ms timeout, so busy connections must not pay for it. */
+  private static final long CHECK_AFTER_IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final int ANSWER_MAX_BYTES = 64 * 1024 * 1024;
+  private static final int BUFFER_BYTES = 4096;
+  private static final int WRITE_BYTES = 128 * 1024;
+  private static final Http1Config HEAD =
+      Http1Config.custom().setMaxLineLength(64 * 1024).setMaxHeaderCount(256).build();
+  private static final byte[] EMPTY = new byte[0];
+
+  private final Socket tcp = new Socket();
+  private final SessionInputBufferImpl buffer =
+      new SessionInputBufferImpl(BUFFER_BYTES, HEAD.getMaxLineLength());
+  private final DefaultHttpResponseParser parser = new DefaultHttpResponseParser(HEAD);
+  private InputStream in;
+  private OutputStream out;
+  private boolean reusable;
+  private volatile long heardNanos = System.nanoTime();
+  private volatile long silenceMaxNanos = Long.MAX_VALUE;
+  private volatile boolean expired;
+
+  /** What came back. The body is handed over, not shared: copying it would cost every message. */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Answer(int status, byte[] body, int retryAfterSeconds) {}
+
+  /** Connects, with TLS to the named host unless {@code tls} is null. */
+  void open(
+      InetSocketAddress address, String host, TlsSocketStrategy tls, QueenTransport.Options options)
+      throws IOException {
+    var socket = tcp;
+    try {
+      tcp.setTcpNoDelay(true);
+      tcp.setKeepAlive(true);
+      tcp.connect(address, Math.clamp(options.connectTimeoutMs(), 1, Integer.MAX_VALUE));
+      if (tls != null) {
+        allowSilence(TimeUnit.MILLISECONDS.toNanos(options.responseTimeoutMs()));
+        socket = tls.upgrade(tcp, host, address.getPort(), null, HttpClientContext.create());
+      }
+    } catch (IOException e) {
+      throw expired || e instanceof SocketTimeoutException
+          ? new ConnectTimeoutException("no connection to " + address + " in time")
+          : e;
+    }
+    out = socket.getOutputStream();
+    in =
+        new FilterInputStream(socket.getInputStream()) {
+          @Override
+          public int read(byte[] bytes, int offset, int length) throws IOException {
+            int count = super.read(bytes, offset, length);
+            heardNanos = System.nanoTime();
+            return count;
+          }
+        };
+  }
+
+  /** Writes the start of a request and then its rest, and reads the whole answer. */
+  Answer exchange(JsonBytes start, byte[] rest, int restLength, long timeoutMs) throws IOException {
+    reusable = false;
+    allowSilence(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+    try {
+      out.write(start.buffer(), 0, start.length());
+      boolean whole = write(rest, restLength);
+      HttpResponse head;
+      do {
+        // Waiting here keeps the parser's frames off the stack that a virtual thread parks with.
+        boolean ended = !buffer.hasBufferedData() && buffer.fillBuffer(in) < 0;
+        head = ended ? null : parser.parse(buffer, in);
+        if (head == null) {
+          throw new EOFException("the server closed the connection without an answer");
+        }
+      } while (head.getCode() < 200);
+      long length =
+          head.getCode() == 204 || head.getCode() == 304
+              ? 0
+              : DefaultContentLengthStrategy.INSTANCE.determineLength(head);
+      var body = length == 0 ? EMPTY : readBody(length);
+      reusable = whole && length != ContentLengthStrategy.UNDEFINED && staysOpen(head);
+      allowSilence(IDLE_MAX_NANOS);
+      return new Answer(head.getCode(), body, head.getCode() < 300 ? -1 : retryAfter(head));
+    } catch (HttpException e) {
+      throw new ProtocolException(e.getMessage());
+    } catch (IOException e) {
+      throw expired ? new SocketTimeoutException("silence for " + timeoutMs + " ms") : e;
+    }
+  }
+
+  /** False when the server stopped reading: its refusal of a large body may still be there. */
+  private boolean write(byte[] bytes, int length) {
+    try {
+      for (int at = 0; at < length; at += WRITE_BYTES) {
+        out.write(bytes, at, Math.min(WRITE_BYTES, length - at));
+        heardNanos = System.nanoTime();
+      }
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private byte[] readBody(long length) throws IOException {
+    if (length > ANSWER_MAX_BYTES) {
+      throw new IOException("answer of " + length + " bytes is over the limit");
+    }
+    if (length > 0) {
+      var body = new byte[(int) length];
+      // The stream throws when the answer ends early.
+      new ContentLengthInputStream(buffer, in, length).readNBytes(body, 0, body.length);
+      return body;
+    }
+    var stream =
+        length == ContentLengthStrategy.CHUNKED
+            ? new ChunkedInputStream(buffer, in, HEAD)
+            : new IdentityInputStream(buffer, in);
+    var body = stream.readNBytes(ANSWER_MAX_BYTES + 1);
+    if (body.length > ANSWER_MAX_BYTES) {
+      throw new IOException("answer is over " + ANSWER_MAX_BYTES + " bytes");
+    }
+    return body;
+  }
+
+  private boolean staysOpen(HttpResponse head) {
+    var header = head.getLastHeader("Connection");
+    return !buffer.hasBufferedData()
+        && head.getVersion().greaterEquals(HttpVersion.HTTP_1_1)
+        && (header == null || !header.getValue().toLowerCase(Locale.ROOT).contains("close"));
+  }
+
+  private static int retryAfter(HttpResponse head) {
+    var header = head.getFirstHeader("Retry-After");
+    try {
+      return header == null ? -1 : Math.max(0, Integer.parseInt(header.getValue().strip()));
+    } catch (NumberFormatException e) {
+      // The HTTP-date form is not part of the contract.
+      return -1;
+    }
+  }
+
+  private void allowSilence(long nanos) {
+    heardNanos = System.nanoTime();
+    silenceMaxNanos = nanos;
+  }
+
+  /** Whether the last exchange left the connection fit for another. */
+  boolean reusable() {
+    return reusable;
+  }
+
+  /** Whether an idle connection is still open at both ends, and not about to expire. */
+  boolean alive() {
+    long idleNanos = System.nanoTime() - heardNanos;
+    if (idleNanos < CHECK_AFTER_IDLE_NANOS) {
+      return !expired;
+    }
+    try {
+      return idleNanos < IDLE_MAX_NANOS - CHECK_AFTER_IDLE_NANOS && isSilent();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private boolean isSilent() throws IOException {
+    tcp.setSoTimeout(1);
+    try {
+      buffer.fillBuffer(in);
+      return false;
+    } catch (SocketTimeoutException e) {
+      tcp.setSoTimeout(0);
+      return true;
+    }
+  }
+
+  /** How much longer the connection may stay silent; callable from any thread. */
+  long patienceNanos(long nowNanos) {
+    return silenceMaxNanos - Math.max(0, nowNanos - heardNanos);
+  }
+
+  /** Ends the request under way with a timeout; callable from any thread. */
+  void expire() {
+    expired = true;
+    close();
+  }
+
+  /** Callable from any thread. */
+  void close() {
+    Closer.closeQuietly(tcp);
+  }
+}
