@@ -31,5 +31,13 @@ find_jdk
 if [[ ! -f $(jar_path loader) ]]; then
   die "loader/target/loader.jar is not built" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up)"
 fi
+flags=(-XX:+UseParallelGC -Djdk.trackAllThreads=false)
+# On a small machine the optimising compiler takes more CPU than it saves in a point, and threads
+# that wake each other take the cell's CPUs. A small young generation touches few fresh pages.
+cpus=$(nproc)
+if ((cpus <= 4)); then
+  threads=$(((cpus + 1) / 2))
+  flags+=(-XX:TieredStopAtLevel=1 -Xmn48m "-XX:ParallelGCThreads=$threads" "-Djdk.virtualThreadScheduler.parallelism=$threads")
+fi
 # shellcheck disable=SC2086 # a list of flags
-exec "$JAVA" -XX:+UseParallelGC ${LOADER_JAVA_OPTS:-} -jar "$(jar_path loader)" "$@"
+exec "$JAVA" "${flags[@]}" ${LOADER_JAVA_OPTS:-} -jar "$(jar_path loader)" "$@"

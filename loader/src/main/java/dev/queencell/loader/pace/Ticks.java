@@ -4,6 +4,9 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The clock that the pacer lives by. */
 public interface Ticks {
+  /** The shortest sleep: a dense schedule is served in steps, since each wake-up costs CPU. */
+  long PARK_MIN_NANOS = 500_000;
+
   /** Monotonic time in ns. */
   long nanoTime();
 
@@ -20,7 +23,7 @@ public interface Ticks {
 
       @Override
       public void parkUntil(long nanoTime) {
-        LockSupport.parkNanos(this, nanoTime - System.nanoTime());
+        LockSupport.parkNanos(this, Math.max(PARK_MIN_NANOS, nanoTime - System.nanoTime()));
       }
     };
   }

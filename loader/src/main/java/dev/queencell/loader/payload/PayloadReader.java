@@ -43,6 +43,14 @@ public final class PayloadReader {
           return Finding.FOREIGN;
         }
         fillStart = at + 1;
+        // An intact message ends with its filler, whose end needs no search then.
+        if (seen == FIELDS
+            && stamp.run == run
+            && fillStart <= end - 2
+            && source[end - 2] == '"'
+            && filler.matches(stamp, source, fillStart, end - 2 - fillStart)) {
+          return Finding.INTACT;
+        }
         fillEnd = fillStart;
         while (fillEnd < end && source[fillEnd] != '"') {
           fillEnd++;

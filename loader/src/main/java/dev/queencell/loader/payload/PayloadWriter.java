@@ -69,8 +69,10 @@ public final class PayloadWriter {
       digits++;
     }
     for (int i = length + digits - 1; i >= length; i--) {
-      buffer[i] = (byte) ('0' + rest % 10);
-      rest /= 10;
+      // The quick compiler would divide, which takes many times as long as this product.
+      long tenth = rest <= Integer.MAX_VALUE ? (rest * 0xCCCCCCCDL) >>> 35 : rest / 10;
+      buffer[i] = (byte) ('0' + rest - tenth * 10);
+      rest = tenth;
     }
     length += digits;
   }

@@ -39,6 +39,9 @@ public record Bench(
   /** Lets consumers park before the first push is due. */
   private static final long HEAD_START_NANOS = 100_000_000;
 
+  /** The same with time to open the run's files and samplers on a slow machine. */
+  private static final long REHEARSED_HEAD_START_NANOS = 500_000_000;
+
   /** A bench as the mode's options say, for a run that begins in a moment. */
   public static Bench of(Options options, List<Member> members, Ledger ledger) {
     int payloadBytes = options.get(RunOptions.PAYLOAD, 1);
@@ -47,6 +50,8 @@ public record Bench(
         options
             .get(RunOptions.FAULT, FaultPlan.NONE)
             .onTenant(options.get(RunOptions.FAULT_TENANT, FaultPlan.ANY_TENANT));
+    var filler =
+        fill.equals("constant") ? Filler.constant(payloadBytes) : Filler.text(payloadBytes);
     return new Bench(
         ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE),
         members,
@@ -57,7 +62,7 @@ public record Bench(
         new Counters(),
         new Latencies(),
         windowFromNow(options),
-        fill.equals("constant") ? Filler.constant(payloadBytes) : Filler.text(payloadBytes),
+        filler,
         Ticks.system());
   }
 
@@ -78,9 +83,10 @@ public record Bench(
   }
 
   private static Window windowFromNow(Options options) {
+    long headStart = RunOptions.rehearsed(options) ? REHEARSED_HEAD_START_NANOS : HEAD_START_NANOS;
     return new Window(
-        System.nanoTime() + HEAD_START_NANOS,
-        System.currentTimeMillis() + HEAD_START_NANOS / 1_000_000,
+        System.nanoTime() + headStart,
+        System.currentTimeMillis() + headStart / 1_000_000,
         options.get(RunOptions.RAMP_SEC, 0),
         RunOptions.seconds(options));
   }

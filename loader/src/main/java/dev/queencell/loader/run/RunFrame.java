@@ -153,6 +153,9 @@ public final class RunFrame {
             .set("host", HostShape.read(out))
             .set("cell", cell())
             .set("builds", Builds.read(brokerUrl, proxyUrl));
+    if (RunOptions.rehearsed(options())) {
+      Rehearsal.run(options());
+    }
     int idle = options().get(RunOptions.IDLE_CONNS, 0);
     try {
       transport =

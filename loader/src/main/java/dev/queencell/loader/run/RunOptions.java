@@ -16,6 +16,7 @@ public final class RunOptions {
   public static final String NAME_ACCEPTS = "letters, digits, '.', '_' and '-'";
 
   private static final int PAYLOAD_MAX_BYTES = 1 << 20;
+  private static final int REHEARSED_SECONDS_MIN = 5;
 
   public static final Option<String> TARGET =
       Option.choice("target", "where the load goes", "proxy", "broker");
@@ -136,6 +137,11 @@ public final class RunOptions {
   public static int seconds(Options options) {
     int seconds = options.get(DURATION);
     return seconds == 0 ? YEAR_SECONDS : seconds;
+  }
+
+  /** Whether the run is a paced one that is long enough to be worth a rehearsal. */
+  static boolean rehearsed(Options options) {
+    return options.declares(PACERS) && seconds(options) >= REHEARSED_SECONDS_MIN;
   }
 
   /**

@@ -82,10 +82,11 @@ final class Sender {
     stamp.sentMicros = bench.micros(sent);
     bench.latencies().record(Series.LATENESS, sent - readyNanos, steady);
     buffers.batch.clear();
+    var partitionName = member.partitionName(partition);
     long bytes = 0;
     for (int i = 0; i < batch; i++) {
       stamp.sequence = base + i;
-      bytes += add(member, stamp, buffers, "");
+      bytes += add(member, partitionName, buffers, "");
     }
     // Decided before the message can be delivered, so that no other fault hits it.
     boolean again = bench.judge().takeDuplicatePush(stamp);
@@ -117,12 +118,13 @@ final class Sender {
     return taken == batch;
   }
 
-  private int add(Member member, Stamp stamp, Buffers buffers, String suffix) {
+  private int add(Member member, String partitionName, Buffers buffers, String suffix) {
+    var stamp = buffers.stamp;
     int length = buffers.writer.write(stamp);
     var transactionId = bench.transactionId(stamp);
     buffers.batch.add(
         member.queue(),
-        member.partitionName(stamp.partition),
+        partitionName,
         transactionId == null ? null : transactionId + suffix,
         buffers.writer.buffer(),
         0,
@@ -179,7 +181,7 @@ final class Sender {
   /** The fault {@code dup-push}: the request's last message once more, as a request of its own. */
   private void pushAgain(Member member, Stamp stamp, Buffers buffers) {
     buffers.batch.clear();
-    add(member, stamp, buffers, "-again");
+    add(member, member.partitionName(stamp.partition), buffers, "-again");
     try {
       if (!clients[member.index()].push(buffers.batch).allAccepted()) {
         bench.judge().returnDuplicatePush();
