@@ -2,68 +2,48 @@ package dev.queencell.broker.rule;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
-import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
- * What is known of the transaction keys that a partition got within its deduplication window, in
- * blocks by time so that what is too old goes a block at a time. A whole window knows every key
- * since an instant. Of one that is too large for memory the older keys stand in an index of the
- * database: it knows those that came since and those that were asked for. It never guesses: what it
- * does not know is {@link #UNREAD}. Used by the writer's thread.
+ * What memory knows of the transaction keys that a partition got within its deduplication window:
+ * the recent keys one by one, and a summary of those that were forgotten for lack of room. It never
+ * guesses: what it does not know is {@link #UNREAD}. Used by one thread at a time.
  */
 public final class DedupWindow {
   public static final long ABSENT = -1;
   public static final long UNREAD = -2;
 
-  /** Memory of an entry: key, value and their place in the map. */
-  public static final int ENTRY_BYTES = 112;
+  /** Heap of the room for one key, whatever the length of its transaction id. */
+  public static final int ENTRY_BYTES = RecentKeys.PLACE_BYTES;
 
-  private static final long BLOCK_MICROS = 60_000_000;
+  /** Heap of a window's objects and of its place among all windows; see {@code DedupMemoryIT}. */
+  private static final int OVERHEAD_BYTES = 160;
+
+  private static final int SUMMARY_BYTES = 56;
+
+  /** A window that may not grow keeps this part of its room free for the next commit. */
+  private static final int FREE_PART = 8;
 
   /** Where a key was seen. */
-  private record Seen(long offset, long createdAtMicros) {}
+  public record Seen(long offset, long createdAtMicros) {}
 
-  private record Block(long startMicros, Map<TransactionKey, Seen> seen) {}
+  private final RecentKeys recent = new RecentKeys();
+  private long knownSinceMicros;
+  private KeySummary forgotten;
+  private long forgottenBelow;
 
-  private final ArrayDeque<Block> blocks = new ArrayDeque<>(1);
+  /** Searches among the forgotten keys, counted by whoever reads them. */
+  public int searches;
 
-  /** Keys that were looked for and not found, each with the instant from which on. */
-  private final Map<TransactionKey, Long> absent = new HashMap<>(0);
-
-  private final boolean indexed;
-  private long wholeSinceMicros;
-  private long entries;
-
-  private DedupWindow(long wholeSinceMicros, boolean indexed) {
-    this.indexed = indexed;
-    this.wholeSinceMicros = wholeSinceMicros;
+  /** A window that is about to be given every key since an instant, in the order of offsets. */
+  public DedupWindow(long sinceMicros) {
+    this.knownSinceMicros = sinceMicros;
   }
 
-  /** The window of a partition that is new: there is nothing to know. */
-  public static DedupWindow ofNew() {
-    return new DedupWindow(Long.MIN_VALUE, false);
-  }
-
-  /** A window that is about to be given every key since an instant. */
-  public static DedupWindow wholeSince(long micros) {
-    return new DedupWindow(micros, false);
-  }
-
-  /** A window that is about to be given every key that is not in the index. */
-  public static DedupWindow indexed() {
-    return new DedupWindow(Long.MAX_VALUE, true);
-  }
-
-  /** Whether what it does not know is in the index or nowhere. */
-  public boolean isIndexed() {
-    return indexed;
-  }
-
-  public long keys() {
-    return entries;
+  /** A window that knows the keys since an instant and below an offset by their summary alone. */
+  public DedupWindow(long sinceMicros, KeySummary forgotten, long forgottenBelow) {
+    this(sinceMicros);
+    this.forgotten = forgotten;
+    this.forgottenBelow = forgottenBelow;
   }
 
   /**
@@ -71,77 +51,87 @@ public final class DedupWindow {
    * when there is none, {@link #UNREAD} when that is not known.
    */
   public long find(TransactionKey key, long sinceMicros) {
-    for (var block : blocks) {
-      var seen = block.seen().get(key);
-      if (seen != null && seen.createdAtMicros() >= sinceMicros) {
-        return seen.offset();
-      }
+    var seen = recent(key);
+    if (seen != null && seen.createdAtMicros() >= sinceMicros) {
+      return seen.offset();
     }
     // Ids of the broker's own are not among the stored keys.
-    if (wholeSinceMicros <= sinceMicros && !IdMint.isMinted(key)) {
-      return ABSENT;
-    }
-    var since = absent.get(key);
-    return since != null && since <= sinceMicros ? ABSENT : UNREAD;
+    return !covers(sinceMicros) || mayHaveForgotten(key, sinceMicros) || IdMint.isMinted(key)
+        ? UNREAD
+        : ABSENT;
   }
 
+  /** The newest occurrence of a key that is still in memory, or null. */
+  public Seen recent(TransactionKey key) {
+    int rank = recent.rank(key.high(), key.low());
+    return rank < 0 ? null : new Seen(recent.offset(rank), recent.createdAtMicros(rank));
+  }
+
+  /** Whether it reaches back to an instant; it may not, after the queue's window has grown. */
+  public boolean covers(long sinceMicros) {
+    return knownSinceMicros <= sinceMicros;
+  }
+
+  public boolean mayHaveForgotten(TransactionKey key, long sinceMicros) {
+    return forgotten != null && forgotten.mayHold(key, sinceMicros);
+  }
+
+  /** The offset behind the forgotten keys. */
+  public long forgottenBelow() {
+    return forgottenBelow;
+  }
+
+  /** Adds the partition's newest key. */
   public void add(TransactionKey key, long offset, long createdAtMicros) {
-    absent.remove(key);
-    var newest = blocks.peekLast();
-    if (newest == null || createdAtMicros - newest.startMicros() >= BLOCK_MICROS) {
-      newest = new Block(createdAtMicros, new HashMap<>());
-      blocks.add(newest);
-    }
-    var seen = new Seen(offset, createdAtMicros);
-    var before = newest.seen().put(key, seen);
-    if (before == null) {
-      entries++;
-    } else if (before.offset() > offset) {
-      // What is read may be older than what is known.
-      newest.seen().put(key, before);
-    }
+    recent.add(key.high(), key.low(), offset, createdAtMicros);
   }
 
-  /** A key was looked for among all that came since an instant, and is not there. */
-  public void addAbsent(TransactionKey key, long sinceMicros) {
-    absent.put(key, sinceMicros);
-  }
-
-  public void addAll(long base, long createdAtMicros, byte[] hashes) {
-    var bytes = ByteBuffer.wrap(hashes);
-    for (long offset = base; bytes.hasRemaining(); offset++) {
-      long high = bytes.getLong();
-      long low = bytes.getLong();
-      if ((high | low) != 0) {
-        add(new TransactionKey(high, low), offset, createdAtMicros);
-      }
-    }
-  }
-
-  /** Takes over what another window of the same partition knows of offsets from one on. */
-  public void takeOver(DedupWindow other, long fromOffset) {
-    for (var block : other.blocks) {
-      block
-          .seen()
-          .forEach(
-              (key, seen) -> {
-                if (seen.offset() >= fromOffset) {
-                  add(key, seen.offset(), seen.createdAtMicros());
-                }
-              });
-    }
-    absent.putAll(other.absent);
-  }
-
-  /** Forgets the blocks that hold nothing young enough. */
+  /** Removes the keys from before an instant, and gives room back that is mostly empty. */
   public void expire(long sinceMicros) {
-    while (blocks.size() > 1 && blocks.peekFirst().startMicros() + BLOCK_MICROS < sinceMicros) {
-      entries -= blocks.remove().seen().size();
-      wholeSinceMicros = Math.max(wholeSinceMicros, sinceMicros);
+    while (recent.size() > 0 && recent.createdAtMicros(0) < sinceMicros) {
+      knownSinceMicros = Math.max(knownSinceMicros, sinceMicros);
+      recent.removeOldest();
+    }
+    if (recent.size() < recent.capacity() / 4) {
+      recent.shrinkFor(2 * recent.size());
     }
   }
 
+  /** Whether its room is about to double. */
+  public boolean isCrowded() {
+    return recent.size() > keysKept();
+  }
+
+  /** Forgets the oldest keys, so that new ones take their places. */
+  public void makeRoom() {
+    forgetAllBut(keysKept());
+  }
+
+  /** Gives half of its room back, and forgets the oldest keys for that. */
+  public void halve() {
+    forgetAllBut(keysKept() / 2 - 1);
+    recent.shrinkFor(recent.size());
+  }
+
+  private int keysKept() {
+    return recent.capacity() - recent.capacity() / FREE_PART;
+  }
+
+  private void forgetAllBut(int keys) {
+    while (recent.size() > keys) {
+      if (forgotten == null) {
+        forgotten = new KeySummary();
+      }
+      forgotten.add(recent.high(0), recent.createdAtMicros(0));
+      forgottenBelow = recent.offset(0) + 1;
+      recent.removeOldest();
+    }
+  }
+
+  /** The heap that it holds, with its empty places. */
   public long bytes() {
-    return (entries + absent.size()) * ENTRY_BYTES;
+    return OVERHEAD_BYTES
+        + (forgotten == null ? 0 : SUMMARY_BYTES)
+        + (long) recent.capacity() * ENTRY_BYTES;
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.broker.store;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
+import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -23,15 +24,24 @@ public final class KeyReader {
 
   private final Tx tx;
 
-  /**
-   * Transaction keys of one commit.
-   *
-   * @param hashes 16 bytes per message, in offset order
-   */
-  public record Hashes(long base, long createdAtMicros, byte[] hashes) {}
+  /** Takes keys, each as its two halves, with the offset and the time of its message. */
+  public interface Visitor {
+    void key(long high, long low, long offset, long createdAtMicros);
+  }
 
-  /** Where a key is. */
-  public record Found(byte[] key, long offset, long createdAtMicros) {}
+  /** Keys of consecutive offsets, 16 bytes each; zero stands for a message without a key. */
+  private record Keys(long base, long createdAtMicros, byte[] bytes) {
+    void visit(Visitor visitor) {
+      var in = ByteBuffer.wrap(bytes);
+      for (long offset = base; in.hasRemaining(); offset++) {
+        long high = in.getLong();
+        long low = in.getLong();
+        if ((high | low) != 0) {
+          visitor.key(high, low, offset, createdAtMicros);
+        }
+      }
+    }
+  }
 
   /** Below {@code nextOffset} keys are in the index, the newest of them of an instant. */
   public record Mark(long nextOffset, long newestAtMicros) {}
@@ -46,19 +56,26 @@ public final class KeyReader {
         .orElse(new Mark(0, Long.MIN_VALUE));
   }
 
-  /** How many keys a partition has from an offset on, as counted over so many rows at most. */
-  public long count(Source source, long from, int rowsMax) throws SQLException {
-    return tx.number("key_count", source.partitionId(), source.bucketMax(), from, rowsMax);
+  /** The stored ranges of a partition's keys; empty for none. */
+  public byte[] ranges(Source source) throws SQLException {
+    return tx.one("key_ranges/read", row -> row.getBytes(1), source.partitionId())
+        .orElse(new byte[0]);
   }
 
-  /** The keys that a partition has from an offset on, in order. */
-  public List<Hashes> hashes(Source source, long from) throws SQLException {
-    return tx.list(
+  public void writeRanges(Source source, byte[] ranges) throws SQLException {
+    tx.change("key_ranges/write", ranges, source.partitionId());
+  }
+
+  /** Visits the keys of the commits that begin at offsets of {@code [from, to)}, in order. */
+  public void each(Source source, long from, long to, Visitor visitor) throws SQLException {
+    tx.each(
         "read_hashes",
-        row -> new Hashes(row.getLong(1), row.getLong(2), row.getBytes(3)),
+        row -> new Keys(row.getLong(1), row.getLong(2), row.getBytes(3)),
+        keys -> keys.visit(visitor),
         source.partitionId(),
         source.bucketMax(),
-        from);
+        from,
+        to);
   }
 
   /**
@@ -76,14 +93,16 @@ public final class KeyReader {
   }
 
   /**
-   * Those of some keys that are in the index and came since an instant.
+   * Visits those of some keys that are in the index and came since an instant.
    *
    * @param keys of 16 bytes each
    */
-  public List<Found> probe(Source source, long sinceMicros, List<byte[]> keys) throws SQLException {
-    return tx.list(
+  public void probe(Source source, long sinceMicros, List<byte[]> keys, Visitor visitor)
+      throws SQLException {
+    tx.each(
         "probe_keys",
-        row -> new Found(row.getBytes(1), row.getLong(2), row.getLong(3)),
+        row -> new Keys(row.getLong(2), row.getLong(3), row.getBytes(1)),
+        found -> found.visit(visitor),
         keys.toArray(byte[][]::new),
         source.partitionId(),
         source.bucketMax(),

@@ -3,40 +3,38 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.rule.DedupWindow.Seen;
+import dev.queencell.broker.rule.KeyRanges;
+import dev.queencell.broker.rule.KeySummary;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.KeyReader;
-import dev.queencell.broker.store.KeyReader.Found;
-import dev.queencell.broker.store.KeyReader.Hashes;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReader.Source;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * What is read of one partition's window, beside the writer. The keys behind the index come whole
- * where they are no more than wanted; else the index takes some more of them, and whoever asked
- * asks again. So each key goes into the index once at most, and a read touches no more than it
- * brings.
- *
- * @param keySource where the partition's keys are
- * @param source where its segments are
- * @param nextOffset its end
- * @param asked keys that are looked for
- * @param probesOnly the writer knows what is not in the index
- * @param keysMax keys that may come whole
+ * A read of one partition's stored transaction keys: its window, a search for single keys, or a
+ * survey, which brings its {@link KeyRanges} up to date. A read is a list of bounded steps, and a
+ * step may add further ones. The writer's thread plans the read and takes its result; the reader's
+ * thread takes the steps in between.
  */
-record DedupRead(
-    Source keySource,
-    Source source,
-    long nextOffset,
-    long sinceMicros,
-    Set<TransactionKey> asked,
-    boolean probesOnly,
-    int keysMax) {
+final class DedupRead {
+  /** So many keys are cheaper to read than to ask about. */
+  static final int FEW_KEYS = 1_000;
+
+  /** Offsets whose keys one step reads. */
+  private static final int PAGE_OFFSETS = 16_384;
+
+  /** A search that builds the index takes a step of it for so many pages that it had to read. */
+  private static final int PAGES_PER_INDEX_STEP = 4;
+
+  private static final int STEPS_PER_TURN = 4;
   private static final long MICROS_PER_MS = 1_000;
 
   /** Segments of one millisecond that are read at once, in number and in packed bytes. */
@@ -44,56 +42,172 @@ record DedupRead(
 
   private static final long BYTES_AT_ONCE = 1024 * 1024;
 
-  /** How far it came. */
-  enum Extent {
-    /** The index has got a step further; nothing else was read. */
-    STEP,
-    /** Everything since the instant. */
-    WHOLE,
-    /** Everything behind the index, and of what is in it what was asked for. */
-    INDEXED
+  private interface Step {
+    void take() throws SQLException;
   }
 
-  /** Where one of the broker's own ids is; {@link DedupWindow#ABSENT} for nowhere. */
-  record Minted(TransactionKey key, long offset, long createdAtMicros) {}
+  private interface Page {
+    void read(long from, long to) throws SQLException;
+  }
+
+  private final Source keySource;
+  private final Source source;
+  private final long nextOffset;
+  private final long sinceMicros;
+  private final ArrayDeque<Step> steps = new ArrayDeque<>();
+  private final Map<TransactionKey, Seen> found = new HashMap<>();
+  private DedupWindow window;
+  private KeyReader keys;
+  private SegmentReader segments;
+
+  DedupRead(Partition partition, long sinceMicros) {
+    this.keySource = partition.keySource();
+    this.source = partition.source();
+    this.nextOffset = partition.nextOffset;
+    this.sinceMicros = sinceMicros;
+  }
+
+  /** Plans to read the {@link #window}: whole up to so many keys, else as a summary. */
+  void planWindow(long keysMax) {
+    steps.add(() -> readWindow(keysMax));
+  }
 
   /**
-   * What it brought.
+   * Plans a search for keys below an offset: in the index, and behind the index in the ranges that
+   * may hold them.
    *
-   * @param indexedTo below this offset keys are in the index
-   * @param rows behind the index
-   * @param found in the index
+   * @param indexes the index grows too, so that later searches read less
    */
-  record Reading(
-      Extent extent, long indexedTo, List<Hashes> rows, List<Found> found, List<Minted> minted) {}
+  void planSearch(Set<TransactionKey> asked, long below, boolean indexes) {
+    // First, before a later survey stores ranges that begin behind this read's instant.
+    steps.addFirst(() -> search(asked, below, indexes));
+  }
 
-  Reading read(Connection connection) throws SQLException {
-    var keys = new KeyReader(connection);
-    boolean indexed = probesOnly;
-    long indexedTo = 0;
-    List<Hashes> rows = List.of();
-    if (!probesOnly) {
-      var mark = keys.mark(keySource);
-      indexedTo = mark.nextOffset();
-      indexed = mark.newestAtMicros() >= sinceMicros;
-      long from = keys.firstSince(keySource, indexedTo, nextOffset, sinceMicros);
-      if (keys.count(keySource, from, keysMax + 1) > keysMax) {
-        keys.index(keySource, from);
-        return new Reading(Extent.STEP, indexedTo, List.of(), List.of(), List.of());
-      }
-      rows = keys.hashes(keySource, from);
+  /** Plans a search for one of the broker's own ids. */
+  void planMinted(TransactionKey key) {
+    steps.add(() -> findMinted(key));
+  }
+
+  void planSurvey() {
+    steps.add(() -> survey(storedRanges()));
+  }
+
+  /** Takes a few steps; true when none is left. */
+  boolean takeTurn(Connection connection) throws SQLException {
+    keys = new KeyReader(connection);
+    segments = new SegmentReader(connection);
+    for (int i = 0; i < STEPS_PER_TURN && !steps.isEmpty(); i++) {
+      steps.remove().take();
     }
-    List<Found> found = List.of();
-    if (indexed) {
-      found = keys.probe(keySource, sinceMicros, asked.stream().map(DedupRead::bytes).toList());
+    return steps.isEmpty();
+  }
+
+  DedupWindow window() {
+    return window;
+  }
+
+  /** The newest occurrence of each key that the searches found. */
+  Map<TransactionKey, Seen> found() {
+    return found;
+  }
+
+  private void readWindow(long keysMax) throws SQLException {
+    if (nextOffset <= Math.min(keysMax, FEW_KEYS)) {
+      readWhole(0);
+      return;
     }
-    var minted = new ArrayList<Minted>(0);
-    for (var key : asked) {
-      if (IdMint.isMinted(key)) {
-        minted.add(find(new SegmentReader(connection), key));
-      }
+    var ranges = storedRanges();
+    long from = keys.firstSince(keySource, 0, nextOffset, sinceMicros);
+    // A window with ranges has outgrown memory before.
+    if (ranges.isEmpty() && nextOffset - from <= keysMax) {
+      readWhole(from);
+    } else {
+      survey(ranges);
+      steps.add(() -> window = new DedupWindow(sinceMicros, ranges.summary(), nextOffset));
     }
-    return new Reading(indexed ? Extent.INDEXED : Extent.WHOLE, indexedTo, rows, found, minted);
+  }
+
+  private void readWhole(long first) {
+    window = new DedupWindow(sinceMicros);
+    KeyReader.Visitor add =
+        (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
+    planPages(first, nextOffset, (from, to) -> keys.each(keySource, from, to, add));
+  }
+
+  private KeyRanges storedRanges() throws SQLException {
+    return new KeyRanges(keys.ranges(keySource), sinceMicros);
+  }
+
+  private void survey(KeyRanges ranges) throws SQLException {
+    long first =
+        ranges.isEmpty() ? keys.firstSince(keySource, 0, nextOffset, sinceMicros) : ranges.end();
+    planPages(
+        first,
+        nextOffset,
+        (from, to) -> {
+          var summary = new KeySummary();
+          keys.each(keySource, from, to, (high, low, offset, at) -> summary.add(high, at));
+          ranges.add(from, to, summary);
+          if (to == nextOffset) {
+            keys.writeRanges(keySource, ranges.toBytes());
+          }
+        });
+  }
+
+  private void search(Set<TransactionKey> asked, long below, boolean indexes) throws SQLException {
+    var mark = indexes ? indexStep(below) : keys.mark(keySource);
+    KeyReader.Visitor match =
+        (high, low, offset, at) -> {
+          var key = new TransactionKey(high, low);
+          if (asked.contains(key)) {
+            saw(key, offset, at);
+          }
+        };
+    if (mark.newestAtMicros() >= sinceMicros) {
+      keys.probe(keySource, sinceMicros, asked.stream().map(DedupRead::bytes).toList(), match);
+    }
+    if (mark.nextOffset() >= below) {
+      return;
+    }
+    var ranges = storedRanges();
+    if (ranges.isEmpty() || ranges.end() < below) {
+      survey(ranges);
+    }
+    steps.add(
+        () -> {
+          for (var range : ranges.candidates(asked)) {
+            planPages(
+                Math.max(range.from(), mark.nextOffset()),
+                Math.min(range.to(), below),
+                (from, to) -> keys.each(keySource, from, to, match));
+          }
+          for (int i = indexes ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
+            steps.add(() -> indexStep(below));
+          }
+        });
+  }
+
+  /** Puts some more keys into the index, unless it has all below an offset; returns its mark. */
+  private KeyReader.Mark indexStep(long below) throws SQLException {
+    var mark = keys.mark(keySource);
+    long from = keys.firstSince(keySource, mark.nextOffset(), below, sinceMicros);
+    if (from >= below) {
+      return mark;
+    }
+    keys.index(keySource, from);
+    return keys.mark(keySource);
+  }
+
+  private void planPages(long first, long end, Page page) {
+    for (long next = first; next < end; next += PAGE_OFFSETS) {
+      long from = next;
+      steps.add(() -> page.read(from, Math.min(end, from + PAGE_OFFSETS)));
+    }
+  }
+
+  private void saw(TransactionKey key, long offset, long createdAtMicros) {
+    found.merge(
+        key, new Seen(offset, createdAtMicros), (old, now) -> old.offset() > offset ? old : now);
   }
 
   private static byte[] bytes(TransactionKey key) {
@@ -101,23 +215,24 @@ record DedupRead(
   }
 
   /** An id tells the instant of its segment: the few of that millisecond are looked through. */
-  private Minted find(SegmentReader segments, TransactionKey key) throws SQLException {
+  private void findMinted(TransactionKey key) throws SQLException {
     long fromMicros = IdMint.epochMs(key) * MICROS_PER_MS;
     long toMicros = fromMicros + MICROS_PER_MS;
     if (toMicros <= sinceMicros) {
-      return new Minted(key, DedupWindow.ABSENT, 0);
+      return;
     }
     long next = segments.firstSince(source, 0, nextOffset, fromMicros);
     while (next < nextOffset) {
       var some = segments.forward(source, next, nextOffset, SEGMENTS_AT_ONCE, BYTES_AT_ONCE);
       for (var segment : some) {
         if (segment.createdAtMicros() >= toMicros) {
-          return new Minted(key, DedupWindow.ABSENT, 0);
+          return;
         }
         var frame = new Frames.Reader(segment.frames());
         for (long offset = segment.base(); frame.next(); offset++) {
           if (frame.transactionIsId() && TransactionKey.of(frame).equals(key)) {
-            return new Minted(key, offset, segment.createdAtMicros());
+            saw(key, offset, segment.createdAtMicros());
+            return;
           }
         }
         next = segment.end();
@@ -126,6 +241,5 @@ record DedupRead(
         break;
       }
     }
-    return new Minted(key, DedupWindow.ABSENT, 0);
   }
 }

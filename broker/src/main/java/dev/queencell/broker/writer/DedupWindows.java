@@ -1,54 +1,73 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.writer.DedupRead.Extent;
-import dev.queencell.broker.writer.DedupRead.Reading;
-import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
+import dev.queencell.broker.rule.DedupWindow.Seen;
+import dev.queencell.broker.rule.KeySummary;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * The deduplication windows of the writer's partitions under one byte budget. What is not in memory
- * is read before whoever asks for it can append. Once in a term a window is read whole, where it
- * fits half of the budget: so a broker that starts anew asks once per partition. Over budget, the
- * window that was used longest ago is forgotten. Where it does not fit, or was forgotten, its keys
- * go into an index of the database, each once, and what a push costs from then on follows its own
- * keys: a probe for each that memory does not know. Memory may cost time, never a wrong verdict.
+ * The verdicts of deduplication for the writer's partitions. What memory does not know is read
+ * before whoever asks can append: first the partition's window, then single keys that the window
+ * may have forgotten. A partition has one such read at a time, for all works that wait. The result
+ * stays until those works are done, whatever {@link DedupBudget} takes from the window meanwhile.
+ * Lack of memory may cost time, never a wrong verdict.
  *
  * <p>The broker's own ids stand in no window. They carry their time and a mark (see {@link
  * IdMint}), so that a client's key which bears the mark is looked for in the segments of that time.
  * Used by the writer's thread.
  */
 final class DedupWindows {
-  /** Keys of a forgotten window that are read anew rather than put into the index. */
-  private static final int READ_KEYS_MAX = 1_000;
+  /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
+  private static final int SURVEY_OFFSETS = 65_536;
 
-  /** Keys that a window over an index holds before they go there too. */
-  private static final int OPEN_KEYS_MAX = 20_000;
+  /** Searches for UUIDv7 between two surveys that pass as retries and build no index. */
+  private static final int RETRIES_MAX = 16;
 
   private final OpenCommit commit;
   private final ColdReader reader;
-  private final long budgetBytes;
-  private final Map<Partition, Long> byUse = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<Partition, ArrayDeque<Waiter>> waiting = new HashMap<>();
-
-  /** Windows that a work still needs, for as long as it waits for others. */
-  private final Map<Work, Set<Partition>> pinned = new HashMap<>();
-
-  private long bytes;
+  private final DedupBudget budget;
+  private final Map<Partition, List<Waiter>> waiting = new HashMap<>();
+  private final Map<Work, Needs> needs = new HashMap<>();
+  private final Map<Asked, Verdict> verdicts = new HashMap<>();
 
   private record Waiter(Runnable then, List<TransactionKey> keys) {}
 
-  DedupWindows(OpenCommit commit, ColdReader reader, long budgetBytes) {
+  /** The windows and verdicts that stay for a work. */
+  private record Needs(Set<Partition> windows, Set<Asked> verdicts) {}
+
+  private record Asked(Partition partition, TransactionKey key) {}
+
+  /** What is known of a key that works wait for; appends keep it true. */
+  private static final class Verdict {
+    int works;
+    long knownSinceMicros = Long.MAX_VALUE;
+    Seen newest;
+
+    void saw(Seen seen) {
+      if (seen != null && (newest == null || seen.offset() > newest.offset())) {
+        newest = seen;
+      }
+    }
+
+    long offset(long sinceMicros) {
+      if (newest != null && newest.createdAtMicros() >= sinceMicros) {
+        return newest.offset();
+      }
+      return knownSinceMicros <= sinceMicros ? DedupWindow.ABSENT : DedupWindow.UNREAD;
+    }
+  }
+
+  DedupWindows(OpenCommit commit, ColdReader reader, HeapShare share) {
     this.commit = commit;
     this.reader = reader;
-    this.budgetBytes = budgetBytes;
+    this.budget = new DedupBudget(share, this::since, this::forgot);
   }
 
   /**
@@ -56,154 +75,176 @@ final class DedupWindows {
    * DedupWindow#ABSENT}, or {@link DedupWindow#UNREAD}: then {@link #load} finds out.
    */
   long find(Partition partition, TransactionKey key) {
-    return partition.window == null
-        ? DedupWindow.UNREAD
-        : partition.window.find(key, since(partition));
+    var window = window(partition);
+    if (window == null) {
+      return DedupWindow.UNREAD;
+    }
+    long offset = window.find(key, since(partition));
+    var verdict = offset == DedupWindow.UNREAD ? verdict(partition, key) : null;
+    return verdict == null ? offset : verdict.offset(since(partition));
   }
 
-  /** Has the verdicts for some keys read, which a work needs; then something runs. */
-  void load(Partition partition, List<TransactionKey> keys, Work work, Runnable then) {
-    pin(partition, work);
-    waiting
-        .computeIfAbsent(partition, key -> new ArrayDeque<>())
-        .add(new Waiter(then, List.copyOf(keys)));
-    if (!partition.windowLoading) {
-      partition.windowLoading = true;
-      ask(partition, since(partition), new HashSet<>(keys));
+  /** A partition gets a key that {@link #find} has just called absent, or the partition is new. */
+  void add(Partition partition, TransactionKey key, long offset, long createdAtMicros) {
+    var window = window(partition);
+    long bytesBefore = window.bytes();
+    window.expire(since(partition));
+    window.add(key, offset, createdAtMicros);
+    budget.used(partition, bytesBefore);
+    var verdict = verdict(partition, key);
+    if (verdict != null) {
+      verdict.saw(new Seen(offset, createdAtMicros));
     }
   }
 
-  private void ask(Partition partition, long since, Set<TransactionKey> asked) {
+  private DedupWindow window(Partition partition) {
+    if (partition.keyless) {
+      partition.keyless = false;
+      budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
+    }
+    return partition.window;
+  }
+
+  private Verdict verdict(Partition partition, TransactionKey key) {
+    return partition.windowPins == 0 ? null : verdicts.get(new Asked(partition, key));
+  }
+
+  /** Reads towards the verdicts for some keys, which a work needs; then something runs. */
+  void load(Partition partition, List<TransactionKey> keys, Work work, Runnable then) {
+    pin(partition, work);
+    for (var key : keys) {
+      var asked = new Asked(partition, key);
+      if (needs.get(work).verdicts().add(asked)) {
+        verdicts.computeIfAbsent(asked, none -> new Verdict()).works++;
+      }
+    }
+    waiting.computeIfAbsent(partition, none -> new ArrayList<>()).add(new Waiter(then, keys));
+    if (!partition.windowLoading) {
+      readNext(partition);
+    }
+  }
+
+  private void readNext(Partition partition) {
+    partition.windowLoading = waiting.containsKey(partition);
+    if (!partition.windowLoading) {
+      return;
+    }
+    if (partition.window != null && partition.window.covers(since(partition))) {
+      search(partition);
+    } else {
+      readWindow(partition);
+    }
+  }
+
+  /** A partition without a window gets no keys, so the read misses none. */
+  private void readWindow(Partition partition) {
+    budget.remove(partition);
+    var read = new DedupRead(partition, since(partition));
+    long keysMax = budget.readKeysMax();
+    // Windows that drive each other out are not read whole again and again.
+    read.planWindow(partition.windowRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
+    partition.windowRead = true;
+    run(
+        read,
+        () -> {
+          budget.admit(partition, read.window());
+          resume(partition);
+        });
+  }
+
+  private void search(Partition partition) {
     var window = partition.window;
-    boolean probesOnly = window != null && window.isIndexed() && window.keys() < openKeysMax();
-    var read =
-        new DedupRead(
-            partition.keySource(),
-            partition.source(),
-            partition.nextOffset,
-            since,
-            asked,
-            probesOnly,
-            readKeysMax(partition));
+    long since = since(partition);
+    var read = new DedupRead(partition, since);
+    var asked = new HashMap<TransactionKey, Verdict>();
+    for (var waiter : waiting.get(partition)) {
+      waiter.keys().forEach(key -> asked.put(key, verdict(partition, key)));
+    }
+    var forgotten = new HashSet<TransactionKey>();
+    asked.forEach(
+        (key, verdict) -> {
+          verdict.saw(window.recent(key));
+          boolean open = verdict.offset(since) == DedupWindow.UNREAD;
+          if (open && window.mayHaveForgotten(key, since)) {
+            forgotten.add(key);
+          }
+          if (open && IdMint.isMinted(key)) {
+            read.planMinted(key);
+          }
+        });
+    if (!forgotten.isEmpty()) {
+      boolean retry =
+          forgotten.stream().allMatch(KeySummary::hasTime) && window.searches++ < RETRIES_MAX;
+      read.planSearch(forgotten, window.forgottenBelow(), !retry);
+    }
+    run(
+        read,
+        () -> {
+          read.found().forEach((key, seen) -> asked.get(key).saw(seen));
+          asked.values().forEach(verdict -> verdict.knownSinceMicros = since);
+          resume(partition);
+        });
+  }
+
+  private void resume(Partition partition) {
+    waiting.remove(partition).forEach(waiter -> waiter.then().run());
+    readNext(partition);
+  }
+
+  private void forgot(Partition partition, long from) {
+    if (from / SURVEY_OFFSETS != partition.window.forgottenBelow() / SURVEY_OFFSETS) {
+      partition.window.searches = 0;
+      var read = new DedupRead(partition, since(partition));
+      read.planSurvey();
+      run(read, () -> {});
+    }
+  }
+
+  /** Other reads take their turns between the turns of this one. */
+  private void run(DedupRead read, Runnable then) {
     reader.ask(
-        read::read,
-        reading -> {
-          if (reading.extent() == Extent.STEP) {
-            // Other reads take their turn in between.
-            ask(partition, since, asked);
+        read::takeTurn,
+        done -> {
+          if (done) {
+            then.run();
           } else {
-            loaded(partition, read, reading);
+            run(read, then);
           }
         });
   }
 
-  private int readKeysMax(Partition partition) {
-    long fit = Math.max(1, budgetBytes / 2 / DedupWindow.ENTRY_BYTES);
-    return (int) Math.min(fit, partition.windowRead ? READ_KEYS_MAX : Integer.MAX_VALUE - 1);
-  }
-
-  private long openKeysMax() {
-    return Math.clamp(budgetBytes / 4 / DedupWindow.ENTRY_BYTES, 1, OPEN_KEYS_MAX);
-  }
-
   /** Keeps what is known of a partition for a work, until its {@link #release}. */
   void pin(Partition partition, Work work) {
-    if (pinned.computeIfAbsent(work, key -> new HashSet<>(2)).add(partition)) {
+    var own = needs.computeIfAbsent(work, none -> new Needs(new HashSet<>(2), new HashSet<>()));
+    if (own.windows().add(partition)) {
       partition.windowPins++;
     }
   }
 
   /** A work has what it needed, or needs it no more. */
   void release(Work work) {
-    var partitions = pinned.remove(work);
-    if (partitions != null) {
-      partitions.forEach(partition -> partition.windowPins--);
-    }
-  }
-
-  private void loaded(Partition partition, DedupRead read, Reading reading) {
-    partition.windowLoading = false;
-    if (!read.probesOnly()) {
-      partition.windowRead = true;
-      replaceWindow(partition, read.sinceMicros(), reading);
-    }
-    var window = partition.window;
-    for (var found : reading.found()) {
-      var key = ByteBuffer.wrap(found.key());
-      window.add(
-          new TransactionKey(key.getLong(), key.getLong()),
-          found.offset(),
-          found.createdAtMicros());
-    }
-    for (var minted : reading.minted()) {
-      if (minted.offset() >= 0) {
-        window.add(minted.key(), minted.offset(), minted.createdAtMicros());
+    var own = needs.isEmpty() ? null : needs.remove(work);
+    if (own != null) {
+      own.windows().forEach(partition -> partition.windowPins--);
+      for (var asked : own.verdicts()) {
+        verdicts.compute(asked, (same, verdict) -> --verdict.works == 0 ? null : verdict);
       }
     }
-    for (var key : read.asked()) {
-      if (window.find(key, read.sinceMicros()) == DedupWindow.UNREAD) {
-        window.addAbsent(key, read.sinceMicros());
-      }
-    }
-    used(partition);
-    for (var waiter : waiting.remove(partition)) {
-      waiter.then().run();
-    }
-  }
-
-  private static void replaceWindow(Partition partition, long since, Reading reading) {
-    var before = partition.window;
-    boolean whole = reading.extent() == Extent.WHOLE;
-    var window = whole ? DedupWindow.wholeSince(since) : DedupWindow.indexed();
-    reading.rows().forEach(row -> window.addAll(row.base(), row.createdAtMicros(), row.hashes()));
-    if (before != null) {
-      // What came while it was read, and what was asked for one by one.
-      window.takeOver(before, whole ? Long.MIN_VALUE : reading.indexedTo());
-    }
-    partition.window = window;
-  }
-
-  void add(Partition partition, TransactionKey key, long offset, long createdAtMicros) {
-    partition.window.expire(since(partition));
-    partition.window.add(key, offset, createdAtMicros);
-    used(partition);
   }
 
   /** A partition is gone. */
   void forget(Partition partition) {
-    var size = byUse.remove(partition);
-    bytes -= size == null ? 0 : size;
-  }
-
-  private void used(Partition partition) {
-    long size = partition.window.bytes();
-    var before = byUse.put(partition, size);
-    bytes += size - (before == null ? 0 : before);
-  }
-
-  /** Comes back under the budget; between commits, so that every key forgotten is in a row. */
-  void trim() {
-    var oldest = byUse.entrySet().iterator();
-    while (bytes > budgetBytes && oldest.hasNext()) {
-      var entry = oldest.next();
-      if (entry.getKey().windowPins == 0) {
-        bytes -= entry.getValue();
-        entry.getKey().window = null;
-        oldest.remove();
-      }
-    }
+    budget.remove(partition);
   }
 
   /** Forgets the windows of a queue that goes. */
   void drop(Queue queue) {
-    byUse
-        .entrySet()
-        .removeIf(
-            entry -> {
-              boolean goes = entry.getKey().queue == queue;
-              bytes -= goes ? entry.getValue() : 0;
-              return goes;
-            });
+    budget.removeAll(queue);
+  }
+
+  /** Comes back under the budget; between commits. */
+  void trim() {
+    budget.trim();
   }
 
   private long since(Partition partition) {

@@ -28,10 +28,10 @@ final class EntryCache {
   private static final int READ_KEYS = 256;
 
   /** Heap of a key's objects beside its texts and its value. */
-  private static final int OVERHEAD_BYTES = 320;
+  private static final int OVERHEAD_BYTES = 336;
 
   private final ColdReader reader;
-  private final long budgetBytes;
+  private final HeapShare share;
 
   /** Least recently used first; null for an absent key. */
   private final Map<EntryKey, Entry> known = new LinkedHashMap<>(16, 0.75f, true);
@@ -46,9 +46,9 @@ final class EntryCache {
 
   private record Waiter(List<EntryKey> keys, Runnable then) {}
 
-  EntryCache(ColdReader reader, long budgetBytes) {
+  EntryCache(ColdReader reader, HeapShare share) {
     this.reader = reader;
-    this.budgetBytes = budgetBytes;
+    this.share = share;
   }
 
   /** Whether all keys are known; if not, they are when {@code then} runs. */
@@ -72,8 +72,12 @@ final class EntryCache {
   /** Remembers the entry of a key; null for none. */
   void put(EntryKey key, Entry entry) {
     var kept = entry == null || key.kind() == EntryKey.Kind.KV ? entry : entry.withoutValue();
-    bytes += weight(key, kept) - (known.containsKey(key) ? weight(key, known.get(key)) : 0);
-    known.put(key, kept);
+    if (known.containsKey(key)) {
+      bytes -= weight(key, known.remove(key));
+    }
+    bytes += weight(key, kept);
+    // The map and the entry share one copy of the key's texts.
+    known.put(kept == null ? key : kept.key(), kept);
   }
 
   private static long weight(EntryKey key, Entry entry) {
@@ -91,7 +95,7 @@ final class EntryCache {
     if (pinned.isEmpty() && !waiting.isEmpty()) {
       startRead();
     }
-    if (bytes > budgetBytes) {
+    if (bytes > share.bytes()) {
       trim();
     }
     bytesAtCommit = bytes;
@@ -99,7 +103,7 @@ final class EntryCache {
 
   private void trim() {
     var oldest = known.entrySet().iterator();
-    while (bytes > budgetBytes && oldest.hasNext()) {
+    while (bytes > share.bytes() && oldest.hasNext()) {
       var next = oldest.next();
       if (!pinned.contains(next.getKey())) {
         bytes -= weight(next.getKey(), next.getValue());

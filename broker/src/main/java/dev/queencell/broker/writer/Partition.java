@@ -33,6 +33,9 @@ public final class Partition {
   DedupWindow window;
   boolean windowLoading;
 
+  /** It was made in this term and has not been asked for a key: it needs no window yet. */
+  boolean keyless;
+
   /** The window has been read in this term. */
   boolean windowRead;
 

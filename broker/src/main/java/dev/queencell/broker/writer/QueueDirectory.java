@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
@@ -223,9 +222,7 @@ public final class QueueDirectory {
   private Partition create(Queue queue, String name) {
     long createdAt = commit.createdAtMicros();
     var partition = new Partition(queue, all.nextPartitionId(), name, createdAt, Contents.NONE);
-    if (queue.options.dedupWindowSeconds() > 0) {
-      partition.window = DedupWindow.ofNew();
-    }
+    partition.keyless = true;
     add(queue, partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
     commit

@@ -13,11 +13,8 @@ import java.util.function.LongSupplier;
  * segment. An eighth of the budget stays.
  */
 final class TailCache {
-  /** What a segment costs beside its frames. */
-  private static final int OVERHEAD_BYTES = 96;
-
-  /** What a partition takes that a group has caught up with, see {@code PartitionMemoryIT}. */
-  private static final int PARTITION_BYTES = 400;
+  /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
+  private static final int OVERHEAD_BYTES = 144;
 
   private static final int SHARE_KEPT = 8;
 
@@ -52,7 +49,7 @@ final class TailCache {
   }
 
   private long room() {
-    long left = 2 * budgetBytes - partitions.getAsLong() * PARTITION_BYTES;
+    long left = 2 * budgetBytes - partitions.getAsLong() * HeapShare.PARTITION_BYTES;
     return Math.clamp(left, budgetBytes / SHARE_KEPT, budgetBytes);
   }
 

@@ -85,9 +85,9 @@ public final class Writer {
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
     this.delivery = new PopMatch(commit, alarms, reader, directory, history, counters);
-    this.dedup = new DedupWindows(commit, reader, config.dedupBytes());
-    this.entries =
-        new Entries(term.epoch, commit, clock, new EntryCache(reader, config.entryCacheBytes()));
+    this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
+    var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
+    this.entries = new Entries(term.epoch, commit, clock, entryCache);
     this.retention =
         new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
   }
@@ -154,6 +154,7 @@ public final class Writer {
   private void process(Work work) throws SQLException {
     var refusal = moving.refusal(work.tenant);
     if (refusal != null) {
+      dedup.release(work);
       work.refuse(refusal);
     } else if (work instanceof WriterWork own) {
       own.process(this);
@@ -176,10 +177,10 @@ public final class Writer {
       commit.begin();
       // What this pass still appends is of another segment, and of a later time.
       commit.stamp(clock.stamp(System.nanoTime()));
-      dedup.trim();
     }
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
+    dedup.trim();
     entries.committed();
     reader.start();
     // An answer may add work for the next pass, never for this list.

@@ -12,6 +12,9 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,6 +118,62 @@ class DedupLoadIT {
     assertPushed("grows", "p", LARGE - 10, LARGE + 31, Status.DUPLICATE);
     assertPushed("grows", "p", LARGE + 31, LARGE + 32, Status.QUEUED);
     assertTrue(indexed("grows") <= LARGE + 32);
+  }
+
+  /** Pushes UUIDv7 of consecutive milliseconds, but for those that look minted by the broker. */
+  private void assertTimedPushed(String queue, int from, int to, Status status) {
+    var items =
+        IntStream.range(from, to)
+            .mapToObj(ms -> new UUID((long) ms << 16 | 0x7000, Long.MIN_VALUE))
+            .filter(id -> !IdMint.isMinted(TransactionKey.of(id)))
+            .map(id -> new PushItem(queue, "p", Slice.utf8(id.toString()), null, Slice.utf8("1")))
+            .toList();
+    cell.engine.push(TENANT, items).forEach(outcome -> assertEquals(status, outcome.status()));
+  }
+
+  @Test
+  void newKeysWithATimeNeedNoReadBeyondTheBudgetAndOldOnesAreStillFound() throws Exception {
+    int keys = 10 * KEYS_IN_MEMORY;
+    assertPushed("timed", "small", 0, SMALL, Status.QUEUED);
+    assertPushed("timed", "p", 0, 1, Status.QUEUED);
+    long before = reads();
+    for (int from = 0; from < keys; from += 1_000) {
+      assertTimedPushed("timed", from, from + 999, Status.QUEUED);
+    }
+    assertPushed("timed", "small", SMALL, SMALL + 1, Status.QUEUED);
+    assertEquals(before, reads(), "neither the flood nor the window beside it reads");
+    for (int term = 0; term < 2; term++) {
+      for (int old : List.of(0, 16_990, keys - 10)) {
+        assertTimedPushed("timed", old, old + 5, Status.DUPLICATE);
+      }
+      assertTimedPushed("timed", 999, 1_000, term == 0 ? Status.QUEUED : Status.DUPLICATE);
+      cell.restart();
+    }
+    before = reads();
+    assertTimedPushed("timed", keys, keys + 10, Status.QUEUED);
+    assertEquals(before + 1, reads(), "a new term reads the stored ranges");
+    assertEquals(0, indexed("timed"));
+    assertPushed("timed", "p", 0, 1, Status.DUPLICATE);
+  }
+
+  @Test
+  void producersThatRaceWithTheSameKeysBeyondTheBudgetStoreEachOnce() throws Exception {
+    int keys = 2 * KEYS_IN_MEMORY;
+    Callable<Long> producer =
+        () ->
+            IntStream.range(0, keys / 200)
+                .mapToObj(batch -> push(TENANT, "race", "p", batch * 200, batch * 200 + 200))
+                .flatMap(List::stream)
+                .filter(outcome -> outcome.status() == Status.QUEUED)
+                .count();
+    long queued = 0;
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var count : threads.invokeAll(List.of(producer, producer, producer))) {
+        queued += count.get();
+      }
+    }
+    assertEquals(keys, queued);
+    assertPushed("race", "p", 0, 10, Status.DUPLICATE);
   }
 
   @Test

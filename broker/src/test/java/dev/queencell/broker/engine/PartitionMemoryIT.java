@@ -88,7 +88,7 @@ class PartitionMemoryIT {
     }
   }
 
-  private static long usedAfterCollection() {
+  static long usedAfterCollection() {
     var memory = ManagementFactory.getMemoryMXBean();
     // The serial collector leaves some of what is dead where it lies, except every fourth time.
     for (int i = 0; i < 4; i++) {

@@ -118,7 +118,6 @@ class HotStatementsIT {
     prepare(statement, RetentionStore.class, "retention_heads", "");
     prepare(statement, RetentionStore.class, "retention_sweep", "");
     prepare(statement, KeyReader.class, "read_hashes", "");
-    prepare(statement, KeyReader.class, "key_count", "");
     prepare(statement, KeyReader.class, "key_mark", "");
     prepare(statement, KeyReader.class, "hashes_at", "");
     prepare(statement, KeyReader.class, "probe_keys", "");
@@ -217,8 +216,7 @@ class HotStatementsIT {
   private static void explainKeys(Statement statement, int backlog) throws SQLException {
     int end = (backlog + 1) / 2 * 2;
     int tail = Math.max(0, end - 2 * BATCH);
-    explain(statement, "read_hashes", "1, 1, " + tail);
-    explain(statement, "key_count", "1, 1, 0, " + BATCH);
+    explain(statement, "read_hashes", "1, 1, " + tail + ", " + (tail + BATCH));
     explain(statement, "key_mark", "1");
     explain(statement, "hashes_at", "1, 1, 0, " + end / 2);
     var keys = new ArrayList<String>();

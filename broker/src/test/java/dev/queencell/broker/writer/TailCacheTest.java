@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class TailCacheTest {
   private static final long BUDGET_BYTES = 80_000;
-  private static final int FRAME_BYTES = 904;
+  private static final int FRAME_BYTES = 856;
   private static final int SEGMENTS = 200;
   private final AtomicLong partitions = new AtomicLong();
   private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get);

@@ -11,7 +11,6 @@ import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
@@ -125,35 +124,10 @@ class WriterPartsTest {
   }
 
   @Test
-  void aDeduplicationWindowForgetsByAge() {
-    var window = DedupWindow.ofNew();
-    var key = TransactionKey.of(Slice.utf8("k"));
-    window.add(key, 7, 1_000_000);
-    assertEquals(7, window.find(key, 1_000_000));
-    assertEquals(-1, window.find(key, 1_000_001));
-    window.add(key, 8, 2_000_000);
-    assertEquals(8, window.find(key, 1_500_000));
-    window.add(TransactionKey.of(Slice.utf8("l")), 9, 100_000_000);
-    window.expire(99_000_000);
-    // What was forgotten is not known to be absent, unless it is out of the window anyway.
-    assertEquals(DedupWindow.UNREAD, window.find(key, 0));
-    assertEquals(DedupWindow.ABSENT, window.find(key, 99_000_000));
-    assertEquals(DedupWindow.ENTRY_BYTES, window.bytes());
-  }
-
-  @Test
-  void aWindowThatTakesOverAnotherKeepsTheNewestOfAKey() {
-    var key = TransactionKey.of(Slice.utf8("k"));
-    var old = DedupWindow.indexed();
-    old.add(key, 3, 1_000_000);
-    old.addAbsent(TransactionKey.of(Slice.utf8("never")), 500_000);
-    var window = DedupWindow.wholeSince(400_000);
-    window.add(key, 10, 5_000_000);
-    window.takeOver(old, 0);
-    assertEquals(10, window.find(key, 2_000_000));
-    assertEquals(DedupWindow.ABSENT, window.find(TransactionKey.of(Slice.utf8("x")), 500_000));
-    assertEquals(DedupWindow.UNREAD, window.find(TransactionKey.of(Slice.utf8("x")), 300_000));
-    assertEquals(DedupWindow.UNREAD, DedupWindow.indexed().find(key, 0));
+  void aCacheMakesRoomForAMillionPartitions() {
+    long heap = 800L << 20;
+    assertEquals(1_000, new HeapShare(1_000, heap, () -> 500_000).bytes());
+    assertEquals(250, new HeapShare(1_000, heap, () -> 1_000_000).bytes());
   }
 
   @Test

@@ -1,0 +1,85 @@
+package dev.queencell.broker.rule;
+
+import dev.queencell.broker.engine.TransactionKey;
+import java.nio.ByteBuffer;
+
+/**
+ * Bounds of a set of transaction keys, which rule a key out without a look at the set. A UUIDv7
+ * begins with a time, so a new one lies beyond the bounds of older ones. The bounds are those of
+ * the keys' own bits: a client's wrong clock costs reads and changes no verdict.
+ *
+ * <p>Strays, the keys without a time or with one far ahead, have a bound of their own, so that they
+ * don't widen the bounds of the others. Used by one thread at a time.
+ */
+public final class KeySummary {
+  static final int STORED_BYTES = 5 * Long.BYTES;
+
+  private static final long NO_TIME = Long.MAX_VALUE;
+  private static final long AHEAD_MS_MAX = 86_400_000;
+
+  private long lowestMs = Long.MAX_VALUE;
+  private long highestMs = Long.MIN_VALUE;
+  private long lowestStrayMs = Long.MAX_VALUE;
+
+  /** When the newest key was pushed, and when the newest stray. */
+  private long newestAtMicros = Long.MIN_VALUE;
+
+  private long strayAtMicros = Long.MIN_VALUE;
+
+  /** Whether a key begins like a UUIDv7. */
+  public static boolean hasTime(TransactionKey key) {
+    return timeMs(key.high()) != NO_TIME;
+  }
+
+  private static long timeMs(long high) {
+    return (high & 0xf000) == 0x7000 ? high >>> 16 : NO_TIME;
+  }
+
+  /** Adds a key by its first half. */
+  public void add(long high, long createdAtMicros) {
+    long ms = timeMs(high);
+    newestAtMicros = Math.max(newestAtMicros, createdAtMicros);
+    if (ms > createdAtMicros / 1_000 + AHEAD_MS_MAX) {
+      lowestStrayMs = Math.min(lowestStrayMs, ms);
+      strayAtMicros = Math.max(strayAtMicros, createdAtMicros);
+    } else {
+      lowestMs = Math.min(lowestMs, ms);
+      highestMs = Math.max(highestMs, ms);
+    }
+  }
+
+  void addAll(KeySummary other) {
+    lowestMs = Math.min(lowestMs, other.lowestMs);
+    highestMs = Math.max(highestMs, other.highestMs);
+    lowestStrayMs = Math.min(lowestStrayMs, other.lowestStrayMs);
+    newestAtMicros = Math.max(newestAtMicros, other.newestAtMicros);
+    strayAtMicros = Math.max(strayAtMicros, other.strayAtMicros);
+  }
+
+  /** False when the key is certainly not among those pushed since an instant. */
+  public boolean mayHold(TransactionKey key, long sinceMicros) {
+    long ms = timeMs(key.high());
+    return (reaches(sinceMicros) && lowestMs <= ms && ms <= highestMs)
+        || (strayAtMicros >= sinceMicros && lowestStrayMs <= ms);
+  }
+
+  /** Whether any key was pushed since an instant. */
+  boolean reaches(long sinceMicros) {
+    return newestAtMicros >= sinceMicros;
+  }
+
+  void write(ByteBuffer out) {
+    out.putLong(lowestMs).putLong(highestMs).putLong(lowestStrayMs);
+    out.putLong(newestAtMicros).putLong(strayAtMicros);
+  }
+
+  static KeySummary read(ByteBuffer in) {
+    var summary = new KeySummary();
+    summary.lowestMs = in.getLong();
+    summary.highestMs = in.getLong();
+    summary.lowestStrayMs = in.getLong();
+    summary.newestAtMicros = in.getLong();
+    summary.strayAtMicros = in.getLong();
+    return summary;
+  }
+}

@@ -1,0 +1,125 @@
+package dev.queencell.broker.rule;
+
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import java.security.SecureRandom;
+
+/**
+ * The newest transaction keys of a partition: a ring in two arrays, without an object for a key.
+ * The rank of a key is its distance from the oldest.
+ *
+ * <p>Keys are numbered as they come. Each hash chain leads from its newest key to older ones and
+ * ends at the first number that has left the ring, so a key leaves without any unlinking. Used by
+ * one thread.
+ */
+final class RecentKeys {
+  /** Heap of a place in the ring. */
+  static final int PLACE_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+
+  /** Capacities are 2 below a power of two: with its header an array then fills regions of G1. */
+  private static final int CAPACITY_MIN = 2;
+
+  /** Seeded, because clients choose the keys. */
+  private static final Hasher64 HASH = Hashing.komihash5_0(new SecureRandom().nextLong());
+
+  /** For each place: the two halves of a key, its offset and its time. */
+  private long[] places = new long[4 * CAPACITY_MIN];
+
+  /** For each place the number of the next key in its chain; behind them the chains' heads. */
+  private int[] links = new int[2 * CAPACITY_MIN];
+
+  private int oldestPlace;
+  private int oldestNumber;
+  private int size;
+
+  int size() {
+    return size;
+  }
+
+  int capacity() {
+    return links.length / 2;
+  }
+
+  /** The rank of the newest occurrence of a key; -1 for none. */
+  int rank(long high, long low) {
+    int newer = size;
+    int rank = links[head(high, low)] - oldestNumber;
+    while (rank >= 0 && rank < newer) {
+      int place = place(rank);
+      if (places[4 * place] == high && places[4 * place + 1] == low) {
+        return rank;
+      }
+      newer = rank;
+      rank = links[place] - oldestNumber;
+    }
+    return -1;
+  }
+
+  long high(int rank) {
+    return places[4 * place(rank)];
+  }
+
+  long offset(int rank) {
+    return places[4 * place(rank) + 2];
+  }
+
+  long createdAtMicros(int rank) {
+    return places[4 * place(rank) + 3];
+  }
+
+  /** Adds the newest key; a full ring doubles. */
+  void add(long high, long low, long offset, long createdAtMicros) {
+    if (size == capacity()) {
+      resize(2 * capacity() + 2);
+    }
+    int place = place(size);
+    places[4 * place] = high;
+    places[4 * place + 1] = low;
+    places[4 * place + 2] = offset;
+    places[4 * place + 3] = createdAtMicros;
+    int head = head(high, low);
+    links[place] = links[head];
+    links[head] = oldestNumber + size++;
+  }
+
+  void removeOldest() {
+    oldestPlace = place(1);
+    oldestNumber++;
+    size--;
+  }
+
+  /** Takes the smallest capacity for so many keys, which are no fewer than the ring holds. */
+  void shrinkFor(int keys) {
+    int capacity = CAPACITY_MIN;
+    while (capacity < keys) {
+      capacity = 2 * capacity + 2;
+    }
+    if (capacity < capacity()) {
+      resize(capacity);
+    }
+  }
+
+  private void resize(int capacity) {
+    var before = places;
+    int at = 4 * oldestPlace;
+    int keys = size;
+    places = new long[4 * capacity];
+    links = new int[2 * capacity];
+    oldestPlace = 0;
+    size = 0;
+    while (size < keys) {
+      add(before[at], before[at + 1], before[at + 2], before[at + 3]);
+      at = (at + 4) % before.length;
+    }
+  }
+
+  private int place(int rank) {
+    int place = oldestPlace + rank;
+    return place < capacity() ? place : place - capacity();
+  }
+
+  private int head(long high, long low) {
+    long hash = HASH.hashLongLongToLong(high, low) >>> 32;
+    return capacity() + (int) ((hash * capacity()) >>> 32);
+  }
+}

@@ -1,0 +1,25 @@
+package dev.queencell.broker.writer;
+
+import java.util.function.LongSupplier;
+
+/**
+ * A cache's budget that makes room for partitions, which can't leave memory. The budget is whole
+ * until partitions take a quarter of the heap, and then falls to a quarter of itself.
+ *
+ * @param partitions tells how many partitions there are
+ */
+record HeapShare(long budgetBytes, long heapBytes, LongSupplier partitions) {
+  /** What a partition takes that a group has caught up with, see {@code PartitionMemoryIT}. */
+  static final int PARTITION_BYTES = 400;
+
+  /** A share of this process's heap. */
+  HeapShare(long budgetBytes, QueueDirectory directory) {
+    this(budgetBytes, Runtime.getRuntime().maxMemory(), directory::partitionCount);
+  }
+
+  /** What the cache may hold now. */
+  long bytes() {
+    double quartersTaken = 4.0 * partitions.getAsLong() * PARTITION_BYTES / heapBytes;
+    return (long) (budgetBytes * Math.clamp(2 - quartersTaken, 0.25, 1));
+  }
+}

@@ -1,0 +1,59 @@
+package dev.queencell.broker.engine;
+
+import static dev.queencell.broker.engine.EngineFixture.TENANT;
+import static dev.queencell.broker.engine.PartitionMemoryIT.usedAfterCollection;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.ArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Weighs the heap that a full budget of deduplication holds. */
+@Timeout(300)
+class DedupMemoryIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final int BUDGET_BYTES = 2 << 20;
+  private static final int PARTITIONS = 15_000;
+  private static final String LONG = "k".repeat(300);
+
+  @Test
+  void partitionsOfOneKeyEachKeepTheBudget() {
+    long bare = weigh(0, PARTITIONS, PARTITIONS);
+    assertFull(weigh(BUDGET_BYTES, PARTITIONS, PARTITIONS) - bare);
+  }
+
+  @Test
+  void largeWindowsOfLongKeysKeepTheBudget() {
+    assertFull(weigh(BUDGET_BYTES, 10, 45_000));
+  }
+
+  private static void assertFull(long bytes) {
+    System.out.printf("a budget of %d bytes holds %d%n", BUDGET_BYTES, bytes);
+    assertTrue(bytes > BUDGET_BYTES * 0.3 && bytes < BUDGET_BYTES * 1.3, bytes + " bytes");
+  }
+
+  /** The heap that a queue gives back when it is deleted. */
+  private static long weigh(long dedupBytes, int partitions, int keys) {
+    try (var cell = new EngineFixture(DATABASE, 1, dedupBytes)) {
+      for (int from = 0; from < keys; from += 1_000) {
+        var items = new ArrayList<PushItem>();
+        for (int i = from; i < from + 1_000; i++) {
+          items.add(
+              new PushItem("q", "p" + i % partitions, Slice.utf8(LONG + i), null, Slice.utf8("1")));
+        }
+        cell.engine.push(TENANT, items);
+      }
+      assertEquals(Status.DUPLICATE, cell.pushWithId("q", "p0", LONG + 0, "again").status());
+      cell.neighbour.push("q", "p0");
+      long full = usedAfterCollection();
+      cell.engine.deleteQueue(TENANT, "q");
+      return full - usedAfterCollection();
+    }
+  }
+}
