@@ -1,0 +1,108 @@
+package dev.queencell.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.hc.core5.ssl.SSLContexts;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The ways in which a server may frame an answer, against bare sockets. A bar ends a line. */
+@Timeout(120)
+class ConnectionTest {
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+  private final AtomicInteger connections = new AtomicInteger();
+
+  private void serve(ServerSocket listener, String answer, boolean closes) {
+    while (!listener.isClosed()) {
+      try (var socket = listener.accept()) {
+        connections.incrementAndGet();
+        var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+        for (var line = in.readLine(); line != null; line = in.readLine()) {
+          if (line.isEmpty()) {
+            socket.getOutputStream().write(answer.replace("|", "\r\n").getBytes(UTF_8));
+            if (closes) {
+              break;
+            }
+          }
+        }
+      } catch (IOException e) {
+        // The client's end of the story is what the test looks at.
+      }
+    }
+  }
+
+  private static URI url(String scheme, ServerSocket listener) {
+    return URI.create(scheme + "://127.0.0.1:" + listener.getLocalPort());
+  }
+
+  private static String get(QueenTransport transport) {
+    return new String(transport.client(Caller.ANONYMOUS).get("/"), UTF_8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "HTTP/1.1 200 OK|content-length: 3||[1], 1",
+    "HTTP/1.1 200 OK|Transfer-Encoding: chunked||2|[1|1|]|0|Trailer: x||, 1",
+    "HTTP/1.1 103 Early Hints||HTTP/1.1 200 OK|Content-Length: 3||[1], 1",
+    "HTTP/1.1 200 OK|Connection: Close|Content-Length: 3||[1], 2",
+    "HTTP/1.0 200 OK|Content-Length: 3||[1], 2",
+    "HTTP/1.1 200 OK||[1], 2"
+  })
+  void aConnectionIsKeptWhenItsAnswerAllows(String answer, int needed) throws IOException {
+    try (var listener = new ServerSocket(0, 0, LOOPBACK);
+        var transport = new QueenTransport(url("http", listener))) {
+      Thread.startVirtualThread(() -> serve(listener, answer, needed > 1));
+      assertEquals("[1][1]", get(transport) + get(transport));
+      assertEquals(needed, connections.get());
+    }
+  }
+
+  @Test
+  void aServerThatReadsNothingOfALargePushIsATimeout() throws IOException {
+    var options = QueenTransport.Options.DEFAULTS.withResponseTimeoutMs(100);
+    try (var listener = new ServerSocket(0, 0, LOOPBACK);
+        var transport = new QueenTransport(url("http", listener), options)) {
+      var batch = new PushBatch().add("q", null, new byte[8 << 20]);
+      var client = transport.client(Caller.ANONYMOUS);
+      assertEquals("timeout", assertThrows(QueenException.class, () -> client.push(batch)).kind());
+    }
+  }
+
+  @Test
+  void tlsNeedsACertificateThatIsTrusted(@TempDir Path folder) throws Exception {
+    var script =
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test"
+            + " -keyout key -out cert && openssl pkcs12 -export -inkey key -in cert -name test"
+            + " -passout pass:test -out store";
+    assertEquals(
+        0, new ProcessBuilder("sh", "-c", script).directory(folder.toFile()).start().waitFor());
+    var password = "test".toCharArray();
+    var store = KeyStore.getInstance(folder.resolve("store").toFile(), password);
+    var tls = SSLContexts.custom().loadKeyMaterial(store, password).build();
+    var trusted = List.of(store.getCertificate("test"));
+    try (var listener = tls.getServerSocketFactory().createServerSocket(0, 0, LOOPBACK);
+        var wary = new QueenTransport(url("https", listener));
+        var trusting =
+            new QueenTransport(url("https", listener), QueenTransport.Options.DEFAULTS, trusted)) {
+      Thread.startVirtualThread(
+          () -> serve(listener, "HTTP/1.1 200 OK|Content-Length: 1||1", false));
+      assertThrows(QueenTransportException.class, () -> get(wary));
+      assertEquals("11", get(trusting) + get(trusting));
+    }
+  }
+}
