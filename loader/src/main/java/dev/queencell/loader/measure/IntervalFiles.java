@@ -75,7 +75,8 @@ public final class IntervalFiles implements AutoCloseable {
   /** Ends an interval and starts the next. */
   public Row next(int inFlight) {
     var usage = Usage.now();
-    double elapsed = (usage.nanoTime() - lastUsage.nanoTime()) / 1e9;
+    double elapsed =
+        Math.min(usage.nanoTime() - lastUsage.nanoTime(), usage.nanoTime() - runStartNanos) / 1e9;
     double seconds = (usage.nanoTime() - runStartNanos) / 1e9;
     var delta = new EnumMap<Counter, Long>(Counter.class);
     var perSecond = new EnumMap<Counter, Double>(Counter.class);
