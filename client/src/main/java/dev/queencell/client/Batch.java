@@ -36,6 +36,10 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     return json;
   }
 
+  final void reserve(int bytes) {
+    json.reserve(bytes);
+  }
+
   final void empty() {
     json.clear();
     json.raw(opening);

@@ -86,7 +86,8 @@ final class JsonBytes {
     return raw(utf8, from, utf8.length - from).raw('"');
   }
 
-  private void reserve(int count) {
+  /** Makes room for so many more bytes. */
+  void reserve(int count) {
     if (buffer.length - length < count) {
       buffer = Arrays.copyOf(buffer, Math.max(buffer.length * 2, length + count));
     }

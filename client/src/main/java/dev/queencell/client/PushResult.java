@@ -78,4 +78,13 @@ public final class PushResult {
     }
     return items;
   }
+
+  /** Why each row failed; empty for the others. */
+  List<String> errors() {
+    return Json.MAPPER
+        .readTree(body)
+        .valueStream()
+        .map(row -> row.path("error").asString(""))
+        .toList();
+  }
 }

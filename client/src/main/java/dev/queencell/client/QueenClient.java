@@ -56,6 +56,17 @@ public final class QueenClient {
     return PushResult.parse(send(PUSH, batch), batch.size());
   }
 
+  /**
+   * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
+   */
+  public Producer producer(ProducerOptions options) {
+    return new Producer(retrying(RetryOn429.NEVER)::push, options);
+  }
+
+  public Producer producer() {
+    return producer(ProducerOptions.DEFAULTS);
+  }
+
   /** Pops; nothing there is an empty result. */
   public PopResult pop(PopRequest request) {
 

@@ -1,0 +1,214 @@
+package dev.queencell.client;
+
+import dev.queencell.client.Lane.Message;
+import dev.queencell.client.SendException.Reason;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/**
+ * Pushes a producer's batches, and decides what each answer means. Thread-safe.
+ *
+ * <ul>
+ *   <li>Trouble of the whole server or tenant: the push waits and is repeated.
+ *   <li>Passing trouble of one queue: its lanes <em>rest</em>, and their messages stay unsettled.
+ *   <li>A refusal that one message may have caused: the halves go one after the other.
+ * </ul>
+ */
+final class Courier {
+  private static final long FIRST_WAIT_MS = 50;
+  private static final int DOUBLINGS_MAX = 5;
+  private static final String IN_DOUBT = "its commit is in doubt";
+  private static final String REFUSED_TOGETHER = "refused by the database";
+  private static final Set<String> PASSING =
+      Set.of(IN_DOUBT, "not committed", "queue is full, try again later");
+
+  private final Function<PushBatch, PushResult> push;
+  private final long timeoutMs;
+  private final long idRandomBits;
+  private final AtomicLong idCounter;
+  private final AtomicLong requests = new AtomicLong();
+
+  /** Most messages in a request, as far as refusals have told the tenant's burst. */
+  private final AtomicInteger burst = new AtomicInteger(Integer.MAX_VALUE);
+
+  Courier(Function<PushBatch, PushResult> push, long timeoutMs) {
+    this.push = push;
+    this.timeoutMs = timeoutMs;
+    var random = new SecureRandom();
+    idRandomBits = random.nextInt(1 << 12);
+    idCounter = new AtomicLong(random.nextLong());
+  }
+
+  long requests() {
+    return requests.get();
+  }
+
+  /** Settles every message, except in the lanes that are returned, which rest. Never throws. */
+  Set<Lane> deliver(List<Message> batch) {
+    var resting = new HashSet<Lane>();
+    try {
+      deliver(batch, resting);
+    } catch (InterruptedException | RuntimeException | Error e) {
+      for (var message : batch) {
+        if (!message.settled()) {
+          message.outcomeUnknown = true;
+          message.fail(Reason.ABORTED, "aborted", e);
+        }
+      }
+    }
+    return resting;
+  }
+
+  private void deliver(List<Message> batch, Set<Lane> resting) throws InterruptedException {
+    int attempt = 0;
+    for (var due = due(batch, resting); !due.isEmpty(); due = due(due, resting)) {
+      if (due.size() > burst.get() || !attempt(due, resting, ++attempt)) {
+        deliver(due.subList(0, due.size() / 2), resting);
+        deliver(due.subList(due.size() / 2, due.size()), resting);
+      }
+    }
+  }
+
+  /** The messages that need an attempt now; fails those that may have none. */
+  private List<Message> due(List<Message> batch, Set<Lane> resting) {
+    var due = new ArrayList<Message>();
+    long now = System.nanoTime();
+    for (var message : batch) {
+      if (message.settled() || resting.contains(message.lane)) {
+        continue;
+      }
+      if (message.lane.halt != null) {
+        message.failAsHalted();
+      } else if (leftMs(message, now) <= 0) {
+        message.fail(Reason.TIMED_OUT, "not delivered in " + timeoutMs + " ms", message.setback);
+      } else {
+        due.add(message);
+      }
+    }
+    return due;
+  }
+
+  private long leftMs(Message message, long nowNanos) {
+    return timeoutMs - TimeUnit.NANOSECONDS.toMillis(nowNanos - message.sentNanos);
+  }
+
+  /** One request, and the wait that its answer asks for; false when the batch must be halved. */
+  private boolean attempt(List<Message> batch, Set<Lane> resting, int attempt)
+      throws InterruptedException {
+    try {
+      requests.incrementAndGet();
+      return settle(batch, push.apply(body(batch)), resting);
+    } catch (QueenException e) {
+      for (var message : batch) {
+        message.setback = e;
+        message.outcomeUnknown |= e.outcomeUnknown();
+      }
+      if (e instanceof QueenStatusException refusal) {
+        return refused(batch, refusal, resting, attempt);
+      }
+      pause(batch, attempt, 0);
+      return true;
+    }
+  }
+
+  private boolean refused(
+      List<Message> batch, QueenStatusException e, Set<Lane> resting, int attempt)
+      throws InterruptedException {
+    int status = e.status();
+    if (batch.size() > 1 && status == 429 && e.getMessage().contains("msgs_burst")) {
+      burst.accumulateAndGet(batch.size() / 2, Math::min);
+      return false;
+    }
+    if (batch.size() > 1 && (status == 400 || status == 403 || status == 413)) {
+      return false;
+    }
+    if (e.code().equals("queue_full")) {
+      batch.forEach(message -> resting.add(message.lane));
+    } else if (status == 408 || status == 429 || status >= 500) {
+      pause(batch, attempt, e.retryAfterSeconds());
+    } else {
+      batch.forEach(message -> message.fail(Reason.REFUSED, "refused", e));
+    }
+    return true;
+  }
+
+  private static boolean settle(List<Message> batch, PushResult result, Set<Lane> resting) {
+    List<String> errors = null;
+    // A message that a later one of its partition has passed must not be sent again.
+    Lane passed = null;
+    var again = new boolean[batch.size()];
+    for (int i = batch.size() - 1; i >= 0; i--) {
+      if (result.status(i).accepted()) {
+        passed = batch.get(i).lane;
+      } else if (result.status(i) == PushStatus.FAILED) {
+        errors = errors == null ? result.errors() : errors;
+        again[i] = batch.get(i).lane != passed && PASSING.contains(errors.get(i));
+        batch.get(i).outcomeUnknown |= errors.get(i).equals(IN_DOUBT);
+      }
+    }
+    if (errors != null && batch.size() > 1 && errors.stream().allMatch(REFUSED_TOGETHER::equals)) {
+      return false;
+    }
+    for (int i = 0; i < batch.size(); i++) {
+      var message = batch.get(i);
+      if (resting.contains(message.lane)) {
+        continue;
+      }
+      if (again[i]) {
+        message.setback = new IllegalStateException(errors.get(i));
+        resting.add(message.lane);
+      } else if (result.status(i) == PushStatus.FAILED) {
+        message.fail(Reason.REFUSED, "refused: " + errors.get(i), null);
+      } else {
+        message.succeed(result.status(i));
+      }
+    }
+    return true;
+  }
+
+  private PushBatch body(List<Message> batch) {
+    long bytes = 0;
+    for (var message : batch) {
+      bytes += message.sizeBytes;
+    }
+    var body = new PushBatch();
+    body.reserve(Math.toIntExact(bytes));
+    // UUIDv7 (RFC 9562): the broker rules out old duplicates by the time in the id.
+    long high = (System.currentTimeMillis() << 16) | 0x7000 | idRandomBits;
+    long count = idCounter.getAndAdd(batch.size());
+    for (var message : batch) {
+      if (message.transactionId == null) {
+        message.transactionId = new UUID(high, Long.MIN_VALUE | (count++ & (-1L >>> 2))).toString();
+      }
+      var key = message.lane.key;
+      body.add(
+          key.queue(),
+          key.partition(),
+          message.transactionId,
+          message.payload,
+          0,
+          message.payload.length);
+    }
+    return body;
+  }
+
+  private void pause(List<Message> batch, int attempt, int retryAfterSeconds)
+      throws InterruptedException {
+    long backoffMs = FIRST_WAIT_MS << Math.min(attempt - 1, DOUBLINGS_MAX);
+    long waitMs =
+        Math.max(0, retryAfterSeconds * 1000L)
+            + ThreadLocalRandom.current().nextLong(backoffMs / 2, backoffMs);
+    long now = System.nanoTime();
+    long leftMs = batch.stream().mapToLong(message -> leftMs(message, now)).max().orElseThrow();
+    Thread.sleep(Math.clamp(leftMs, 0, waitMs));
+  }
+}

@@ -1,0 +1,233 @@
+package dev.queencell.client;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.queencell.client.Lane.Message;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * A producer's messages that have no answer yet, in a lane for each partition. One push at a time
+ * holds a lane, from {@link #take} to {@link #giveBack}, and that keeps the partition's order.
+ * Lanes take turns, and an empty lane is forgotten unless it is halted. Thread-safe.
+ */
+final class Outbox {
+  private final ProducerOptions options;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition work = lock.newCondition();
+  private final Condition progress = lock.newCondition();
+  private final Map<Lane.Key, Lane> lanes = new HashMap<>();
+
+  /** Lanes with unanswered messages; a halted one stays here after its partition was resumed. */
+  private final Set<Lane> unanswered = new HashSet<>();
+
+  /** Lanes with waiting messages that no push holds. */
+  private final ArrayDeque<Lane> ready = new ArrayDeque<>();
+
+  private long readyMessages;
+  private long usedBytes;
+  private int pushes;
+
+  /** Threads that wait for answers or room; nothing lingers meanwhile. */
+  private int hurrying;
+
+  private boolean closed;
+
+  Outbox(ProducerOptions options) {
+    this.options = options;
+  }
+
+  /** Waits for room and lines the message up; one of a halted partition fails at once. */
+  void add(Lane.Key key, Message message) throws InterruptedException {
+    lock.lock();
+    try {
+      awaitRoom(message);
+      var lane = lanes.computeIfAbsent(key, Lane::new);
+      message.lane = lane;
+      if (lane.halt != null) {
+        message.failAsHalted();
+        message.answer();
+        return;
+      }
+      message.sentNanos = System.nanoTime();
+      usedBytes += message.sizeBytes;
+      lane.waiting.add(message);
+      if (lane.sent++ == 0) {
+        unanswered.add(lane);
+        ready.add(lane);
+      }
+      if (!lane.taken && (++readyMessages == 1 || readyMessages == options.batchMessages())) {
+        work.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void awaitRoom(Message message) throws InterruptedException {
+    long leftNanos = MILLISECONDS.toNanos(options.deliveryTimeoutMs());
+    while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
+      if (leftNanos <= 0) {
+        var text = "the buffer had no room for " + options.deliveryTimeoutMs() + " ms";
+        throw new SendException(
+            SendException.Reason.TIMED_OUT, text, null, message.transactionId, false);
+      }
+      leftNanos = hurry(leftNanos);
+    }
+    if (closed) {
+      throw new IllegalStateException("the producer is closed");
+    }
+  }
+
+  @SuppressWarnings("WaitNotInLoop") // the callers loop
+  private long hurry(long mostNanos) throws InterruptedException {
+    hurrying++;
+    work.signal();
+    try {
+      return progress.awaitNanos(mostNanos);
+    } finally {
+      hurrying--;
+    }
+  }
+
+  /** Waits until a push is due and returns its messages, lane by lane; empty after the last. */
+  List<Message> take() throws InterruptedException {
+    lock.lock();
+    try {
+      while (!closed || !unanswered.isEmpty()) {
+        if (ready.isEmpty() || pushes == options.pushesMax()) {
+          work.await();
+          continue;
+        }
+        long age = System.nanoTime() - ready.getFirst().waiting.getFirst().sentNanos;
+        long linger = MILLISECONDS.toNanos(options.lingerMs()) - age;
+        if (linger <= 0 || closed || hurrying > 0 || readyMessages >= options.batchMessages()) {
+          pushes++;
+          return gather();
+        }
+        work.awaitNanos(linger);
+      }
+      return List.of();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private List<Message> gather() {
+    var batch = new ArrayList<Message>();
+    long bytes = 0;
+    while (!ready.isEmpty() && fits(ready.getFirst(), batch.size(), bytes)) {
+      var lane = ready.removeFirst();
+      lane.taken = true;
+      readyMessages -= lane.waiting.size();
+      while (!lane.waiting.isEmpty() && fits(lane, batch.size(), bytes)) {
+        bytes += lane.waiting.getFirst().sizeBytes;
+        batch.add(lane.waiting.removeFirst());
+      }
+    }
+    return batch;
+  }
+
+  private boolean fits(Lane lane, int messages, long bytes) {
+    return messages == 0
+        || (messages < options.batchMessages()
+            && bytes + lane.waiting.getFirst().sizeBytes <= options.batchBytes());
+  }
+
+  /** Frees a push's place, and the memory of its settled messages. */
+  void pushEnded(List<Message> batch) {
+    lock.lock();
+    try {
+      pushes--;
+      for (var message : batch) {
+        usedBytes -= message.settled() ? message.sizeBytes : 0;
+      }
+      work.signal();
+      progress.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Takes back all that a push took of some lanes; unsettled messages are first in line again. */
+  void giveBack(List<Message> messages) {
+    lock.lock();
+    try {
+      for (int i = messages.size() - 1; i >= 0; i--) {
+        var message = messages.get(i);
+        if (message.settled()) {
+          message.lane.answered++;
+        } else {
+          message.lane.waiting.addFirst(message);
+        }
+      }
+      for (var message : messages) {
+        if (message.lane.taken) {
+          release(message.lane);
+        }
+      }
+      work.signal();
+      progress.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void release(Lane lane) {
+    lane.taken = false;
+    if (!lane.waiting.isEmpty()) {
+      ready.add(lane);
+      readyMessages += lane.waiting.size();
+      return;
+    }
+    unanswered.remove(lane);
+    if (lane.halt == null) {
+      lanes.remove(lane.key);
+    }
+  }
+
+  /** Lets a halted partition begin a new lane; the old lane's messages still fail. */
+  void resume(Lane.Key key) {
+    lock.lock();
+    try {
+      lanes.computeIfPresent(key, (same, lane) -> lane.halt == null ? lane : null);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits for the answers to all messages that were added before the call. */
+  void flush() throws InterruptedException {
+    lock.lock();
+    try {
+      var owed = new HashMap<Lane, Long>();
+      unanswered.forEach(lane -> owed.put(lane, lane.sent));
+      for (var entry : owed.entrySet()) {
+        while (entry.getKey().answered < entry.getValue()) {
+          hurry(Long.MAX_VALUE);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Refuses further messages. */
+  void close() {
+    lock.lock();
+    try {
+      closed = true;
+      work.signal();
+      progress.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

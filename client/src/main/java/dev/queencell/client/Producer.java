@@ -1,0 +1,137 @@
+package dev.queencell.client;
+
+import dev.queencell.client.Lane.Message;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+
+/**
+ * Sends single messages at the cost of batches: gathers what is sent within a few milliseconds into
+ * pushes, and repeats a push that failed for a passing reason. Thread-safe.
+ *
+ * <p>A partition's messages are stored in the order of their sends, and once each while the queue's
+ * deduplication window covers the attempts. A message that is given up halts its partition: the
+ * later ones fail too, until {@link #resume}. Other partitions go on.
+ *
+ * <p>Futures complete on the producer's threads, and hold up their partitions meanwhile. Code that
+ * blocks, {@link #flush} and {@link #close} above all, belongs in a future's {@code Async} methods.
+ */
+public final class Producer implements AutoCloseable {
+  private static final String DEFAULT_PARTITION = "Default";
+  private static final long REST_NANOS = 500_000_000;
+
+  private final long bufferBytes;
+  private final Outbox outbox;
+  private final Courier courier;
+
+  Producer(Function<PushBatch, PushResult> push, ProducerOptions options) {
+    bufferBytes = options.bufferBytes();
+    outbox = new Outbox(options);
+    courier = new Courier(push, options.deliveryTimeoutMs());
+    Thread.ofVirtual().name("queen-producer").start(this::dispatch);
+  }
+
+  /** Sends a message under a transaction id that the producer makes. */
+  public CompletableFuture<Receipt> send(String queue, String partition, byte[] payload)
+      throws InterruptedException {
+    return send(queue, partition, null, payload);
+  }
+
+  /**
+   * Sends a message; waits only while the buffer is full. A call that throws has taken no message
+   * and halts no partition.
+   *
+   * @param partition null or empty takes the queue's {@code Default}
+   * @param transactionId deduplication key; null or empty lets the producer make one
+   * @param payload one JSON value, which is copied
+   * @return completes when the message is durable, or with a {@link SendException}; cancelling does
+   *     not take the message back
+   * @throws IllegalArgumentException when the payload is not one value, or larger than the buffer
+   * @throws IllegalStateException when the producer is closed
+   * @throws SendException when the buffer stays full for the delivery timeout
+   */
+  public CompletableFuture<Receipt> send(
+      String queue, String partition, String transactionId, byte[] payload)
+      throws InterruptedException {
+    var key = key(queue, partition);
+    var message =
+        new Message(key, "".equals(transactionId) ? null : transactionId, payload.clone());
+    if (message.sizeBytes > bufferBytes) {
+      throw new IllegalArgumentException(
+          "the message takes %d bytes; bufferBytes is %d"
+              .formatted(message.sizeBytes, bufferBytes));
+    }
+    if (!isOneValue(message.payload)) {
+      throw new IllegalArgumentException("the payload is not one JSON value");
+    }
+    outbox.add(key, message);
+    return message.future;
+  }
+
+  /** Lets a halted partition take messages again. Those that were sent before still fail. */
+  public void resume(String queue, String partition) {
+    outbox.resume(key(queue, partition));
+  }
+
+  /** Pushes without lingering, and waits until the futures of all earlier sends are complete. */
+  public void flush() throws InterruptedException {
+    outbox.flush();
+  }
+
+  /** Push requests so far, the repeated ones included. */
+  public long requests() {
+    return courier.requests();
+  }
+
+  /** Refuses further sends and flushes. An interrupt ends the wait, and the pushes go on. */
+  @Override
+  public void close() {
+    outbox.close();
+    try {
+      outbox.flush();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static Lane.Key key(String queue, String partition) {
+    return new Lane.Key(
+        Objects.requireNonNull(queue, "queue"),
+        partition == null || partition.isEmpty() ? DEFAULT_PARTITION : partition);
+  }
+
+  /** An open quote or bracket would reach into the next message; the server checks the rest. */
+  private static boolean isOneValue(byte[] payload) {
+    try {
+      return new JsonCursor("send", payload).value().atEnd();
+    } catch (QueenTransportException e) {
+      return false;
+    }
+  }
+
+  private void dispatch() {
+    try {
+      for (var next = outbox.take(); !next.isEmpty(); next = outbox.take()) {
+        var batch = next;
+        Thread.ofVirtual().name("queen-push").start(() -> push(batch));
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("the producer's own thread was interrupted", e);
+    }
+  }
+
+  private void push(List<Message> batch) {
+    var resting = courier.deliver(batch);
+    outbox.pushEnded(batch);
+    batch.forEach(Message::answer);
+    if (resting.isEmpty()) {
+      outbox.giveBack(batch);
+      return;
+    }
+    outbox.giveBack(batch.stream().filter(m -> !resting.contains(m.lane)).toList());
+    LockSupport.parkNanos(REST_NANOS);
+    outbox.giveBack(batch.stream().filter(m -> resting.contains(m.lane)).toList());
+  }
+}

@@ -1,0 +1,66 @@
+package dev.queencell.client;
+
+/**
+ * How a {@link Producer} gathers and how long it tries.
+ *
+ * @param lingerMs how long a message waits for others, unless {@code batchMessages} are there
+ * @param batchMessages most messages in a push
+ * @param batchBytes most bytes in a push; a larger message travels alone
+ * @param pushesMax most pushes under way, each with other partitions
+ * @param bufferBytes most memory for messages without an answer
+ * @param deliveryTimeoutMs the age of a message from which no further attempt begins
+ */
+public record ProducerOptions(
+    long lingerMs,
+    int batchMessages,
+    int batchBytes,
+    int pushesMax,
+    long bufferBytes,
+    long deliveryTimeoutMs) {
+  /** A push fits the batch size of every plan and the proxy's largest body. */
+  public static final ProducerOptions DEFAULTS =
+      new ProducerOptions(5, 500, 1 << 20, 8, 32 << 20, 120_000);
+
+  public ProducerOptions {
+    require("lingerMs", lingerMs, 0);
+    require("batchMessages", batchMessages, 1);
+    require("batchBytes", batchBytes, 1);
+    require("pushesMax", pushesMax, 1);
+    require("bufferBytes", bufferBytes, 1);
+    if (deliveryTimeoutMs <= lingerMs) {
+      throw new IllegalArgumentException(
+          "deliveryTimeoutMs is %d; it takes more than lingerMs (%d)"
+              .formatted(deliveryTimeoutMs, lingerMs));
+    }
+  }
+
+  private static void require(String name, long value, long least) {
+    if (value < least) {
+      throw new IllegalArgumentException("%s is %d; it takes ≥ %d".formatted(name, value, least));
+    }
+  }
+
+  public ProducerOptions withLingerMs(long ms) {
+    return new ProducerOptions(
+        ms, batchMessages, batchBytes, pushesMax, bufferBytes, deliveryTimeoutMs);
+  }
+
+  public ProducerOptions withBatch(int messages, int bytes) {
+    return new ProducerOptions(
+        lingerMs, messages, bytes, pushesMax, bufferBytes, deliveryTimeoutMs);
+  }
+
+  public ProducerOptions withPushesMax(int pushes) {
+    return new ProducerOptions(
+        lingerMs, batchMessages, batchBytes, pushes, bufferBytes, deliveryTimeoutMs);
+  }
+
+  public ProducerOptions withBufferBytes(long bytes) {
+    return new ProducerOptions(
+        lingerMs, batchMessages, batchBytes, pushesMax, bytes, deliveryTimeoutMs);
+  }
+
+  public ProducerOptions withDeliveryTimeoutMs(long ms) {
+    return new ProducerOptions(lingerMs, batchMessages, batchBytes, pushesMax, bufferBytes, ms);
+  }
+}

@@ -1,0 +1,46 @@
+package dev.queencell.client;
+
+import java.io.Serial;
+
+/** Why a producer gave a message up. The cause is the failed request, or the earlier message's. */
+public final class SendException extends RuntimeException {
+  @Serial private static final long serialVersionUID = 1;
+
+  /** What ended the attempts. */
+  public enum Reason {
+    /** The server does not take the message. */
+    REFUSED,
+    /** The delivery timeout passed. */
+    TIMED_OUT,
+    /** Another message of the partition failed, and the partition has not been resumed. */
+    PARTITION_HALTED,
+    /** The client could not go on, for example because the transport was closed. */
+    ABORTED
+  }
+
+  private final Reason reason;
+  private final String transactionId;
+  private final boolean outcomeUnknown;
+
+  SendException(
+      Reason reason, String text, Throwable cause, String transactionId, boolean outcomeUnknown) {
+    super(cause == null ? text : text + ": " + cause.getMessage(), cause, false, false);
+    this.reason = reason;
+    this.transactionId = transactionId;
+    this.outcomeUnknown = outcomeUnknown;
+  }
+
+  public Reason reason() {
+    return reason;
+  }
+
+  /** The id with which to send the message again; null when it never left and had none. */
+  public String transactionId() {
+    return transactionId;
+  }
+
+  /** Whether one of the attempts may have stored the message. */
+  public boolean outcomeUnknown() {
+    return outcomeUnknown;
+  }
+}
