@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.http.Json;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.fixture.ModeRun;
+import dev.queencell.loader.pipeline.CmMode;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -195,5 +196,20 @@ class ModesAgainstBrokerIT {
             .run(AppMode.OPTIONS, AppMode::run, "-queue read -duration 1 -url " + url);
     assertEquals(0, run.exit(), run::said);
     assertEquals(List.of(), run.unread());
+  }
+
+  @Test
+  void gatheringWorkersPassEveryEventOnWithFewerAcks() throws Exception {
+    var run =
+        new ModeRun(directory)
+            .run(
+                CmMode.OPTIONS,
+                CmMode::run,
+                "-properties 100 -rate-events 200 -duration 1 -ramp-sec 0 -ota-groups 1 -gather -workers 1"
+                    + " -final-targeted=false -intermediate-targeted=false -pop-partitions 100"
+                    + " -work-min-ms 50 -drain 120 -url "
+                    + url);
+    assertTrue(run.said().contains("VERDICT: PASS (800 messages at 4 stages: 0 dups"), run::said);
+    assertTrue(run.record().at("/totals/ackRequests").asInt() < 300, run::said);
   }
 }

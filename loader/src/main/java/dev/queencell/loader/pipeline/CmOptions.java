@@ -36,6 +36,11 @@ final class CmOptions {
   static final Option<Integer> WORKERS =
       Option.integer(
           "workers", 64, 1, 100_000, "", "consumers of a stage that pops any partitions");
+  static final Option<Boolean> GATHER =
+      Option.flag(
+          "gather",
+          false,
+          "-workers work on all properties of a pop at once, then push once and ack once");
   static final Option<Integer> WORK_MIN_MS =
       Option.integer("work-min-ms", 10, 0, 600_000, "ms", "shortest work on a property's batch");
   static final Option<Integer> WORK_MAX_MS =
@@ -59,7 +64,7 @@ final class CmOptions {
           .with(FINAL_TARGETED, INTERMEDIATE_TARGETED, WORKERS, WORK_MIN_MS, WORK_MAX_MS)
           .with(OTA_GROUPS, RunOptions.DRAIN.withDefault(30), RunOptions.REPORT)
           .with(RunOptions.TIMEOUT, RunOptions.FAIL_ON_VERIFY, RunOptions.OUT, RunOptions.RUN_ID)
-          .with(RunOptions.NOTE);
+          .with(RunOptions.NOTE, GATHER);
 
   private CmOptions() {}
 }

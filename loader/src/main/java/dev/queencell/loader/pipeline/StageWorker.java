@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  * from it as one batch, then acks. A push that fails is tried again with the same deduplication
  * keys until it is taken or the run ends; only then the batch is acked, so that nothing is lost on
  * the way. What is never acked comes again.
+ *
+ * <p>With {@code -gather} the properties of a pop are worked on side by side, and share the push
+ * and the ack.
  */
 final class StageWorker extends PollingWorker {
   private static final Logger LOG = LoggerFactory.getLogger(StageWorker.class);
@@ -31,13 +34,18 @@ final class StageWorker extends PollingWorker {
   private final AckBatch acks;
   private final PushBatch derived = new PushBatch();
 
-  /** The derived messages' sequences, of one property. */
-  private final List<Long> sequences = new ArrayList<>();
+  private final boolean gather;
+
+  /** What the derived messages are, in their order. */
+  private final List<Event> events = new ArrayList<>();
+
+  private record Event(int property, long sequence) {}
 
   StageWorker(Pipeline pipeline, Topology.Stage stage, Member member, PopRequest pop) {
     super(pipeline.bench(), member, pop);
     this.pipeline = pipeline;
     this.stage = stage;
+    gather = pipeline.options().get(CmOptions.GATHER);
     acks = new AckBatch(stage.group());
   }
 
@@ -51,17 +59,16 @@ final class StageWorker extends PollingWorker {
     long received = bench().now();
     int to;
     for (int from = 0; from < popped.size(); from = to) {
-      to = endOfPartition(popped, from);
-      property(popped, from, to, received);
+      to = gather ? popped.size() : endOfPartition(popped, from);
+      process(popped, from, to, received);
     }
   }
 
-  /** One property's part of a pop. */
-  private void property(PopResult popped, int from, int to, long received) {
+  /** A part of a pop that holds whole batches of properties. */
+  private void process(PopResult popped, int from, int to, long received) {
     derived.clear();
-    sequences.clear();
+    events.clear();
     acks.clear();
-    int property = 0;
     for (int i = from; i < to; i++) {
       var message = popped.message(i);
       acks.add(message, AckStatus.COMPLETED);
@@ -70,19 +77,18 @@ final class StageWorker extends PollingWorker {
       }
       account(received, message.payloadLength());
       if (!stage.isFinal()) {
-        property = stamp.partition;
         derived.add(
             stage.next(),
-            member.partitionName(property),
+            member.partitionName(stamp.partition),
             bench().transactionId(stamp),
             message.payloadBuffer(),
             message.payloadOffset(),
             message.payloadLength());
-        sequences.add(stamp.sequence);
+        events.add(new Event(stamp.partition, stamp.sequence));
       }
     }
-    work();
-    if (sequences.isEmpty() || pushOn(property)) {
+    work(popped, from, to);
+    if (events.isEmpty() || pushOn()) {
       ack(acks, acks.size());
     }
   }
@@ -100,10 +106,15 @@ final class StageWorker extends PollingWorker {
     }
   }
 
-  private void work() {
+  /** Each property draws its own time, and the slowest ends the work. */
+  private void work(PopResult popped, int from, int to) {
     int least = pipeline.options().get(CmOptions.WORK_MIN_MS);
     int most = pipeline.options().get(CmOptions.WORK_MAX_MS);
-    long workMs = ThreadLocalRandom.current().nextLong(least, Math.max(least, most) + 1L);
+    long workMs = 0;
+    for (int i = from; i < to; i = endOfPartition(popped, i)) {
+      long drawn = ThreadLocalRandom.current().nextLong(least, Math.max(least, most) + 1L);
+      workMs = Math.max(workMs, drawn);
+    }
     try {
       Thread.sleep(workMs);
     } catch (InterruptedException e) {
@@ -112,16 +123,17 @@ final class StageWorker extends PollingWorker {
   }
 
   /** False when the run ended before the batch was taken. */
-  private boolean pushOn(int property) {
+  private boolean pushOn() {
     while (true) {
       try {
         var result = member.client().push(derived);
         boolean all = true;
-        for (int i = 0; i < sequences.size(); i++) {
+        for (int i = 0; i < events.size(); i++) {
           boolean there = result.status(i).accepted() || result.status(i) == PushStatus.DUPLICATE;
           all &= there;
           if (there) {
-            pipeline.produced().get(stage.next()).accepted(property, sequences.get(i));
+            var event = events.get(i);
+            pipeline.produced().get(stage.next()).accepted(event.property(), event.sequence());
           }
         }
         if (all) {
@@ -132,11 +144,11 @@ final class StageWorker extends PollingWorker {
         bench().counters().error("push_on", e.kind());
         if (!bench().pushes().transactionIds() && e.outcomeUnknown()) {
           // Without deduplication the next attempt may store it twice.
-          account.causes().ackFailed(sequences.size());
+          account.causes().ackFailed(events.size());
         }
       }
       if (isStopped()) {
-        account.causes().ackFailed(sequences.size());
+        account.causes().ackFailed(events.size());
         return false;
       }
       pause(BACKOFF_MS);
