@@ -10,6 +10,7 @@ import dev.queencell.loader.run.Invocation;
 import dev.queencell.loader.run.PacedLoad;
 import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
+import dev.queencell.loader.run.SendLoad;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -52,7 +53,8 @@ public final class CloudMode {
     var aim =
         new RoundOfProducers(
             active, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
-    return new PacedLoad(bench, options, perTenant > 0 ? perTenant * active : total, aim);
+    var schedule = PacedLoad.schedule(bench, options, perTenant > 0 ? perTenant * active : total);
+    return SendLoad.ifAsked(bench, options, schedule, aim);
   }
 
   private static List<Consumer> consumers(Bench bench, Options options) {

@@ -45,14 +45,15 @@ public class PacedLoad implements Load, Pacer.Sink {
 
   /** Prepares a load with the ramp, the length and the pacers that the options say. */
   public PacedLoad(Bench bench, Options options, double messagesPerSecond, Aim aim) {
-    this(
-        bench,
-        new Schedule(
-            messagesPerSecond / bench.pushes().batch(),
-            options.get(RunOptions.RAMP_SEC),
-            RunOptions.seconds(options)),
-        aim,
-        options.get(RunOptions.PACERS));
+    this(bench, schedule(bench, options, messagesPerSecond), aim, options.get(RunOptions.PACERS));
+  }
+
+  /** The schedule with the ramp and the length that the options say. */
+  public static Schedule schedule(Bench bench, Options options, double messagesPerSecond) {
+    return new Schedule(
+        messagesPerSecond / bench.pushes().batch(),
+        options.get(RunOptions.RAMP_SEC),
+        RunOptions.seconds(options));
   }
 
   @Override
@@ -111,7 +112,11 @@ public class PacedLoad implements Load, Pacer.Sink {
       pacers.awaitEnd(LATE_END_MS);
     }
     pacers.stop();
+    stopped();
   }
+
+  /** Called once after the last {@link #begin}; returns at once. */
+  protected void stopped() {}
 
   @Override
   public final int inFlight() {

@@ -42,7 +42,7 @@ final class Rehearsal {
       var member = new Member(0, "rehearsal", transport.client(Caller.ANONYMOUS), "q", "g");
       var bench = bench(options, member);
       try {
-        play(bench, new Consumer(bench, member));
+        play(bench, options, new Consumer(bench, member));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -50,9 +50,10 @@ final class Rehearsal {
     }
   }
 
-  private static void play(Bench bench, Consumer consumer) throws InterruptedException {
+  private static void play(Bench bench, Options options, Consumer consumer)
+      throws InterruptedException {
     var schedule = new Schedule(PUSHES_PER_SECOND, 0, SECONDS_MAX);
-    var load = new PacedLoad(bench, schedule, new MovingWindow(1, 1), 1);
+    var load = SendLoad.ifAsked(bench, options, schedule, new MovingWindow(1, 1));
     consumer.start();
     load.start();
     while (bench.counters().total(Counter.DELIVERED) < PUSHES * BATCH

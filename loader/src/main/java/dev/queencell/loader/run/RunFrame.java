@@ -86,7 +86,7 @@ public final class RunFrame {
 
   /** Runs a mode's body; a set-up that fails is said in words and ends with 1. */
   public static int run(Invocation invocation, Body body) throws InterruptedException {
-    RunOptions.checkRamp(invocation.options());
+    RunOptions.check(invocation.options());
     try {
       return body.run(new RunFrame(invocation));
     } catch (SetupException e) {

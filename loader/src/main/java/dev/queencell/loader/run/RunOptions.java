@@ -1,5 +1,6 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.fault.FaultPlan;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Option;
@@ -38,6 +39,11 @@ public final class RunOptions {
   public static final Option<Integer> PUSH_BATCH =
       Option.integer(
           "push-batch", 1, 1, 10_000, "messages", "messages per push, all to one partition");
+  public static final Option<Boolean> SEND =
+      Option.flag(
+          "send",
+          false,
+          "messages go one by one through the client's producer, which gathers and retries");
   public static final Option<Integer> MAX_INFLIGHT =
       Option.integer(
           "max-inflight", 4096, 1, 1_000_000, "requests", "pushes at once; one due above is shed");
@@ -145,11 +151,14 @@ public final class RunOptions {
   }
 
   /**
-   * Checks what every ramp needs.
+   * Checks the options that depend on each other in every mode.
    *
    * @throws BadOptionException naming both options
    */
-  static void checkRamp(Options options) {
+  static void check(Options options) {
+    if (options.get(SEND, false) && options.get(FAULT).count(Fault.DUP_PUSH) > 0) {
+      throw new BadOptionException("-fault takes dup-push without -send only");
+    }
     int ramp = options.get(RAMP_SEC, 0);
     if (ramp >= seconds(options)) {
       throw new BadOptionException(

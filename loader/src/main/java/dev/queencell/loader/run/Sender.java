@@ -174,7 +174,7 @@ final class Sender {
   }
 
   /** A quota or rate that was enforced. */
-  private static boolean isRefusal(QueenException e) {
+  static boolean isRefusal(QueenException e) {
     return e instanceof QueenStatusException s && (s.status() == 429 || s.status() == 403);
   }
 

@@ -20,6 +20,7 @@ import dev.queencell.loader.run.Member;
 import dev.queencell.loader.run.PacedLoad;
 import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
+import dev.queencell.loader.run.SendLoad;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
 import java.util.List;
@@ -131,7 +132,8 @@ public final class ThroughputMode {
     if (paced) {
       int active = options.get(ThroughputOptions.ACTIVE_PARTITIONS);
       var aim = new MovingWindow(partitions, active == 0 ? partitions : active);
-      return new PacedLoad(bench, options, options.get(ThroughputOptions.RATE), aim);
+      var schedule = PacedLoad.schedule(bench, options, options.get(ThroughputOptions.RATE));
+      return SendLoad.ifAsked(bench, options, schedule, aim);
     }
     int batch = bench.pushes().batch();
     return new ClosedLoad(

@@ -176,4 +176,16 @@ class ThroughputModeTest {
       assertTrue(refusal.getMessage().startsWith("-"), refusal.getMessage());
     }
   }
+
+  @Test
+  void singleSendsShareRequestsAndTheirOrderIsJudged() throws Exception {
+    var run = openLoop("-send -push-batch 1 -manual-ack -verify");
+    assertEquals(0, run.exit(), run::said);
+    assertEquals(1000, run.record().at("/totals/delivered").asInt(), run::said);
+    int requests = run.record().at("/totals/pushRequests").asInt();
+    assertTrue(requests > 0 && requests < 1000, run::said);
+
+    var swapped = openLoop("-send -queue swapped -manual-ack -verify -fault swap=3");
+    assertEquals(3, swapped.record().path("orderViolations").asInt(), swapped::said);
+  }
 }

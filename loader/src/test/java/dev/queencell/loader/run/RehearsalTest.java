@@ -1,0 +1,22 @@
+package dev.queencell.loader.run;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.loader.cloud.CloudMode;
+import dev.queencell.loader.measure.Counter;
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RehearsalTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"-send=false", "-send=true"})
+  void theClientUnderstandsEveryAnswerOfTheRehearsal(String option) throws IOException {
+    var counters = Rehearsal.run(CloudMode.OPTIONS.parse(option));
+    assertEquals(Map.of(), counters.errors());
+    assertTrue(counters.total(Counter.ACCEPTED) > 0);
+    assertEquals(counters.total(Counter.DELIVERED), counters.total(Counter.ACKED));
+  }
+}
