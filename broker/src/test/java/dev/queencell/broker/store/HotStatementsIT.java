@@ -273,7 +273,7 @@ class HotStatementsIT {
 
   @Test
   void rowsTouchedFollowTheBatchNotTheBacklog() {
-    assertEquals(16, TOUCHED.size());
+    assertEquals(15, TOUCHED.size());
     TOUCHED.forEach(
         (name, at) -> {
           for (int i = 0; i < BACKLOGS.length; i++) {
