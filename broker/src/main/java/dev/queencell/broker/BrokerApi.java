@@ -2,7 +2,6 @@ package dev.queencell.broker;
 
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.browse.BrowseRoutes;
-import dev.queencell.broker.browse.MessageBrowser;
 import dev.queencell.broker.deadletters.DeadLetterRoutes;
 import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.deadletters.ReplayRoutes;
@@ -123,7 +122,7 @@ public final class BrokerApi implements AutoCloseable {
                       new DeadLetters(calls), tenancy, bodies, gates.maintenance(), gates.cipher())
                   .register(routes);
               new ReplayRoutes(replays, tenancy, bodies).register(routes);
-              new BrowseRoutes(new MessageBrowser(calls), tenancy, gates.cipher()).register(routes);
+              new BrowseRoutes(calls, tenancy, gates.cipher()).register(routes);
               new TraceRoutes(new Traces(calls), tenancy, bodies).register(routes);
               metrics.measured(fetch).register(routes);
               new GroupRoutes(engine, new Groups(calls), gates.maintenance(), tenancy, bodies)

@@ -9,6 +9,7 @@ import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -22,11 +23,13 @@ public final class BrowseRoutes {
   private static final Duration WINDOW_DEFAULT = Duration.ofHours(1);
 
   private final MessageBrowser browser;
+  private final MessageLookup lookup;
   private final Tenancy tenancy;
   private final PayloadCipher cipher;
 
-  public BrowseRoutes(MessageBrowser browser, Tenancy tenancy, PayloadCipher cipher) {
-    this.browser = browser;
+  public BrowseRoutes(WriterCalls calls, Tenancy tenancy, PayloadCipher cipher) {
+    this.browser = new MessageBrowser(calls);
+    this.lookup = new MessageLookup(calls);
     this.tenancy = tenancy;
     this.cipher = cipher;
   }
@@ -60,7 +63,7 @@ public final class BrowseRoutes {
   private void one(Context ctx) throws IOException {
     var tenant = tenancy.of(ctx);
     var found =
-        browser.find(
+        lookup.find(
             tenant, ctx.pathParam("partitionId"), Slice.utf8(ctx.pathParam("transactionId")));
     if (found.isEmpty()) {
       throw new HttpProblem(404, "Message not found", null);

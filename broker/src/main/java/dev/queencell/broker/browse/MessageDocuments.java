@@ -1,9 +1,9 @@
 package dev.queencell.broker.browse;
 
-import dev.queencell.broker.browse.MessageBrowser.Detail;
 import dev.queencell.broker.browse.MessageBrowser.Message;
 import dev.queencell.broker.browse.MessageBrowser.Page;
 import dev.queencell.broker.browse.MessageBrowser.Readers;
+import dev.queencell.broker.browse.MessageLookup.Detail;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.http.Times;
