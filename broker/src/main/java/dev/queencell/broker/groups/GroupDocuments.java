@@ -34,8 +34,10 @@ final class GroupDocuments {
           .put("state", state(group))
           .put("storage", "segments")
           .put("subscriptionMode", group.mode())
-          .put("subscriptionTimestamp", time(group.subscribedFrom()))
-          .put("subscriptionCreatedAt", group.mode() == null ? null : time(group.createdAt()))
+          .put("subscriptionTimestamp", Times.textOrNull(group.subscribedFrom()))
+          .put(
+              "subscriptionCreatedAt",
+              group.mode() == null ? null : Times.textOrNull(group.createdAt()))
           .put("conflation", group.conflation());
       standing(entry, group, cellPaused);
     }
@@ -49,8 +51,8 @@ final class GroupDocuments {
         .put("reason", pausedBy == null ? reason(group) : "paused")
         .put("pausedBy", pausedBy)
         .put("waitingConsumers", group.consumers().waiting())
-        .put("lastPopAt", time(group.consumers().lastPopAt()))
-        .put("lastAckAt", time(group.consumers().lastAckAt()))
+        .put("lastPopAt", Times.textOrNull(group.consumers().lastPopAt()))
+        .put("lastAckAt", Times.textOrNull(group.consumers().lastAckAt()))
         .put("leasedPartitions", group.leased());
     if (group.head() == null) {
       entry.putNull("head");
@@ -81,11 +83,11 @@ final class GroupDocuments {
   private static ObjectNode delivery(ObjectNode row, CursorView position) {
     var delivery = position.delivery();
     return row.put("partition", position.partition())
-        .put("dueAt", time(position.oldestAt()))
-        .put("leaseExpiresAt", time(delivery.leaseExpiresAt()))
+        .put("dueAt", Times.textOrNull(position.oldestAt()))
+        .put("leaseExpiresAt", Times.textOrNull(delivery.leaseExpiresAt()))
         .put("attempts", delivery.attempts())
         .put("failures", delivery.failures())
-        .put("retryAt", time(delivery.retryAt()));
+        .put("retryAt", Times.textOrNull(delivery.retryAt()));
   }
 
   private static String state(GroupView group) {
@@ -108,7 +110,7 @@ final class GroupDocuments {
           .put("offset_lag", position.lag())
           .put("time_lag_seconds", position.lagSeconds())
           .put("lag_hours", position.lagSeconds() / SECONDS_PER_HOUR)
-          .put("oldest_unconsumed_at", time(position.oldestAt()))
+          .put("oldest_unconsumed_at", Times.textOrNull(position.oldestAt()))
           .putNull("last_consumed_at");
     }
     return array;
@@ -138,9 +140,5 @@ final class GroupDocuments {
   /** Who works on a position is known by its lease. */
   private static String worker(CursorView position) {
     return position.leaseId() == null ? null : position.leaseId().toString();
-  }
-
-  private static String time(Instant instant) {
-    return instant == null ? null : Times.text(instant);
   }
 }

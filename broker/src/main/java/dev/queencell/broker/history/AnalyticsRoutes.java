@@ -245,14 +245,10 @@ public final class AnalyticsRoutes {
                     .put("live24h", queue.liveDay())
                     .put("live7d", queue.liveWeek())
                     .put("created24h", queue.createdDay())
-                    .put("oldestWriteAt", time(queue.oldestWriteAt()))
-                    .put("newestWriteAt", time(queue.newestWriteAt()))
+                    .put("oldestWriteAt", Times.textOrNull(queue.oldestWriteAt()))
+                    .put("newestWriteAt", Times.textOrNull(queue.newestWriteAt()))
                     .put("pending", queue.pending()));
     Answer.send(ctx, 200, document);
-  }
-
-  private static String time(Instant instant) {
-    return instant == null ? null : Times.text(instant);
   }
 
   private static Map<String, List<Interval>> byKey(List<Interval> intervals) {

@@ -3,7 +3,6 @@ package dev.queencell.broker.history;
 import dev.queencell.broker.history.HistoryReader.DeadLetterCount;
 import dev.queencell.broker.http.Times;
 import dev.queencell.http.Json;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -54,10 +53,7 @@ final class DeadLetterSignatures {
   }
 
   private static ObjectNode times(ObjectNode row, DeadLetterCount count) {
-    return row.put("oldest", time(count.oldest())).put("newest", time(count.newest()));
-  }
-
-  private static String time(Instant instant) {
-    return instant == null ? null : Times.text(instant);
+    return row.put("oldest", Times.textOrNull(count.oldest()))
+        .put("newest", Times.textOrNull(count.newest()));
   }
 }

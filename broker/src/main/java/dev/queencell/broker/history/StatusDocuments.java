@@ -5,11 +5,11 @@ import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.history.Analytics.QueueNow;
 import dev.queencell.broker.history.HistoryReader.Interval;
 import dev.queencell.broker.http.OptionsDocument;
+import dev.queencell.broker.http.StatsDocument;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.http.Json;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -128,7 +128,8 @@ final class StatusDocuments {
     row.set("paused", OptionsDocument.paused(queue.options()));
     row.set(
         "messages",
-        stats(queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
+        StatsDocument.of(
+            queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
     return row;
   }
 
@@ -159,7 +160,8 @@ final class StatusDocuments {
     }
     document.set(
         "totals",
-        stats(queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
+        StatsDocument.of(
+            queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
     return document;
   }
 
@@ -172,29 +174,15 @@ final class StatusDocuments {
     for (var name : List.of("messages", "stats")) {
       row.set(
           name,
-          stats(
+          StatsDocument.of(
               partition.retained(),
               partition.pending(),
               partition.processing(),
               partition.deadLetters()));
     }
     row.putObject("cursor").put("batchesConsumed", 0);
-    return row.put("lastActivity", time(partition.newestMessage()))
-        .put("oldestMessage", time(partition.oldestMessage()))
-        .put("newestMessage", time(partition.newestMessage()));
-  }
-
-  private static String time(Instant instant) {
-    return instant == null ? null : Times.text(instant);
-  }
-
-  private static ObjectNode stats(long retained, long pending, long processing, long deadLetters) {
-    return Json.object()
-        .put("total", retained)
-        .put("pending", pending)
-        .put("processing", processing)
-        .put("completed", Math.max(0, retained - pending))
-        .putNull("failed")
-        .put("deadLetter", deadLetters);
+    return row.put("lastActivity", Times.textOrNull(partition.newestMessage()))
+        .put("oldestMessage", Times.textOrNull(partition.oldestMessage()))
+        .put("newestMessage", Times.textOrNull(partition.newestMessage()));
   }
 }

@@ -26,6 +26,11 @@ public final class Times {
     return text(Instant.EPOCH.plus(epochMicros, ChronoUnit.MICROS));
   }
 
+  /** The text of an instant; null for null. */
+  public static String textOrNull(Instant instant) {
+    return instant == null ? null : text(instant);
+  }
+
   /**
    * Reads ISO-8601: a time with or without an offset, UTC if without, or a date, whose midnight it
    * is; null when it is something else.

@@ -3,10 +3,10 @@ package dev.queencell.broker.queues;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.http.OptionsDocument;
+import dev.queencell.broker.http.StatsDocument;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.http.Json;
-import java.time.Instant;
 import java.util.List;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -63,18 +63,19 @@ public final class QueueDocuments {
               .put("createdAt", Times.text(partition.createdAt()));
       entry.set(
           "stats",
-          stats(
+          StatsDocument.of(
               partition.retained(),
               partition.pending(),
               partition.processing(),
               partition.deadLetters()));
       entry
-          .put("oldestMessage", text(partition.oldestMessage()))
-          .put("newestMessage", text(partition.newestMessage()));
+          .put("oldestMessage", Times.textOrNull(partition.oldestMessage()))
+          .put("newestMessage", Times.textOrNull(partition.newestMessage()));
     }
     document.set(
         "totals",
-        stats(queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
+        StatsDocument.of(
+            queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
     return storage(document, queue);
   }
 
@@ -127,20 +128,6 @@ public final class QueueDocuments {
         .put("segments", queue.segments())
         .put("messages", queue.retained());
     return document;
-  }
-
-  private static String text(Instant time) {
-    return time == null ? null : Times.text(time);
-  }
-
-  private static ObjectNode stats(long retained, long pending, long processing, long deadLetters) {
-    return Json.object()
-        .put("total", retained)
-        .put("pending", pending)
-        .put("processing", processing)
-        .put("completed", Math.max(0, retained - pending))
-        .putNull("failed")
-        .put("deadLetter", deadLetters);
   }
 
   /** Messages under a live lease can't exceed those that are pending. */

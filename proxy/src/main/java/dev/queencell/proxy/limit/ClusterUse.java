@@ -77,11 +77,6 @@ public final class ClusterUse {
     return current != null && count > current.burst();
   }
 
-  /** True when delivered messages have to be counted. */
-  public boolean countsMessages() {
-    return messages != null;
-  }
-
   /** So many messages were handed out. */
   public void debitDelivered(long count) {
     var bucket = messages;

@@ -24,7 +24,6 @@ class ClusterUseTest {
       assertEquals(ClusterUse.GRANTED, use.takeRequest());
     }
     assertEquals(ClusterUse.GRANTED, use.takeMessages(1_000_000));
-    assertFalse(use.countsMessages());
     assertTrue(use.park(10));
   }
 
