@@ -33,11 +33,13 @@ if [[ ! -f $(jar_path loader) ]]; then
 fi
 flags=(-XX:+UseParallelGC -Djdk.trackAllThreads=false)
 # On a small machine the optimising compiler takes more CPU than it saves in a point, and threads
-# that wake each other take the cell's CPUs. A small young generation touches few fresh pages.
+# that wake each other take the cell's CPUs. Fresh pages are costly, so the young generation starts
+# small and grows only when collections take 5% of the time.
 cpus=$(nproc)
 if ((cpus <= 4)); then
   threads=$(((cpus + 1) / 2))
-  flags+=(-XX:TieredStopAtLevel=1 -Xmn48m "-XX:ParallelGCThreads=$threads" "-Djdk.virtualThreadScheduler.parallelism=$threads")
+  flags+=(-XX:TieredStopAtLevel=1 -XX:NewSize=48m -XX:GCTimeRatio=19)
+  flags+=("-XX:ParallelGCThreads=$threads" "-Djdk.virtualThreadScheduler.parallelism=$threads")
 fi
 # shellcheck disable=SC2086 # a list of flags
 exec "$JAVA" "${flags[@]}" ${LOADER_JAVA_OPTS:-} -jar "$(jar_path loader)" "$@"
