@@ -10,4 +10,6 @@ shellcheck --external-sources --exclude=SC2034,SC2154 -- "${scripts[@]}"
 shellcheck --external-sources --exclude=SC2154 -- "${tests[@]}" tests/scripts/*.bash
 shfmt -i 2 -ci -d "${scripts[@]}" tests/scripts/*.bash
 shfmt -i 2 -ci -ln bats -d "${tests[@]}"
+# Only the peers' load program needs Go.
+if command -v gofmt >/dev/null; then gofmt -d tests/bench/peers/load | diff /dev/null -; fi
 printf 'shellcheck and shfmt: %d scripts, %d test files, clean\n' "${#scripts[@]}" "${#tests[@]}"

@@ -1,0 +1,218 @@
+"""How each server is installed, configured and started.
+
+A server has `rows` (each row's title, with the load program's options), `install()`, and the
+context manager `running()`, which yields the server's control group.
+"""
+
+import contextlib
+import functools
+import os
+import re
+import secrets
+import shutil
+import signal
+from pathlib import Path
+
+import host
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+NATS, RABBITMQ, KAFKA = "2.15.3", "4.1.3", "4.1.1"
+PASSWORD = secrets.token_hex(16)
+GO_ENV = os.environ | {"CGO_ENABLED": "0"}
+
+
+@functools.cache
+def java():
+    """The Java that a cell would run on."""
+    return host.run("bash", "-c", 'source tools/lib/prelude.sh needs jdk; find_jdk; echo "$JAVA"', "peers.py", cwd=ROOT)
+
+
+class Cell:
+    """A built checkout. Its home keeps jars, caches and tenants between runs, and no messages."""
+
+    syncs = warms_up = True
+
+    def __init__(self, options, label, checkout):
+        self.checkout, self.port = checkout, options.port_base
+        self.home = options.work / f"cell-{label}-{self.port}"
+        ways = {
+            "proxy": ("through the proxy", "-system", "proxy"),
+            "broker": ("at the broker", "-system", "broker"),
+            "ordered": ("through the proxy, in order", "-system", "proxy", "-ordered"),
+        }
+        # -keep: a cell deletes a queue in the background, which would slow the next search.
+        self.rows = {
+            f"Queen Cell ({label}) {title}": [*flags, "-home", self.home, "-keep"]
+            for row, (title, *flags) in ways.items()
+            if row in options.rows
+        }
+
+    def install(self):
+        """The first `up` installs a cell."""
+
+    @contextlib.contextmanager
+    def running(self):
+        script = self.checkout / "vm-cell.sh"
+        try:
+            host.run(script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
+                     "--cell-cpus", host.CPUS, "--cell-mem", host.GIB)
+            group = re.search("QUEENCELL_CGROUP='(.*)'", (self.home / "cell.env").read_text())[1]
+            if not group:
+                raise host.Failure(f"the cell in {self.home} runs without a cap")
+            host.run(self.checkout / "loader.sh", "--home", self.home, "-mode", "provision", "-tenants", 4)
+            yield group
+        finally:
+            with host.uninterrupted():
+                if (self.home / "cell.env").exists():
+                    host.run(script, "down", "--home", self.home)
+                    shutil.rmtree(self.home / "pg", ignore_errors=True)
+
+
+class Peer:
+    """A server that starts in an empty folder. `configure()` fills the folder and returns the command."""
+
+    syncs, warms_up = True, False
+    end_with = signal.SIGKILL  # the data is thrown away
+
+    def __init__(self, options, title, system, *flags):
+        self.work, self.port = options.work, options.port_base
+        self.folder, self.log = self.work / "running", self.work / f"{system}.log"
+        self.address, self.group = f"127.0.0.1:{self.port}", f"queencell-peers-{self.port}"
+        self.env = {"PATH": os.defpath, "HOME": str(self.folder), "LANG": "C.UTF-8"}
+        self.rows = {title: ["-system", system, "-address", self.address, "-cgroup", self.group, *flags]}
+
+    def write(self, name, *lines):
+        with open(self.folder / name, "a") as file:
+            print(*lines, sep="\n", file=file)
+        return self.folder / name
+
+    def run(self, *command):
+        host.run(*host.AS_USER, *command, cwd=self.folder, env=self.env)
+
+    def ready(self):
+        return host.listens(self.port)
+
+    @contextlib.contextmanager
+    def running(self):
+        shutil.rmtree(self.folder, ignore_errors=True)
+        self.folder.mkdir(mode=0o700)
+        with contextlib.ExitStack() as stack:
+            stack.callback(shutil.rmtree, self.folder)
+            os.chown(self.folder, host.USER.pw_uid, host.USER.pw_gid)
+            stack.enter_context(host.cgroup(self.group))
+            log = stack.enter_context(open(self.log, "w"))
+            process = stack.enter_context(
+                host.started(*host.AS_USER, *self.configure(), cwd=self.folder, env=self.env, stdout=log, stderr=log,
+                             preexec_fn=lambda: host.join(self.group), end_with=self.end_with))
+            host.wait_for(f"the server; see {self.log}", lambda: process.poll() is not None or self.ready())
+            if process.poll() is not None:
+                raise host.Failure(f"the server did not start; see {self.log}")
+            yield self.group
+
+
+class Nats(Peer):
+    def __init__(self, options, syncs):
+        title = f"NATS JetStream {NATS}, " + ("`sync_interval: always`" if syncs else "default")
+        super().__init__(options, title, "nats", f"-atomic={syncs}")
+        self.syncs, self.program = syncs, self.work / f"nats-{NATS}" / "nats-server"
+
+    def install(self):
+        if not self.program.exists():
+            host.run("go", "install", f"github.com/nats-io/nats-server/v2@v{NATS}",
+                     env=GO_ENV | {"GOBIN": str(self.program.parent)})
+
+    def configure(self):
+        sync = "sync_interval: always" if self.syncs else ""
+        return self.program, "-c", self.write("nats.conf", f"listen: {self.address}", "jetstream {", "store_dir: data", sync, "}")
+
+
+class RabbitMq(Peer):
+    def __init__(self, options):
+        super().__init__(options, f"RabbitMQ {RABBITMQ}, quorum queues", "rabbitmq")
+        self.prefix = self.work / f"rabbitmq-{RABBITMQ}"
+
+    def install(self):
+        if not (self.prefix / "installed").exists():
+            shutil.rmtree(self.prefix, ignore_errors=True)
+            host.run("micromamba", "create", "-y", "-q", "-p", self.prefix, "--override-channels", "-c", "conda-forge",
+                     f"rabbitmq-server={RABBITMQ}")
+            (self.prefix / "installed").touch()
+
+    def configure(self):
+        settings = self.write(
+            "rabbitmq.conf", f"listeners.tcp.1 = {self.address}", "default_user = peers", f"default_pass = {PASSWORD}",
+            f"total_memory_available_override_value = {host.GIB}GiB", "log.console.level = warning")
+        return (
+            "env", f"PATH={self.prefix}/bin:{os.defpath}", f"RABBITMQ_CONFIG_FILE={settings}",
+            f"RABBITMQ_ENABLED_PLUGINS_FILE={self.write('plugins', '[].')}", "RABBITMQ_NODENAME=peers@localhost",
+            f"RABBITMQ_MNESIA_BASE={self.folder}/data", f"RABBITMQ_LOG_BASE={self.folder}", "RABBITMQ_LOGS=-",
+            f"RABBITMQ_DIST_PORT={self.port + 1}", f"ERL_EPMD_PORT={self.port + 2}", "ERL_EPMD_ADDRESS=127.0.0.1",
+            # Schedulers that wait busily would use up the CPU quota.
+            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none +sbwtdcpu none +sbwtdio none"
+            " -kernel inet_dist_use_interface {127,0,0,1}",
+            "rabbitmq-server")
+
+
+class Pgmq(Peer):
+    end_with = signal.SIGQUIT  # ends at once, and frees the shared memory
+
+    def __init__(self, options):
+        super().__init__(options, "pgmq on the cell's PostgreSQL", "pgmq", "-pgmq-sql", options.pgmq_sql)
+
+    def install(self):
+        self.programs = Path(host.run(java(), "-jar", ROOT / "cell/target/cell.jar", "pg", "install"))
+
+    def configure(self):
+        self.run(self.programs / "initdb", "-D", "data", "-U", "peers", "-A", "scram-sha-256", "-E", "UTF8",
+                 "--locale=C", "--pwfile", self.write("password", PASSWORD))
+        self.write(
+            "data/postgresql.conf", "listen_addresses = '127.0.0.1'", f"port = {self.port}", "unix_socket_directories = ''",
+            # As in a cell of this size.
+            "shared_buffers = 1GB", "effective_cache_size = 2380MB", "work_mem = 16MB", "random_page_cost = 1.1",
+            "min_wal_size = 512MB", "max_wal_size = 2GB", "checkpoint_timeout = 15min", "io_method = sync",
+            "jit = off", "max_parallel_workers_per_gather = 0", "update_process_title = off",
+            # Every message leaves two dead rows.
+            "autovacuum_naptime = 5s", "autovacuum_vacuum_cost_delay = 0")
+        return self.programs / "postgres", "-D", "data"
+
+    def ready(self):
+        return "ready to accept connections" in self.log.read_text()
+
+
+class Kafka(Peer):
+    syncs, warms_up = False, True
+
+    def __init__(self, options):
+        super().__init__(options, f"Kafka {KAFKA}, default; the client gathers single sends", "kafka")
+        self.prefix = self.work / f"kafka-{KAFKA}"
+
+    def install(self):
+        if not (self.prefix / "installed").exists():
+            self.prefix.mkdir(exist_ok=True)
+            shutil.copy(HERE / "kafka.xml", self.prefix / "pom.xml")
+            host.run("mvn", "-q", "-B", "dependency:copy-dependencies", f"-Dkafka.version={KAFKA}",
+                     "-DoutputDirectory=lib", "-DincludeScope=runtime", cwd=self.prefix)
+            (self.prefix / "installed").touch()
+
+    def configure(self):
+        controller = f"127.0.0.1:{self.port + 1}"
+        settings = self.write(
+            "server.properties", "process.roles=broker,controller", "node.id=1", f"log.dirs={self.folder}/data",
+            f"listeners=PLAINTEXT://{self.address},CONTROLLER://{controller}", "controller.listener.names=CONTROLLER",
+            f"controller.quorum.voters=1@{controller}", "offsets.topic.replication.factor=1",
+            "group.initial.rebalance.delay.ms=0")
+        jvm = [java(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", self.prefix / "lib/*"]
+        self.run(*jvm, "kafka.tools.StorageTool", "format", f"--cluster-id={secrets.token_urlsafe(16)}", "-c", settings)
+        # Heap and collector as in Kafka's own start scripts.
+        return (*jvm, "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
+                "-XX:InitiatingHeapOccupancyPercent=35", "kafka.Kafka", settings)
+
+
+PEERS = {
+    "rabbitmq": RabbitMq,
+    "nats-sync": functools.partial(Nats, syncs=True),
+    "pgmq": Pgmq,
+    "nats": functools.partial(Nats, syncs=False),
+    "kafka": Kafka,
+}
