@@ -34,6 +34,9 @@ final class DedupRead {
   /** A search that builds the index takes a step of it for so many pages that it had to read. */
   private static final int PAGES_PER_INDEX_STEP = 4;
 
+  /** A long survey stores its ranges after so many offsets; a later term goes on from there. */
+  private static final int SURVEY_STORE_OFFSETS = 16 * PAGE_OFFSETS;
+
   private static final int STEPS_PER_TURN = 4;
   private static final long MICROS_PER_MS = 1_000;
 
@@ -57,6 +60,7 @@ final class DedupRead {
   private final ArrayDeque<Step> steps = new ArrayDeque<>();
   private final Map<TransactionKey, Seen> found = new HashMap<>();
   private DedupWindow window;
+  private long deferredKeys;
   private KeyReader keys;
   private SegmentReader segments;
 
@@ -67,9 +71,21 @@ final class DedupRead {
     this.sinceMicros = sinceMicros;
   }
 
-  /** Plans to read the {@link #window}: whole up to so many keys, else as a summary. */
+  /**
+   * Plans to read the {@link #window}: whole up to so many keys, else as a summary. A whole window
+   * of more than a few keys is only measured, see {@link #deferredKeys}.
+   */
   void planWindow(long keysMax) {
     steps.add(() -> readWindow(keysMax));
+  }
+
+  /** The most keys of a window that waits for {@link #planDeferred}; 0 for any other. */
+  long deferredKeys() {
+    return deferredKeys;
+  }
+
+  void planDeferred() {
+    readWhole(nextOffset - deferredKeys);
   }
 
   /**
@@ -119,11 +135,13 @@ final class DedupRead {
     var ranges = storedRanges();
     long from = keys.firstSince(keySource, 0, nextOffset, sinceMicros);
     // A window with ranges has outgrown memory before.
-    if (ranges.isEmpty() && nextOffset - from <= keysMax) {
-      readWhole(from);
-    } else {
+    if (!ranges.isEmpty() || nextOffset - from > keysMax) {
       survey(ranges);
       steps.add(() -> window = new DedupWindow(sinceMicros, ranges.summary(), nextOffset));
+    } else if (nextOffset - from > FEW_KEYS) {
+      deferredKeys = nextOffset - from;
+    } else {
+      readWhole(from);
     }
   }
 
@@ -148,7 +166,7 @@ final class DedupRead {
           var summary = new KeySummary();
           keys.each(keySource, from, to, (high, low, offset, at) -> summary.add(high, at));
           ranges.add(from, to, summary);
-          if (to == nextOffset) {
+          if (to == nextOffset || (to - first) % SURVEY_STORE_OFFSETS == 0) {
             keys.writeRanges(keySource, ranges.toBytes());
           }
         });

@@ -33,6 +33,7 @@ final class DedupWindows {
   private final OpenCommit commit;
   private final ColdReader reader;
   private final DedupBudget budget;
+  private final DedupReadLine line;
   private final Map<Partition, List<Waiter>> waiting = new HashMap<>();
   private final Map<Work, Needs> needs = new HashMap<>();
   private final Map<Asked, Verdict> verdicts = new HashMap<>();
@@ -68,6 +69,7 @@ final class DedupWindows {
     this.commit = commit;
     this.reader = reader;
     this.budget = new DedupBudget(share, this::since, this::forgot);
+    this.line = new DedupReadLine(budget::readKeysMax);
   }
 
   /**
@@ -144,11 +146,21 @@ final class DedupWindows {
     // Windows that drive each other out are not read whole again and again.
     read.planWindow(partition.windowRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
     partition.windowRead = true;
+    Runnable admit =
+        () -> {
+          line.leave(read.deferredKeys());
+          budget.admit(partition, read.window());
+          resume(partition);
+        };
     run(
         read,
         () -> {
-          budget.admit(partition, read.window());
-          resume(partition);
+          if (read.deferredKeys() == 0) {
+            admit.run();
+          } else {
+            read.planDeferred();
+            line.enter(read.deferredKeys(), () -> run(read, admit));
+          }
         });
   }
 
