@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -42,6 +43,7 @@ public final class ColdReader {
   private final TailCache cache;
   private final EngineCounters counters;
   private final List<Runnable> afterCommit = new ArrayList<>();
+  private final Map<Partition, List<WantedId>> wantedIds = new HashMap<>();
   private final ExecutorService executor;
   private volatile Connection connection;
 
@@ -76,6 +78,8 @@ public final class ColdReader {
   interface Question<T> {
     T ask(Connection connection) throws SQLException;
   }
+
+  private record WantedId(long offset, Consumer<UUID> then) {}
 
   private interface Reading<T> {
     T read(SegmentReader reader) throws SQLException;
@@ -135,18 +139,37 @@ public final class ColdReader {
     afterCommit.add(() -> executor.execute(() -> run(question, then)));
   }
 
-  /** Finds the id of one message; the zero id when it is gone. */
+  /** Finds the id of one message; the zero id when it is gone. A pass reads each segment once. */
   void messageId(Partition partition, long offset, Consumer<UUID> then) {
+    wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(new WantedId(offset, then));
+  }
+
+  private void readIds(Partition partition, List<WantedId> wanted) {
     var source = partition.source();
     read(
-        reader -> {
-          var segments = reader.forward(source, offset, offset + 1, 1, FETCH_BYTES_MAX);
-          if (segments.isEmpty() || segments.getFirst().base() > offset) {
-            return PushOutcome.UNKNOWN_ID;
-          }
-          return frameAt(segments.getFirst(), offset).id();
-        },
-        then);
+        reader -> ids(reader, source, wanted),
+        ids -> wanted.forEach(each -> each.then().accept(ids.get(each.offset()))));
+  }
+
+  /** Holds one segment at a time. */
+  private static Map<Long, UUID> ids(
+      SegmentReader reader, SegmentReader.Source source, List<WantedId> wanted)
+      throws SQLException {
+    var ids = new TreeMap<Long, UUID>();
+    wanted.forEach(each -> ids.put(each.offset(), PushOutcome.UNKNOWN_ID));
+    for (Long next = ids.firstKey(); next != null; ) {
+      var segments = reader.forward(source, next, ids.lastKey() + 1, 1, FETCH_BYTES_MAX);
+      if (segments.isEmpty()) {
+        break;
+      }
+      var segment = segments.getFirst();
+      var frame = new Frames.Reader(segment.frames());
+      for (long offset = segment.base(); frame.next(); offset++) {
+        ids.replace(offset, frame.id());
+      }
+      next = ids.ceilingKey(Math.max(next + 1, segment.end()));
+    }
+    return ids;
   }
 
   /** Reads the span {@code (after, end]} into the cache, for an acknowledgement. */
@@ -213,6 +236,10 @@ public final class ColdReader {
 
   /** Starts what was asked for during the pass; its commit is durable. */
   void start() {
+    if (!wantedIds.isEmpty()) {
+      wantedIds.forEach(this::readIds);
+      wantedIds.clear();
+    }
     if (!afterCommit.isEmpty()) {
       afterCommit.forEach(Runnable::run);
       afterCommit.clear();

@@ -119,28 +119,21 @@ public final class PushWork extends WriterWork {
 
   /** True when deduplication knows every key; else the work waits for what is being read. */
   private boolean isDecided(Writer writer) {
+    Map<Partition, List<TransactionKey>> unread = new HashMap<>(0);
     for (int i = 0; i < keys.length; i++) {
       seen[i] = DedupWindow.ABSENT;
       var partition = keys[i] == null ? null : writer.directory.deduplicating(tenant, items.get(i));
       if (partition != null) {
         seen[i] = writer.dedup.find(partition, keys[i]);
-        if (seen[i] == DedupWindow.UNREAD) {
-          writer.readKeys(partition, keysFor(writer, partition, i), this);
-          return false;
+        if (seen[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
+          unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
         }
       }
     }
-    return true;
-  }
-
-  private List<TransactionKey> keysFor(Writer writer, Partition partition, int from) {
-    var wanted = new ArrayList<TransactionKey>();
-    for (int i = from; i < keys.length; i++) {
-      if (keys[i] != null && writer.directory.deduplicating(tenant, items.get(i)) == partition) {
-        wanted.add(keys[i]);
-      }
+    if (!unread.isEmpty()) {
+      writer.readKeys(unread, this);
     }
-    return wanted;
+    return unread.isEmpty();
   }
 
   private PushOutcome append(

@@ -13,8 +13,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -318,8 +320,20 @@ public final class Writer {
 
   /** Processes work anew once deduplication knows some keys of a partition. */
   void readKeys(Partition partition, List<TransactionKey> keys, WriterWork work) {
+    readKeys(Map.of(partition, keys), work);
+  }
+
+  /** The same for several partitions at once; the work goes on after the last read. */
+  void readKeys(Map<Partition, List<TransactionKey>> wanted, WriterWork work) {
     hold(work);
-    dedup.load(partition, keys, work, () -> resume(work));
+    var unread = new AtomicInteger(wanted.size());
+    Runnable then =
+        () -> {
+          if (unread.decrementAndGet() == 0) {
+            resume(work);
+          }
+        };
+    wanted.forEach((partition, keys) -> dedup.load(partition, keys, work, then));
   }
 
   /** All that waits on the writer, for a read or for messages; after its thread has ended. */

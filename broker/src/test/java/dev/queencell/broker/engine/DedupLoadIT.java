@@ -188,4 +188,24 @@ class DedupLoadIT {
     assertPushed("gone", "p", 0, 10, Status.DUPLICATE);
     assertEquals(0, indexed("gone"));
   }
+
+  @Test
+  void aRetryOverColdPartitionsGetsItsOriginalIdsWithThreeReadsForEach() {
+    var items =
+        IntStream.range(0, 3_003)
+            .mapToObj(
+                i -> new PushItem("retry", "p" + i % 3, Slice.utf8("k" + i), null, Slice.utf8("1")))
+            .toList();
+    var first = new ArrayList<>(cell.engine.push(TENANT, items.subList(0, 1_000)));
+    first.addAll(cell.engine.push(TENANT, items.subList(1_000, items.size())));
+    push(OTHER, "retry", "p0", 0, SMALL);
+    cell.restart();
+    long before = reads();
+    var again = cell.engine.push(TENANT, items.reversed()).reversed();
+    for (int i = 0; i < items.size(); i++) {
+      assertEquals(first.get(i).messageId(), again.get(i).messageId());
+    }
+    assertEquals(before + 9, reads(), "a window's size, its keys, and the ids");
+    cell.neighbour.push("retry", "p0");
+  }
 }
