@@ -248,7 +248,12 @@ public final class Pushes implements AutoCloseable {
     var spooled = spoolAll(tenant, again.stream().map(items::get).toList());
     var all = outcomes.toArray(PushOutcome[]::new);
     for (int i = 0; i < again.size(); i++) {
-      all[again.get(i)] = spooled.get(i);
+      int index = again.get(i);
+      // The spool's refusal would tell the producer that the item is stored nowhere.
+      if (spooled.get(i).status() != Status.FAILED
+          || !PushOutcome.IN_DOUBT.equals(all[index].reason())) {
+        all[index] = spooled.get(i);
+      }
     }
     return Arrays.asList(all);
   }

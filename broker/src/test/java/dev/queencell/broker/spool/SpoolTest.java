@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -283,6 +288,29 @@ class SpoolTest {
           assertEquals(kept.get(i), "kept " + there.get(i));
         }
       }
+    }
+  }
+
+  @Test
+  void aFullSpoolLeavesACommitInDoubt() {
+    var failed =
+        List.of(
+            PushOutcome.failed(null, PushOutcome.IN_DOUBT),
+            PushOutcome.failed(null, PushOutcome.NOT_COMMITTED));
+    InvocationHandler failing =
+        (_, method, _) ->
+            method.getName().equals("role")
+                ? Engine.Role.OWNER
+                : CompletableFuture.completedFuture(failed);
+    var engine =
+        (Engine)
+            Proxy.newProxyInstance(
+                Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, failing);
+    var large = new PushItem("q", "p", Slice.utf8("id"), null, Slice.utf8("1".repeat(1 << 20)));
+    try (var pushes = new Pushes(engine, open(), () -> false, null, 10)) {
+      var outcomes = pushes.start(TENANT, List.of(large, large)).join().outcomes();
+      assertEquals(PushOutcome.IN_DOUBT, outcomes.get(0).reason());
+      assertEquals("the spool is full or can't be written", outcomes.get(1).reason());
     }
   }
 }
