@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.Serial;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
@@ -35,6 +36,15 @@ final class ConnectionPool {
   private final ArrayDeque<Connection> idle = new ArrayDeque<>();
   private Thread watchdog;
   private boolean closed;
+
+  /** The pool was closed before the request got a connection. */
+  static final class ClosedException extends IllegalStateException {
+    @Serial private static final long serialVersionUID = 1;
+
+    ClosedException() {
+      super("the transport is closed");
+    }
+  }
 
   /** Opens nothing yet; {@code tls} is null for plain HTTP. */
   ConnectionPool(String host, int port, TlsSocketStrategy tls, QueenTransport.Options options) {
@@ -112,7 +122,7 @@ final class ConnectionPool {
 
   private synchronized Connection watched(Connection connection) {
     if (closed) {
-      throw new IllegalStateException("the transport is closed");
+      throw new ClosedException();
     }
     open.add(connection);
     if (watchdog == null) {

@@ -29,7 +29,11 @@ final class Courier {
   private static final String IN_DOUBT = "its commit is in doubt";
   private static final String REFUSED_TOGETHER = "refused by the database";
   private static final Set<String> PASSING =
-      Set.of(IN_DOUBT, "not committed", "queue is full, try again later");
+      Set.of(
+          IN_DOUBT,
+          "not committed",
+          "queue is full, try again later",
+          "the spool is full or can't be written");
 
   private final Function<PushBatch, PushResult> push;
   private final long timeoutMs;
@@ -60,7 +64,7 @@ final class Courier {
     } catch (InterruptedException | RuntimeException | Error e) {
       for (var message : batch) {
         if (!message.settled()) {
-          message.outcomeUnknown = true;
+          message.outcomeUnknown |= !(e instanceof ConnectionPool.ClosedException);
           message.fail(Reason.ABORTED, "aborted", e);
         }
       }

@@ -138,15 +138,16 @@ final class HttpExchange implements AutoCloseable {
       request.raw(JSON).raw(LINE_END).raw(body, 0, joined);
     }
     Answer answer;
+    Connection connection = null;
     try {
-      var connection = pool.lease(responseTimeoutMs);
+      connection = pool.lease(responseTimeoutMs);
       try {
         answer = connection.exchange(request, body, bodyLength - joined, responseTimeoutMs);
       } finally {
         pool.release(connection);
       }
     } catch (IOException e) {
-      throw new QueenTransportException(method + " " + path, failureOf(e), e);
+      throw new QueenTransportException(method + " " + path, failureOf(e), e, connection != null);
     }
     if (answer.status() >= 300) {
       throw refusal(method + " " + path, answer);

@@ -17,6 +17,7 @@ import java.util.function.Function;
  *
  * <p>Futures complete on the producer's threads, and hold up their partitions meanwhile. Code that
  * blocks, {@link #flush} and {@link #close} above all, belongs in a future's {@code Async} methods.
+ * So does {@link #send}: it may wait for room that only the partitions it holds up can free.
  */
 public final class Producer implements AutoCloseable {
   private static final String DEFAULT_PARTITION = "Default";

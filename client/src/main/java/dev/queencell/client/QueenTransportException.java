@@ -34,9 +34,17 @@ public final class QueenTransportException extends QueenException {
 
   private final Failure failure;
 
+  /** Whether the request had a connection; without one nothing was sent. */
+  private final boolean connected;
+
   QueenTransportException(String request, Failure failure, Throwable cause) {
+    this(request, failure, cause, true);
+  }
+
+  QueenTransportException(String request, Failure failure, Throwable cause, boolean connected) {
     super(request + ": " + failure.kind + reason(cause), cause, false);
     this.failure = failure;
+    this.connected = connected;
   }
 
   /** The cause in its own words, without the name of its class. */
@@ -55,6 +63,6 @@ public final class QueenTransportException extends QueenException {
 
   @Override
   public boolean outcomeUnknown() {
-    return failure.outcomeUnknown;
+    return connected && failure.outcomeUnknown;
   }
 }

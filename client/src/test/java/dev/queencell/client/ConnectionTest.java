@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.BufferedReader;
@@ -83,26 +84,38 @@ class ConnectionTest {
     }
   }
 
-  @Test
-  void tlsNeedsACertificateThatIsTrusted(@TempDir Path folder) throws Exception {
+  @ParameterizedTest
+  @CsvSource({"DNS:other.invalid, 0, true", "DNS:other.invalid, 1, false", "IP:127.0.0.1, 1, true"})
+  void tlsNeedsATrustedCertificateOrATrustedAuthorityAndTheName(
+      String name, int trustedInChain, boolean accepted, @TempDir Path folder) throws Exception {
     var script =
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test"
-            + " -keyout key -out cert && openssl pkcs12 -export -inkey key -in cert -name test"
-            + " -passout pass:test -out store";
+        """
+        set -e
+        new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
+        $new -subj /CN=authority -keyout ca-key -out ca
+        $new -subj /CN=test -keyout key -out cert -CA ca -CAkey ca-key -addext subjectAltName=%s
+        openssl pkcs12 -export -inkey key -in cert -certfile ca -name test -passout pass:test -out store
+        """
+            .formatted(name);
     assertEquals(
         0, new ProcessBuilder("sh", "-c", script).directory(folder.toFile()).start().waitFor());
     var password = "test".toCharArray();
     var store = KeyStore.getInstance(folder.resolve("store").toFile(), password);
     var tls = SSLContexts.custom().loadKeyMaterial(store, password).build();
-    var trusted = List.of(store.getCertificate("test"));
+    var trusted = List.of(store.getCertificateChain("test")[trustedInChain]);
     try (var listener = tls.getServerSocketFactory().createServerSocket(0, 0, LOOPBACK);
         var wary = new QueenTransport(url("https", listener));
         var trusting =
             new QueenTransport(url("https", listener), QueenTransport.Options.DEFAULTS, trusted)) {
       Thread.startVirtualThread(
           () -> serve(listener, "HTTP/1.1 200 OK|Content-Length: 1||1", false));
-      assertThrows(QueenTransportException.class, () -> get(wary));
-      assertEquals("11", get(trusting) + get(trusting));
+      assertFalse(assertThrows(QueenTransportException.class, () -> get(wary)).outcomeUnknown());
+      if (accepted) {
+        assertEquals("11", get(trusting) + get(trusting));
+      } else {
+        assertFalse(
+            assertThrows(QueenTransportException.class, () -> get(trusting)).outcomeUnknown());
+      }
     }
   }
 }

@@ -261,8 +261,26 @@ class ProducerIT {
       assertThrows(IllegalArgumentException.class, () -> send(producer, "a", text).join(), text);
     }
     transport.close();
-    assertEquals(Reason.ABORTED, failure(send(producer, "a", 0)).reason());
+    var aborted = failure(send(producer, "a", 0));
+    assertEquals(Reason.ABORTED, aborted.reason());
+    assertFalse(aborted.outcomeUnknown());
     producer.close();
     assertThrows(IllegalStateException.class, () -> send(producer, "b", 0).join());
+  }
+
+  @Test
+  void aMessageThatTheSpoolRefusesIsSentAgain() throws Exception {
+    var full =
+        Reply.json(
+            201,
+            "[{\"index\":0,\"status\":\"failed\",\"error\":\"the spool is full or can't be written\"}]");
+    var count = new AtomicInteger();
+    try (var gate =
+            new ScriptedServer(request -> count.getAndIncrement() == 0 ? full : forward(request));
+        var transport = new QueenTransport(gate.url());
+        var producer = transport.client(CALLER).producer()) {
+      assertEquals(PushStatus.QUEUED, send(producer, "a", 0).join().status());
+    }
+    assertEquals(numbers(1), stored("a"));
   }
 }
