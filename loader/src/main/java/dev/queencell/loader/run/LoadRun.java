@@ -119,7 +119,10 @@ public final class LoadRun {
    */
   private void awaitPushes() throws InterruptedException {
     long deadline = System.nanoTime() + LAST_PUSHES_NANOS;
-    await(options.get(RunOptions.TIMEOUT) * 1_000_000L, () -> load.inFlight() == 0);
+    long timeoutNanos = options.get(RunOptions.TIMEOUT) * 1_000_000L;
+    // A producer begins attempts for one timeout, and its last attempt may take another.
+    boolean sends = options.get(RunOptions.SEND, false);
+    await(sends ? 2 * timeoutNanos + LAST_PUSHES_NANOS : timeoutNanos, () -> load.inFlight() == 0);
     while (load.inFlight() > 0 && System.nanoTime() - deadline < 0) {
       TimeUnit.NANOSECONDS.sleep(LOOK_EVERY_NANOS);
     }

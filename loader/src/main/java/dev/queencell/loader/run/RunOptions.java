@@ -159,6 +159,10 @@ public final class RunOptions {
     if (options.get(SEND, false) && options.get(FAULT).count(Fault.DUP_PUSH) > 0) {
       throw new BadOptionException("-fault takes dup-push without -send only");
     }
+    if (options.get(SEND, false) && options.get(VERIFY) && options.get(DEDUP_WINDOW) == 0) {
+      throw new BadOptionException(
+          "-send with -verify takes a -dedup-window above 0: a retry could store a copy");
+    }
     int ramp = options.get(RAMP_SEC, 0);
     if (ramp >= seconds(options)) {
       throw new BadOptionException(

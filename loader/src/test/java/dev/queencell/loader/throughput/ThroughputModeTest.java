@@ -179,13 +179,17 @@ class ThroughputModeTest {
 
   @Test
   void singleSendsShareRequestsAndTheirOrderIsJudged() throws Exception {
-    var run = openLoop("-send -push-batch 1 -manual-ack -verify");
+    var refusal = assertThrows(BadOptionException.class, () -> openLoop("-send -verify"));
+    assertTrue(refusal.getMessage().contains("-dedup-window"), refusal.getMessage());
+
+    var run = openLoop("-send -dedup-window 60 -push-batch 1 -manual-ack -verify");
     assertEquals(0, run.exit(), run::said);
     assertEquals(1000, run.record().at("/totals/delivered").asInt(), run::said);
     int requests = run.record().at("/totals/pushRequests").asInt();
     assertTrue(requests > 0 && requests < 1000, run::said);
 
-    var swapped = openLoop("-send -queue swapped -manual-ack -verify -fault swap=3");
+    var swapped =
+        openLoop("-send -dedup-window 60 -queue swapped -manual-ack -verify -fault swap=3");
     assertEquals(3, swapped.record().path("orderViolations").asInt(), swapped::said);
   }
 }
