@@ -8,6 +8,7 @@ import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Settings;
@@ -26,6 +27,7 @@ record BrokerConfig(
   private static final int PG_PORT = 5466;
   private static final int PORT_MAX = 65_535;
   private static final int LANES_MAX = 64;
+  private static final int COMMIT_WAIT_MS_MAX = 20;
   private static final long MIB = 1024 * 1024;
   private static final long BYTES_MAX = 1L << 40;
   private static final int BODY_BYTES_MIN = 1024;
@@ -128,7 +130,15 @@ record BrokerConfig(
             settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
             settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX))
         .with(cipher(settings))
-        .with(retention(settings));
+        .with(retention(settings))
+        .with(pace(settings));
+  }
+
+  private static CommitPace.Budget pace(Settings settings) {
+    return CommitPace.Budget.of(
+        settings.integer("QUEENCELL_COMMIT_CPU_PERCENT", CommitPace.Budget.PERCENT_DEFAULT, 1, 100),
+        settings.integer(
+            "QUEENCELL_COMMIT_WAIT_MS", CommitPace.Budget.WAIT_MS_DEFAULT, 0, COMMIT_WAIT_MS_MAX));
   }
 
   /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */

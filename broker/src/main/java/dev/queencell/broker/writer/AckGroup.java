@@ -285,6 +285,7 @@ final class AckGroup {
     cursor.retries = decision.retries();
     cursor.unanswered = 0;
     cursor.group.lastAckMicros = writer.commit.createdAtMicros();
+    writer.commit.serves(cursor.group);
     if (decision.batchCompleted()) {
       cursor.attempts = 0;
     }

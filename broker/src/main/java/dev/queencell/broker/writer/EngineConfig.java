@@ -15,6 +15,7 @@ import java.util.function.Consumer;
  * @param retention how messages leave
  * @param watch sees every commit
  * @param answering runs what gives all answers of a commit, so that they can be sent together
+ * @param pace how much of the CPU commits may take
  */
 public record EngineConfig(
     Database database,
@@ -24,7 +25,8 @@ public record EngineConfig(
     PayloadCipher cipher,
     RetentionConfig retention,
     CommitWatch watch,
-    Consumer<Runnable> answering) {
+    Consumer<Runnable> answering,
+    CommitPace.Budget pace) {
 
   /** Without a key, and with retention as it is by default. */
   public EngineConfig(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
@@ -36,7 +38,8 @@ public record EngineConfig(
         PayloadCipher.NONE,
         RetentionConfig.DEFAULTS,
         CommitWatch.NONE,
-        Runnable::run);
+        Runnable::run,
+        CommitPace.Budget.DEFAULT);
   }
 
   /** Entries kept in memory: a quarter as much as of recent segments. */
@@ -47,24 +50,30 @@ public record EngineConfig(
   /** The same with a cipher. */
   public EngineConfig with(PayloadCipher other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, other, retention, watch, answering);
+        database, ownUrl, tailCacheBytes, dedupBytes, other, retention, watch, answering, pace);
   }
 
   /** The same, watched. */
   public EngineConfig with(CommitWatch other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, other, answering);
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, other, answering, pace);
   }
 
   /** The same with a retention of its own. */
   public EngineConfig with(RetentionConfig other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, other, watch, answering);
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, other, watch, answering, pace);
   }
 
   /** The same with answers that are given together in some way. */
   public EngineConfig answering(Consumer<Runnable> other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, watch, other);
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, watch, other, pace);
+  }
+
+  /** The same at another pace. */
+  public EngineConfig with(CommitPace.Budget other) {
+    return new EngineConfig(
+        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, watch, answering, other);
   }
 }

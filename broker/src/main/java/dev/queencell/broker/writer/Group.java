@@ -46,6 +46,9 @@ public final class Group {
 
   public long lastAckMicros;
 
+  /** Its last pop took a message that had waited for long: pacing must not slow its consumers. */
+  boolean behind;
+
   /** How often that began in this term: a read that comes late must not pass for the newest. */
   int seedings;
 

@@ -1,10 +1,12 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.WorkKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -22,12 +24,28 @@ public final class Inbox {
 
   private static final long TURN_BYTES = 256 * 1024;
 
+  /** With so much waiting, a commit's own cost is small beside that of its rows. */
+  private static final int ENOUGH_WORKS = 128;
+
+  private static final long ENOUGH_BYTES = 512 * 1024;
+
+  /** A consumer that takes longer for its next request loses little by a paced commit. */
+  private static final long HURRY_NANOS = 20_000_000;
+
   private final WorkMeters meters;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition filled = lock.newCondition();
   private final Map<UUID, ArrayDeque<Work>> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
+
+  /** Until when the pops and acknowledgements of a tenant end a pause. */
+  private final Map<UUID, Long> hurried = new HashMap<>();
+
+  private int works;
   private long bytes;
+  private long lastWriteNanos;
+  private boolean urgent;
+  private boolean pausing;
   private boolean closed;
   private boolean waiting;
   private boolean woken;
@@ -55,10 +73,69 @@ public final class Inbox {
       queue.add(work);
       meters.arrived(work);
       bytes += work.bytes();
-      if (waiting && held == 0) {
+      works++;
+      note(work);
+      if (held == 0 && isAwaited()) {
         filled.signal();
       }
       return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void note(Work work) {
+    var kind = work.kind();
+    if (kind == WorkKind.PUSH || kind == WorkKind.ACK) {
+      lastWriteNanos = work.arrivedNanos;
+    }
+    if (kind == WorkKind.MAINT) {
+      urgent = true;
+    } else if (kind != WorkKind.PUSH) {
+      var untilNanos = hurried.get(work.tenant);
+      urgent |= untilNanos != null && work.arrivedNanos - untilNanos < 0;
+    }
+  }
+
+  private boolean isAwaited() {
+    return waiting ? works > 0 : pausing && isPressing();
+  }
+
+  private boolean isPressing() {
+    return urgent || works >= ENOUGH_WORKS || bytes >= ENOUGH_BYTES || woken || closed;
+  }
+
+  /** Lets the consumers of some tenants, who are falling behind, end pauses for a moment. */
+  void hurry(Set<UUID> tenants, long nanoTime) {
+    if (tenants.isEmpty()) {
+      return;
+    }
+    lock.lock();
+    try {
+      hurried.values().removeIf(untilNanos -> nanoTime - untilNanos >= 0);
+      tenants.forEach(tenant -> hurried.put(tenant, nanoTime + HURRY_NANOS));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Lets work gather for as long as the pace asks, unless something presses. */
+  void pause(CommitPace pace) throws InterruptedException {
+    long start = System.nanoTime();
+    long left = pace.waitNanos(start);
+    if (left == 0) {
+      return;
+    }
+    lock.lockInterruptibly();
+    try {
+      pausing = true;
+      while (left > 0 && !isPressing()) {
+        left = filled.awaitNanos(left);
+      }
+      pausing = false;
+      if (!isPressing()) {
+        pace.waited(start, System.nanoTime(), works, lastWriteNanos);
+      }
     } finally {
       lock.unlock();
     }
@@ -80,7 +157,7 @@ public final class Inbox {
     try {
       held--;
       // Whoever else holds on: nobody waits for longer than the burst that it is part of.
-      if (waiting && !turns.isEmpty()) {
+      if (isAwaited()) {
         filled.signal();
       }
     } finally {
@@ -108,6 +185,7 @@ public final class Inbox {
         taken += takeTurn(into, worksMax);
       }
       bytes -= taken;
+      urgent = works > 0;
       long now = into.isEmpty() ? 0 : System.nanoTime();
       into.forEach(work -> meters.admitted(work, now));
     } finally {
@@ -125,6 +203,7 @@ public final class Inbox {
         break;
       }
       into.add(work);
+      works--;
       taken += work.bytes();
     }
     if (queue.isEmpty()) {
@@ -156,6 +235,7 @@ public final class Inbox {
       left.forEach(meters::refused);
       byTenant.clear();
       turns.clear();
+      works = 0;
       bytes = 0;
       filled.signal();
       return left;

@@ -3,7 +3,9 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.journal.Commit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -19,6 +21,9 @@ public final class OpenCommit {
 
   /** Messages that it appends. */
   int messagesAppended;
+
+  /** Tenants with a consumer in it that falls behind. */
+  final Set<UUID> behind = new HashSet<>();
 
   private final Executor later;
   private final IdMint mint = new IdMint();
@@ -59,6 +64,13 @@ public final class OpenCommit {
   /** Puts work aside until the commit is durable. */
   void answer(Work work) {
     answers.add(work);
+  }
+
+  /** A consumer of the group is answered with it. */
+  void serves(Group group) {
+    if (group.behind) {
+      behind.add(group.queue.key.tenant());
+    }
   }
 
   List<Work> answers() {

@@ -30,6 +30,9 @@ final class PopClaims {
   /** How long a partition rests at most whose newest messages are all hidden. */
   private static final long NEWEST_REST_MICROS_MAX = 1_000_000;
 
+  /** A message that waited for longer shows that its consumers fall behind. */
+  private static final long BEHIND_MICROS = 50_000;
+
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   enum Result {
@@ -362,7 +365,10 @@ final class PopClaims {
     var head = runs.getFirst();
     long delay = Visibility.delayMicros(cursor.partition.queue.options);
     long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
-    match.history.popped(cursor.partition.queue, count, match.commit.createdAtMicros() - due);
+    long lagMicros = match.commit.createdAtMicros() - due;
+    match.history.popped(cursor.partition.queue, count, lagMicros);
+    cursor.group.behind = lagMicros > BEHIND_MICROS;
+    match.commit.serves(cursor.group);
     if (durable) {
       match.commit.dirty(cursor);
     }

@@ -25,10 +25,10 @@ import java.util.function.Consumer;
  *
  * <p>The loop: gather what waits; let each piece of work decide; seal the new segments; hand ready
  * partitions to waiting consumers; write one commit; answer everybody it carried. So a lone request
- * commits at once, while a transaction is in flight the next one fills, and a push whose consumer
- * is parked is appended and leased by the same commit. Memory runs ahead of the commit; when a
- * commit fails, the whole term's memory is dropped and loaded anew, so that it never holds what
- * PostgreSQL does not.
+ * commits at once, the next transaction fills while one is in flight and while the {@link
+ * CommitPace} asks for a pause, and a push whose consumer is parked is appended and leased by the
+ * same commit. Memory runs ahead of the commit; when a commit fails, the whole term's memory is
+ * dropped and loaded anew, so that it never holds what PostgreSQL does not.
  */
 public final class Writer {
   private static final int COMMIT_WORKS_MAX = 4_096;
@@ -53,6 +53,7 @@ public final class Writer {
   final MovingTenants moving;
 
   private final Journal journal;
+  private final CommitPace pace;
   private final MessageClock clock;
   private final TailCache cache;
   private final Alarms alarms = new Alarms();
@@ -75,6 +76,7 @@ public final class Writer {
   Writer(Term term, Journal journal, MessageClock clock, EngineConfig config) {
 
     this.journal = journal;
+    this.pace = new CommitPace(config.pace(), System.nanoTime());
     this.clock = clock;
     this.counters = term.counters;
     this.queues = term.queues;
@@ -112,6 +114,7 @@ public final class Writer {
         pass();
       }
       while (!stopping) {
+        inbox.pause(pace);
         long now = System.nanoTime();
         long wait = alarms.untilNextNanos(now, untilCheckpointNanos(now));
         inbox.gather(gathered, wait, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
@@ -174,7 +177,9 @@ public final class Writer {
     if (!commit.rows().isEmpty()) {
       long start = System.nanoTime();
       journal.write(commit.rows());
-      counters.committed(System.nanoTime() - start, commit.messagesAppended);
+      long end = System.nanoTime();
+      pace.committed(start, end);
+      counters.committed(end - start, commit.messagesAppended);
       counters.works.committed(commit.answers());
       commit.begin();
       // What this pass still appends is of another segment, and of a later time.
@@ -185,6 +190,8 @@ public final class Writer {
     dedup.trim();
     entries.committed();
     reader.start();
+    inbox.hurry(commit.behind, System.nanoTime());
+    commit.behind.clear();
     // An answer may add work for the next pass, never for this list.
     if (!commit.answers().isEmpty()) {
       var answered = new ArrayList<>(commit.answers());

@@ -1,0 +1,78 @@
+package dev.queencell.broker.writer;
+
+/**
+ * Decides how long the writer waits before its next commit. A commit costs far more than a request
+ * in it, so under steady traffic the writer lets requests gather until commits take no more than a
+ * share of the cell's CPU.
+ *
+ * <p>The writer does not wait after a quiet moment, which leaves credit for a run of commits. It
+ * also stops waiting when nothing gathers, since every client then waits for an answer before it
+ * sends more. The {@link Inbox} ends a wait early for pressing work. Used by the writer's thread.
+ */
+public final class CommitPace {
+  /** The quiet time that later commits may spend. */
+  private static final long CREDIT_NANOS = 50_000_000;
+
+  /** Random arrivals leave some waits empty, but rarely so many in a row. */
+  private static final int FUTILE_WAITS_MAX = 8;
+
+  private static final int FUTILE_WAITS_AFTER_BREAK = 3;
+  private static final long BREAK_NANOS = 250_000_000;
+
+  /**
+   * The bounds of pacing.
+   *
+   * @param cpus that commits may take. A commit counts with its whole duration, because the CPU
+   *     time of PostgreSQL can't be seen from here.
+   * @param waitMsMax between the end of a commit and the next one
+   */
+  public record Budget(double cpus, int waitMsMax) {
+    public static final int PERCENT_DEFAULT = 10;
+    public static final int WAIT_MS_DEFAULT = 4;
+    public static final Budget DEFAULT = of(PERCENT_DEFAULT, WAIT_MS_DEFAULT);
+
+    /** A share of the processors that this JVM may use. */
+    public static Budget of(int percent, int waitMsMax) {
+      return new Budget(Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax);
+    }
+  }
+
+  private final Budget budget;
+  private long dueNanos;
+  private long breakEndNanos;
+  private int futileWaits;
+
+  CommitPace(Budget budget, long nanoTime) {
+    this.budget = budget;
+    this.dueNanos = nanoTime - CREDIT_NANOS;
+    this.breakEndNanos = nanoTime;
+  }
+
+  /** Charges a commit to the budget. */
+  void committed(long startNanos, long endNanos) {
+    long tookNanos = endNanos - startNanos;
+    long owedBefore = Math.max(dueNanos - startNanos, -CREDIT_NANOS);
+    long owed = owedBefore + (long) (tookNanos / budget.cpus()) - tookNanos;
+    dueNanos = endNanos + Math.min(owed, budget.waitMsMax() * 1_000_000L);
+  }
+
+  /** How long the next commit waits from now on. */
+  long waitNanos(long nanoTime) {
+    return nanoTime - breakEndNanos < 0 ? 0 : Math.max(0, dueNanos - nanoTime);
+  }
+
+  /**
+   * Learns from a wait that ran to its end. The wait paid if its second half brought company.
+   *
+   * @param works that wait now
+   * @param lastWriteNanos when the last push or acknowledgement came
+   */
+  void waited(long startNanos, long endNanos, int works, long lastWriteNanos) {
+    if (works > 1 && endNanos - lastWriteNanos < (endNanos - startNanos) / 2) {
+      futileWaits = 0;
+    } else if (works > 0 && ++futileWaits == FUTILE_WAITS_MAX) {
+      futileWaits -= FUTILE_WAITS_AFTER_BREAK;
+      breakEndNanos = endNanos + BREAK_NANOS;
+    }
+  }
+}
