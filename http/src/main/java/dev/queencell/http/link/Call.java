@@ -1,6 +1,6 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.selector.SelectorTurn;
+import dev.queencell.http.selector.SelectorThread;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,6 +15,7 @@ public final class Call {
   private volatile long timeoutNanos;
   private final AnswerReceiver receiver;
   private final AtomicReference<Transport> connection = new AtomicReference<>();
+  private volatile Outlet outlet;
   private int number;
   boolean overHttp;
   boolean isHead;
@@ -75,15 +76,17 @@ public final class Call {
     return overHttp();
   }
 
-  /** Sends it. Once; the receiver may be told of its answer before this returns. */
+  /** Sends it on any selector. */
   public void send() {
+    send(null);
+  }
+
+  /** Sends it on a selector, whose thread tells the receiver, perhaps before this returns. Once. */
+  public void send(SelectorThread selector) {
+    outlet = client.outlet(selector);
     client.inUse.incrementAndGet();
     client.fresh.add(this);
-    if (SelectorTurn.isOne()) {
-      client.send(this);
-    } else {
-      client.later(() -> client.send(this));
-    }
+    outlet.selector.soonest(() -> outlet.send(this));
   }
 
   /** Replaces what is sent once more. Only within {@link AnswerReceiver#repeats}. */
@@ -94,7 +97,11 @@ public final class Call {
 
   /** Ends it as {@link AnswerReceiver.Failure#CANCELLED} soon, unless it has ended before. */
   public void cancel() {
-    client.later(() -> fail(AnswerReceiver.Failure.CANCELLED));
+    failSoon(AnswerReceiver.Failure.CANCELLED);
+  }
+
+  void failSoon(AnswerReceiver.Failure failure) {
+    outlet.later(() -> fail(failure));
   }
 
   /** The receiver takes more. */
@@ -178,7 +185,7 @@ public final class Call {
   /** The whole answer was read. */
   void ends(ClientConnection used, boolean reusable) {
     if (reusable) {
-      client.idle.keep(used);
+      outlet.idle.keep(used);
     } else {
       used.close();
     }
@@ -199,7 +206,7 @@ public final class Call {
       return;
     }
     if (!answered) {
-      client.idle.closeAll(address);
+      outlet.idle.closeAll(address);
     }
     if (!answered && repeatable && !repeated && broken.hasRested()) {
       repeated = true;
@@ -207,7 +214,7 @@ public final class Call {
       receiver.repeats();
       deadlineNanos = System.nanoTime() + timeoutNanos;
       connection.set(null);
-      client.connect(this);
+      outlet.connect(this);
     } else {
       fail(AnswerReceiver.Failure.BROKEN);
     }
@@ -233,7 +240,7 @@ public final class Call {
       return true;
     }
     if (!held && nanoTime - deadlineNanos >= 0) {
-      client.later(
+      outlet.later(
           () -> {
             if (!held && System.nanoTime() - deadlineNanos >= 0) {
               fail(AnswerReceiver.Failure.TIMED_OUT);
@@ -241,7 +248,7 @@ public final class Call {
           });
     } else if (!lasts && !answered) {
       lasts = true;
-      client.later(this::tellThatItLasts);
+      outlet.later(this::tellThatItLasts);
     }
     return false;
   }

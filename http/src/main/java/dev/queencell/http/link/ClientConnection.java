@@ -1,6 +1,5 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.selector.SelectorTurn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -22,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of an {@link AsyncClient}. Read by the selector's thread alone, which also watches
- * it while it is idle: what comes then, bytes or an end, ends it.
+ * A connection of an {@link Outlet}. Read by the selector's thread alone, which also watches it
+ * while it is idle: what comes then, bytes or an end, ends it.
  */
 final class ClientConnection extends AbstractConnection
     implements HttpParser.ResponseHandler, Transport {
@@ -41,7 +40,7 @@ final class ClientConnection extends AbstractConnection
   /** Then the selector's thread turns to others, even if there is more to read. */
   private static final int READS_PER_TURN = 8;
 
-  private final AsyncClient client;
+  private final Outlet outlet;
   private final AsyncClient.Address address;
   private final HttpParser parser = new HttpParser(this, HEAD_BYTES_MAX);
   private final Callback fillable =
@@ -70,9 +69,9 @@ final class ClientConnection extends AbstractConnection
   private boolean bad;
 
   ClientConnection(
-      EndPoint endPoint, Executor executor, AsyncClient client, AsyncClient.Address address) {
+      EndPoint endPoint, Executor executor, Outlet outlet, AsyncClient.Address address) {
     super(endPoint, executor);
-    this.client = client;
+    this.outlet = outlet;
     this.address = address;
     parser.setHeaderCacheSize(0);
   }
@@ -105,7 +104,7 @@ final class ClientConnection extends AbstractConnection
   private void upload(Call call) {
     try {
       boolean whole = call.upload.send(call, getEndPoint());
-      client.later(() -> uploaded(call, whole));
+      outlet.later(() -> uploaded(call, whole));
     } catch (IOException | RuntimeException e) {
       LOG.debug("a body could not be sent: {}", e.toString());
       notSent(call);
@@ -129,14 +128,14 @@ final class ClientConnection extends AbstractConnection
     if (!rested || System.nanoTime() - restsSinceNanos < LOOK_AFTER_NANOS) {
       return false;
     }
-    var buffer = client.buffers.take();
+    var buffer = outlet.buffers.take();
     try {
       return getEndPoint().fill(buffer) != 0;
     } catch (IOException e) {
       LOG.debug("an idle connection broke: {}", e.toString());
       return true;
     } finally {
-      client.buffers.giveBack(buffer);
+      outlet.buffers.giveBack(buffer);
     }
   }
 
@@ -177,7 +176,7 @@ final class ClientConnection extends AbstractConnection
 
   @Override
   public void onFillable() {
-    SelectorTurn.run(this::read);
+    outlet.selector.now(this::read);
   }
 
   @Override
@@ -191,7 +190,7 @@ final class ClientConnection extends AbstractConnection
       isEarly = true;
       return;
     }
-    var buffer = client.buffers.take();
+    var buffer = outlet.buffers.take();
     try {
       for (int i = 0; i < READS_PER_TURN; i++) {
         int read = getEndPoint().fill(buffer);
@@ -213,7 +212,7 @@ final class ClientConnection extends AbstractConnection
       LOG.error("an answer could not be handed on", e);
       ended();
     } finally {
-      client.buffers.giveBack(buffer);
+      outlet.buffers.giveBack(buffer);
     }
   }
 
@@ -261,9 +260,9 @@ final class ClientConnection extends AbstractConnection
   private void ended() {
     var was = current.getAndSet(GONE);
     if (was instanceof Call call) {
-      client.later(() -> call.broke(this));
+      outlet.later(() -> call.broke(this));
     } else if (was == null) {
-      client.ended(this);
+      outlet.idle.remove(this);
     }
     close();
   }

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The connections of an {@link AsyncClient} that carry nothing now; the one that was used last is
- * used first.
+ * The connections of an {@link Outlet} that carry nothing now; the one that was used last is used
+ * first.
  *
  * <p>Thread-safe.
  */

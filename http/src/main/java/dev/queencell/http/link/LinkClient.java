@@ -29,7 +29,7 @@ final class LinkClient extends LinkEnd implements Transport {
 
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private final AsyncClient client;
+  private final Outlet outlet;
   private final Map<Integer, UnderWay> calls = new HashMap<>();
   private int lastNumber;
 
@@ -48,9 +48,9 @@ final class LinkClient extends LinkEnd implements Transport {
     }
   }
 
-  LinkClient(EndPoint endPoint, Executor executor, AsyncClient client) {
-    super(endPoint, executor, client::later, client.connector().getScheduler());
-    this.client = client;
+  LinkClient(EndPoint endPoint, Executor executor, Outlet outlet) {
+    super(endPoint, executor, outlet.selector, outlet.scheduler());
+    this.outlet = outlet;
   }
 
   /** True when the other end takes nothing more: there is no use in asking it another way. */
@@ -135,7 +135,7 @@ final class LinkClient extends LinkEnd implements Transport {
         case PIECE -> take(underWay, content);
         case ELSEWHERE -> {
           over(number);
-          client.sendAlone(underWay.call);
+          outlet.sendAlone(underWay.call);
         }
         case BROKEN -> {
           over(number);

@@ -1,6 +1,6 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.selector.SelectorTurn;
+import dev.queencell.http.selector.SelectorThread;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -116,7 +116,7 @@ abstract class LinkEnd extends AbstractConnection {
   /** Then the selector's thread turns to others, even if there is more to read. */
   private static final int READS_PER_TURN = 8;
 
-  private final Executor selector;
+  final SelectorThread selector;
   private final Scheduler scheduler;
   private final Callback fillable =
       Callback.from(InvocationType.NON_BLOCKING, this::onFillable, ignored -> broke());
@@ -144,7 +144,7 @@ abstract class LinkEnd extends AbstractConnection {
   /**
    * @param selector the thread that serves this connection
    */
-  LinkEnd(EndPoint endPoint, Executor executor, Executor selector, Scheduler scheduler) {
+  LinkEnd(EndPoint endPoint, Executor executor, SelectorThread selector, Scheduler scheduler) {
     super(endPoint, executor);
     this.selector = selector;
     this.scheduler = scheduler;
@@ -168,7 +168,7 @@ abstract class LinkEnd extends AbstractConnection {
 
   /** Runs something on the selector's thread. */
   final void onSelector(Runnable task) {
-    selector.execute(task);
+    selector.later(task);
   }
 
   final boolean isClosed() {
@@ -257,7 +257,7 @@ abstract class LinkEnd extends AbstractConnection {
 
   @Override
   public void onFillable() {
-    SelectorTurn.run(this::read);
+    selector.now(this::read);
   }
 
   /** From any thread. The other end knows even if the selector has stopped. */

@@ -3,7 +3,6 @@ package dev.queencell.http.link;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.http.selector.SelectorTurn;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -162,7 +161,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void send(int status, byte[] json, int length, Runnable failed) {
-    onLinkThread(() -> answer(status, json, length, failed));
+    link.selector.soonest(() -> answer(status, json, length, failed));
   }
 
   @Override
@@ -174,12 +173,12 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void sendNothing() {
-    onLinkThread(() -> answer(NO_CONTENT, NOTHING, 0, () -> {}));
+    link.selector.soonest(() -> answer(NO_CONTENT, NOTHING, 0, () -> {}));
   }
 
   @Override
   public void abandon() {
-    onLinkThread(
+    link.selector.soonest(
         () -> {
           if (!over) {
             broken();
@@ -291,14 +290,6 @@ final class LinkExchange implements AsyncExchange {
   private void end() {
     over = true;
     link.answered(number);
-  }
-
-  private void onLinkThread(Runnable task) {
-    if (SelectorTurn.isOne()) {
-      task.run();
-    } else {
-      link.onSelector(task);
-    }
   }
 
   private static int indexOf(byte[] bytes, int from, int end, byte wanted) {

@@ -46,7 +46,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
 
   private LinkServer(
       WatchedEndPoint endPoint, Connector connector, Handler handler, boolean knowsLast) {
-    super(endPoint, connector.getExecutor(), endPoint::onSelector, connector.getScheduler());
+    super(endPoint, connector.getExecutor(), endPoint.selector(), connector.getScheduler());
     this.handler = handler;
     this.knowsLast = knowsLast;
   }

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The links of an {@link AsyncClient}, one to each server that offers them. A link is opened beside
- * the calls, which go over HTTP until it is there.
+ * The links of an {@link Outlet}, one to each server that offers them. A link is opened beside the
+ * calls, which go over HTTP until it is there.
  *
  * <p>Used by the selector's thread alone.
  */
@@ -32,11 +32,11 @@ final class Links {
   /** After a refusal: that is another kind of server. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  private final AsyncClient client;
+  private final Outlet outlet;
   private final Map<AsyncClient.Address, Way> ways = new HashMap<>();
 
-  Links(AsyncClient client) {
-    this.client = client;
+  Links(Outlet outlet) {
+    this.outlet = outlet;
   }
 
   /** The link to a server; null while there is none. */
@@ -74,11 +74,11 @@ final class Links {
         var status = asked(channel);
         if (status.startsWith("101 ")) {
           channel.configureBlocking(false);
-          client.connector().register(channel, this);
+          outlet.register(channel, this);
         } else {
           channel.close();
           long pauseNanos = status.startsWith("503 ") ? AGAIN_NANOS : REFUSED_NANOS;
-          client.later(() -> notBefore(pauseNanos));
+          outlet.later(() -> notBefore(pauseNanos));
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("no link to {}: {}", address, e.toString());
@@ -127,13 +127,13 @@ final class Links {
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      made = new LinkClient(endPoint, executor, client);
+      made = new LinkClient(endPoint, executor, outlet);
       return made;
     }
 
     @Override
     public void opened() {
-      client.later(
+      outlet.later(
           () -> {
             link = made;
             opening = false;
@@ -142,7 +142,7 @@ final class Links {
 
     @Override
     public void failed() {
-      client.later(() -> notBefore(AGAIN_NANOS));
+      outlet.later(() -> notBefore(AGAIN_NANOS));
     }
 
     private void notBefore(long nanos) {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import org.eclipse.jetty.io.Connection;
-import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,18 +23,19 @@ public final class SelectorTurn {
   /** Connections that are to go on after what is running in this turn. */
   private final Queue<Runnable> afterwards = new ArrayDeque<>();
 
-  private boolean running;
+  /** Whose turn this thread is in; null outside of turns. */
+  private SelectorThread running;
 
   /** What this thread has for selectors at the end of {@link #together}; null outside. */
-  private Map<ManagedSelector, List<Runnable>> collected;
+  private Map<SelectorThread, List<Runnable>> collected;
 
   private SelectorTurn() {}
 
   /** Has a selector's thread run something soon; any thread may ask. */
-  static void submit(ManagedSelector selector, Runnable task) {
+  static void submit(SelectorThread selector, Runnable task) {
     var collected = OWN.get().collected;
     if (collected == null) {
-      selector.submit(ignored -> run(task));
+      selector.submit(ignored -> run(selector, task));
     } else {
       collected.computeIfAbsent(selector, any -> new ArrayList<>()).add(task);
     }
@@ -58,23 +58,23 @@ public final class SelectorTurn {
       own.collected = null;
       tasks.forEach(
           (selector, some) ->
-              selector.submit(ignored -> run(() -> some.forEach(SelectorTurn::safely))));
+              selector.submit(ignored -> run(selector, () -> some.forEach(SelectorTurn::safely))));
     }
   }
 
-  /** Whether the caller is in such a turn. */
-  public static boolean isOne() {
+  /** The selector whose turn the caller is in; null for none. */
+  static SelectorThread current() {
     return OWN.get().running;
   }
 
   /** Runs something on the selector's own thread, which is the caller's. */
-  public static void run(Runnable task) {
+  static void run(SelectorThread selector, Runnable task) {
     var own = OWN.get();
-    if (own.running) {
+    if (own.running != null) {
       task.run();
       return;
     }
-    own.running = true;
+    own.running = selector;
     try {
       task.run();
     } finally {
@@ -97,7 +97,7 @@ public final class SelectorTurn {
         next.run();
       }
     } finally {
-      running = false;
+      running = null;
     }
   }
 
@@ -109,7 +109,7 @@ public final class SelectorTurn {
 
     @Override
     public void execute(Runnable job) {
-      if (job instanceof Connection && isOne()) {
+      if (job instanceof Connection && current() != null) {
         OWN.get().afterwards.add(job);
       } else {
         super.execute(job);

@@ -5,6 +5,7 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -25,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listener with one selector, whose clients' connections can be watched and are probed while they
- * are silent. The selector also serves connections to other servers; they don't count for the limit
- * on those of clients.
+ * A listener whose clients' connections can be watched and are probed while they are silent. Its
+ * selectors take new connections in turn. They also serve connections to other servers; they don't
+ * count for the limit on those of clients.
  */
 public final class WatchedConnector extends ServerConnector {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedConnector.class);
@@ -38,7 +39,8 @@ public final class WatchedConnector extends ServerConnector {
    */
   private static final int ACCEPTORS = 1;
 
-  private static final int SELECTORS = 1;
+  /** The selector that a connection is being registered with; Jetty has no parameter for it. */
+  private static final ScopedValue<SelectorThread> WANTED = ScopedValue.newInstance();
 
   /** Has at most one task for each connection; its thread starts with the first TLS handshake. */
   private final ExecutorService handshakes =
@@ -48,25 +50,27 @@ public final class WatchedConnector extends ServerConnector {
   private final ClientProbes probes;
   private final Consumer<WatchedConnector> onStart;
 
-  /** A listener that calls {@code onStart} as soon as its selector runs. */
+  /** A listener that calls {@code onStart} as soon as its selectors run. */
   public WatchedConnector(
       Server server,
+      int selectors,
       HttpConnectionFactory factory,
       ClientProbes probes,
       Consumer<WatchedConnector> onStart) {
     this.probes = probes;
     this.onStart = onStart;
-    super(server, ACCEPTORS, SELECTORS, factory);
+    super(server, ACCEPTORS, selectors, factory);
   }
 
-  /** Has the selector's thread do something soon. */
-  public void later(Runnable task) {
-    SelectorTurn.submit(manager().selector(), task);
+  /** Its selectors, once it has started. */
+  public List<SelectorThread> selectors() {
+    return List.copyOf(manager().getBeans(SelectorThread.class));
   }
 
-  /** Has the selector serve a connection that was opened here. */
-  public void register(SocketChannel channel, OutboundConnection outbound) {
-    manager().register(channel, outbound);
+  /** Has a selector serve a connection that was opened here. */
+  public void register(
+      SelectorThread selector, SocketChannel channel, OutboundConnection outbound) {
+    ScopedValue.where(WANTED, selector).run(() -> manager().register(channel, outbound));
   }
 
   @Override
@@ -110,7 +114,13 @@ public final class WatchedConnector extends ServerConnector {
     }
     probeWhenSilent(channel);
     return new WatchedEndPoint(
-        channel, selector, key, getScheduler(), getExecutor(), handshakes, getIdleTimeout());
+        channel,
+        (SelectorThread) selector,
+        key,
+        getScheduler(),
+        getExecutor(),
+        handshakes,
+        getIdleTimeout());
   }
 
   private Manager manager() {
@@ -142,8 +152,14 @@ public final class WatchedConnector extends ServerConnector {
       super(executor, scheduler, selectors);
     }
 
-    ManagedSelector selector() {
-      return chooseSelector();
+    @Override
+    protected ManagedSelector newSelector(int id) {
+      return new SelectorThread(this, id);
+    }
+
+    @Override
+    protected ManagedSelector chooseSelector() {
+      return WANTED.isBound() ? WANTED.get() : super.chooseSelector();
     }
 
     void register(SocketChannel channel, OutboundConnection outbound) {

@@ -8,7 +8,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
@@ -43,7 +42,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   /** An early request beyond this stays in the socket; its client is alive, which is enough. */
   private static final int STASH_BYTES_MAX = 4096;
 
-  private final ManagedSelector selector;
+  private final SelectorThread selector;
   private SelectionKey selectionKey;
   private final Executor executor;
   private final Executor handshakes;
@@ -70,7 +69,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
   WatchedEndPoint(
       SocketChannel channel,
-      ManagedSelector selector,
+      SelectorThread selector,
       SelectionKey key,
       Scheduler scheduler,
       Executor executor,
@@ -91,9 +90,9 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     return (WatchedEndPoint) (endPoint instanceof EndPoint.Wrapper tls ? tls.unwrap() : endPoint);
   }
 
-  /** Runs something on the thread that serves this connection, see {@link SelectorTurn}. */
-  public void onSelector(Runnable task) {
-    SelectorTurn.submit(selector, task);
+  /** The thread that serves this connection. */
+  public SelectorThread selector() {
+    return selector;
   }
 
   /**

@@ -45,12 +45,13 @@ final class Connectors {
   /**
    * A listener that its server starts.
    *
-   * @param client calls others on its selector; null for none
+   * @param client calls others on its selectors; null for none
    * @param tls null for plain HTTP
    */
   static ServerConnector open(
       Server server,
       ServerSocketChannel socket,
+      int selectors,
       int connectionsMax,
       ClientProbes probes,
       AsyncClient client,
@@ -70,7 +71,7 @@ final class Connectors {
     // Names are in the paths, in whatever spelling: see RequestPath.
     http.setUriCompliance(UriCompliance.UNSAFE);
     Consumer<WatchedConnector> onStart = client == null ? started -> {} : client::attach;
-    var connector = new WatchedConnector(server, factory, probes, onStart);
+    var connector = new WatchedConnector(server, selectors, factory, probes, onStart);
     if (tls != null) {
       tls.secure(connector, http);
     }

@@ -25,8 +25,8 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
   private static final int LOOK_INTERVAL_MS = 5;
 
-  /** One for each proxy, and some that are about to end. */
-  private static final int LINKS_MAX = 64;
+  /** One for each selector of each proxy, and some that are about to end. */
+  private static final int LINKS_MAX = 512;
 
   /** Null: none over HTTP. */
   private final AsyncRoutes<? super HttpExchange> overHttp;

@@ -3,6 +3,7 @@ package dev.queencell.http.server;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.selector.SelectorThread;
 import dev.queencell.http.selector.WatchedEndPoint;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -58,7 +59,12 @@ public final class HttpExchange implements AsyncExchange {
 
   @Override
   public void execute(Runnable task) {
-    WatchedEndPoint.of(request).onSelector(task);
+    selector().later(task);
+  }
+
+  /** The thread that serves its connection. */
+  public SelectorThread selector() {
+    return WatchedEndPoint.of(request).selector();
   }
 
   @Override

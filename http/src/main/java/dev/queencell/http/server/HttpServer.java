@@ -47,7 +47,9 @@ public final class HttpServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
   /** Selectors and housekeeping only; requests run on virtual threads. */
-  private static final int PLATFORM_THREADS_MAX = 16;
+  private static final int PLATFORM_THREADS_MAX = 24;
+
+  private static final int SELECTORS_MAX = 8;
 
   /**
    * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
@@ -99,6 +101,15 @@ public final class HttpServer implements AutoCloseable {
       AsyncClient client) {
     /** Every request takes a thread. */
     public static final Async NONE = new Async(null, null, null);
+
+    /**
+     * A selector that only hands requests to threads has little to do. Those that serve requests
+     * get one more than half of the processors.
+     */
+    private int selectors() {
+      int wanted = Runtime.getRuntime().availableProcessors() / 2 + 1;
+      return routes == null ? 1 : Math.min(wanted, SELECTORS_MAX);
+    }
   }
 
   /**
@@ -205,7 +216,14 @@ public final class HttpServer implements AutoCloseable {
                   });
               config.jetty.addConnector(
                   (server, ignored) ->
-                      Connectors.open(server, socket, connectionsMax, probes, async.client, tls));
+                      Connectors.open(
+                          server,
+                          socket,
+                          async.selectors(),
+                          connectionsMax,
+                          probes,
+                          async.client,
+                          tls));
               config.routes.exception(HttpProblem.class, HttpServer::write);
               // Whoever reads a body meets it in a chunk that is none.
               config.routes.exception(

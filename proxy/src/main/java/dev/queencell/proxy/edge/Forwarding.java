@@ -147,7 +147,7 @@ final class Forwarding implements AnswerReceiver {
     if (!BrokerRoutes.isFrequent(exchange.route())) {
       call.overHttp();
     }
-    call.send();
+    call.send(http.selector());
   }
 
   /** The head of the next try, and its body unless that is sent apart. */
@@ -249,7 +249,7 @@ final class Forwarding implements AnswerReceiver {
 
   /** Ends what waits, from any thread. */
   private void cutSoon() {
-    parts.brokers().later(() -> guarded(this::cut));
+    http.execute(() -> guarded(this::cut));
   }
 
   private void cut() {

@@ -1,0 +1,127 @@
+package dev.queencell.http.link;
+
+import dev.queencell.http.selector.OutboundConnection;
+import dev.queencell.http.selector.SelectorThread;
+import dev.queencell.http.selector.WatchedConnector;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The part of an {@link AsyncClient} that belongs to one selector: its links and its idle
+ * connections.
+ */
+final class Outlet {
+  private static final Logger LOG = LoggerFactory.getLogger(Outlet.class);
+
+  final SelectorThread selector;
+  final IdleConnections idle = new IdleConnections();
+  final SpareBuffer buffers = new SpareBuffer();
+  private final WatchedConnector server;
+
+  /** Null: every call goes over HTTP. */
+  private final Links links;
+
+  Outlet(WatchedConnector server, SelectorThread selector, boolean links) {
+    this.server = server;
+    this.selector = selector;
+    this.links = links ? new Links(this) : null;
+  }
+
+  void later(Runnable task) {
+    selector.later(task);
+  }
+
+  Scheduler scheduler() {
+    return server.getScheduler();
+  }
+
+  void register(SocketChannel channel, OutboundConnection outbound) {
+    server.register(selector, channel, outbound);
+  }
+
+  /** On the selector's thread. */
+  void send(Call call) {
+    if (call.isOver()) {
+      return;
+    }
+    var link = links == null || call.overHttp ? null : links.to(call.address());
+    if (link != null && link.isLeaving()) {
+      call.fail(AnswerReceiver.Failure.UNREACHABLE);
+    } else if (link == null || !link.begin(call)) {
+      sendAlone(call);
+    }
+  }
+
+  /** Sends a call over HTTP. */
+  void sendAlone(Call call) {
+    for (var kept = idle.take(call.address()); kept != null; kept = idle.take(call.address())) {
+      if (!call.repeatable && kept.hasEnded()) {
+        kept.close();
+      } else if (call.sendOver(kept)) {
+        return;
+      }
+    }
+    connect(call);
+  }
+
+  /** On a thread of its own: the name may have to be asked for. */
+  void connect(Call call) {
+    Thread.ofVirtual()
+        .name("connect")
+        .start(
+            () -> {
+              var connecting = new Connecting(call);
+              try {
+                var channel =
+                    OutboundConnection.connect(call.address().host(), call.address().port());
+                channel.configureBlocking(false);
+                register(channel, connecting);
+              } catch (IOException | RuntimeException e) {
+                LOG.debug("no connection to {}: {}", call.address(), e.toString());
+                idle.closeAll(call.address());
+                connecting.failed();
+              }
+            });
+  }
+
+  /** A connection that is opened for a call. */
+  private final class Connecting implements OutboundConnection {
+    private final Call call;
+    private ClientConnection connection;
+
+    Connecting(Call call) {
+      this.call = call;
+    }
+
+    @Override
+    public Connection connection(EndPoint endPoint, Executor executor) {
+      connection = new ClientConnection(endPoint, executor, Outlet.this, call.address());
+      return connection;
+    }
+
+    @Override
+    public void opened() {
+      later(
+          () -> {
+            if (call.isOver()) {
+              idle.keep(connection);
+            } else if (call.sendOver(connection)) {
+              connection.fillMore();
+            } else {
+              call.fail(AnswerReceiver.Failure.UNREACHABLE);
+            }
+          });
+    }
+
+    @Override
+    public void failed() {
+      later(() -> call.fail(AnswerReceiver.Failure.UNREACHABLE));
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package dev.queencell.http.selector;
+
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SelectorManager;
+
+/**
+ * One of a listener's selectors. A connection stays with its selector, so its state needs no lock.
+ */
+public final class SelectorThread extends ManagedSelector {
+  SelectorThread(SelectorManager manager, int id) {
+    super(manager, id);
+  }
+
+  /** Runs a task in a later {@link SelectorTurn}; any thread may ask. */
+  public void later(Runnable task) {
+    SelectorTurn.submit(this, task);
+  }
+
+  /** Runs a task at once if the caller is in a turn of this selector, else later. */
+  public void soonest(Runnable task) {
+    if (SelectorTurn.current() == this) {
+      task.run();
+    } else {
+      later(task);
+    }
+  }
+
+  /** Runs a task as a turn. Only for callbacks that this selector calls. */
+  public void now(Runnable task) {
+    SelectorTurn.run(this, task);
+  }
+}
