@@ -26,8 +26,10 @@ public final class SegmentCodec implements AutoCloseable {
   /** No stored segment unpacks to more: a body's worth of frames with room for their heads. */
   private static final int UNPACKED_BYTES_MAX = 512 * 1024 * 1024;
 
+  private static final int KEPT_BYTES_MAX = 1024 * 1024;
+
   private final ZstdCompressCtx compressor = new ZstdCompressCtx().setLevel(LEVEL);
-  private byte[] buffer = new byte[64 * 1024];
+  private byte[] kept = new byte[64 * 1024];
 
   /**
    * What is stored of a segment.
@@ -41,8 +43,9 @@ public final class SegmentCodec implements AutoCloseable {
       return new Packed(RAW, frames);
     }
     int bound = (int) Zstd.compressBound(frames.length);
-    if (buffer.length < bound) {
-      buffer = new byte[bound];
+    var buffer = kept.length < bound ? new byte[bound] : kept;
+    if (buffer.length <= KEPT_BYTES_MAX) {
+      kept = buffer;
     }
     int size = compressor.compressByteArray(buffer, 0, buffer.length, frames, 0, frames.length);
     return size * RATIO_MIN > frames.length

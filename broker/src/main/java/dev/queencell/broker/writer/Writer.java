@@ -7,10 +7,12 @@ import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +59,8 @@ public final class Writer {
   private final MessageClock clock;
   private final TailCache cache;
   private final Alarms alarms = new Alarms();
-  private final SegmentCodec codec = new SegmentCodec();
+  private final SegmentPacker packer =
+      new SegmentPacker(Runtime.getRuntime().availableProcessors());
   private final EngineCounters counters;
   private final Consumer<Runnable> answering;
   private final ArrayDeque<Work> repeated = new ArrayDeque<>();
@@ -123,7 +126,7 @@ public final class Writer {
       stopInOrder();
     } finally {
       appends.wakeAll();
-      codec.close();
+      packer.close();
     }
   }
 
@@ -201,36 +204,44 @@ public final class Writer {
   }
 
   private void sealSegments() {
-    for (var partition : opened) {
-      var open = partition.open;
-      partition.open = null;
-      long createdAt = commit.createdAtMicros();
-      var segment = open.seal(createdAt);
-      var packed = codec.pack(segment.frames());
-      commit
-          .rows()
-          .segment(
-              new SegmentRow(
-                  partition.id,
-                  segment.base(),
-                  segment.count(),
-                  packed.codec(),
-                  slots.bucket(partition.queue.segmentRing),
-                  createdAt,
-                  packed.bytes()));
-      var keys = open.keyBytes();
-      if (keys != null) {
-        short bucket = slots.bucket(partition.queue.hashRing);
-        commit.rows().hashes(new HashRow(partition.id, segment.base(), bucket, createdAt, keys));
-      }
-      cache.add(partition, segment);
-      partition.sealed(createdAt, packed.bytes().length);
-      commit.checkpointDue(partition);
-      retention.watch(partition);
-      delivery.appended(partition);
-      appends.appended(partition);
+    if (opened.isEmpty()) {
+      return;
+    }
+    var segments = new Segment[opened.size()];
+    Arrays.setAll(segments, i -> opened.get(i).open.seal(commit.createdAtMicros()));
+    var packed = packer.pack(segments);
+    for (int i = 0; i < segments.length; i++) {
+      addSealed(opened.get(i), segments[i], packed[i]);
     }
     opened.clear();
+  }
+
+  private void addSealed(Partition partition, Segment segment, SegmentCodec.Packed packed) {
+    var open = partition.open;
+    partition.open = null;
+    long createdAt = segment.createdAtMicros();
+    commit
+        .rows()
+        .segment(
+            new SegmentRow(
+                partition.id,
+                segment.base(),
+                segment.count(),
+                packed.codec(),
+                slots.bucket(partition.queue.segmentRing),
+                createdAt,
+                packed.bytes()));
+    var keys = open.keyBytes();
+    if (keys != null) {
+      short bucket = slots.bucket(partition.queue.hashRing);
+      commit.rows().hashes(new HashRow(partition.id, segment.base(), bucket, createdAt, keys));
+    }
+    cache.add(partition, segment);
+    partition.sealed(createdAt, packed.bytes().length);
+    commit.checkpointDue(partition);
+    retention.watch(partition);
+    delivery.appended(partition);
+    appends.appended(partition);
   }
 
   /**
