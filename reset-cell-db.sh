@@ -64,4 +64,5 @@ done
 step "drop the broker's schema" empty_schema
 trap - EXIT INT TERM HUP
 for unit in "${stopped[@]}"; do step "start queencell-$unit" start_all "$unit"; done
+step 'warm up' await_warm_up
 say "reset in $(seconds_text $(($(now_ms) - began)))"

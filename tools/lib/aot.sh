@@ -4,8 +4,8 @@
 # after units.sh.
 #
 # A cache belongs to one jar in one place (lib/NAME.jar beside lib/NAME.aot) and is made in a training
-# run: the services start as they will run, before the cell itself does, outside of its cap; they are
-# asked a few things and end, and each JVM writes what it learned. QUEENCELL_AOT=0 leaves it out.
+# run: the services start as they will run, before the cell itself does, outside of its cap; they
+# warm up and end, and each JVM writes what it learned. QUEENCELL_AOT=0 leaves it out.
 
 AOT_UNITS=(state broker proxy)
 # From the request to end to the written cache.
@@ -32,6 +32,7 @@ train_aot() {
   wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone state broker || true
   train_unit proxy
   wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone proxy || true
+  await_warm_up
   for pid in "${TRAINED_PIDS[@]}"; do kill -TERM "$pid" 2>/dev/null || true; done
   for pid in "${TRAINED_PIDS[@]}"; do wait_until "$AOT_WRITE_DEADLINE_MS" is_gone "$pid" || true; done
   break_off_training

@@ -6,6 +6,7 @@
 UNITS=(pg statepg state broker proxy)
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
+WARM_UP_MS_DEFAULT=5000
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
 unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }
@@ -136,6 +137,7 @@ build_java_unit() {
       ;;
   esac
   UNIT_ENV+=("QUEENCELL_LOG_FILES=$logs")
+  if [[ $name != state ]]; then UNIT_ENV+=("QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT}"); fi
   if [[ -r $QUEENCELL_HOME/conf/$name.jvm ]]; then mapfile -t flags <"$QUEENCELL_HOME/conf/$name.jvm"; fi
   # Native libraries are unpacked there, and /tmp may be closed to programs.
   if [[ ! -d $QUEENCELL_HOME/run/tmp ]]; then mkdir -- "$QUEENCELL_HOME/run/tmp" && own "$QUEENCELL_HOME/run/tmp"; fi
@@ -205,6 +207,15 @@ start_all() {
   local name
   for name in "$@"; do start_unit "$name"; done
   for name in "$@"; do await_unit "$name"; done
+}
+
+# await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
+await_warm_up() { wait_until "$UNIT_READY_DEADLINE_MS" is_warm || STEP_NOTE='not over yet'; }
+
+is_warm() {
+  http GET "$QUEENCELL_PORT_PROXY_ADMIN" /healthz
+  if [[ $HTTP_BODY != *'"warming"'* ]]; then http GET "$(endpoint "$QUEENCELL_BROKER_URL")" /live; fi
+  [[ $HTTP_BODY != *'"warming"'* ]]
 }
 
 unit_running() { [[ $("${BACKEND}_state" "$1") == running ]]; }

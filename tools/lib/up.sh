@@ -166,6 +166,7 @@ bring_up() {
   step 'register the cell' register_cell
   step 'make the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
+  step 'warm up' await_warm_up
 }
 
 check_room() {

@@ -45,6 +45,7 @@ import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.nio.channels.ServerSocketChannel;
@@ -80,7 +81,8 @@ public final class BrokerApi implements AutoCloseable {
       Engine engine,
       WriterCalls calls,
       Gates gates,
-      BuildIdentity build) {
+      BuildIdentity build,
+      WarmUp warmUp) {
     var tenancy = new Tenancy(config.tenancyHeader(), calls::requireHere);
     var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax());
     var counters = new HttpCounters();
@@ -130,7 +132,7 @@ public final class BrokerApi implements AutoCloseable {
               new OverviewRoutes(engine, analytics, tenancy).register(routes);
               new AnalyticsRoutes(analytics, tenancy).register(routes);
               new CellRoutes(analytics, tenancy).register(routes);
-              new StatusRoutes(engine, config, build, metrics).register(routes);
+              new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
               system.register(routes);
               system.registerSwitch(routes, Switches.Kind.FETCH, Json::object);
               system.registerSwitch(routes, Switches.Kind.EPHEMERAL, ephemeral::status);

@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Settings;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.warmup.WarmUp;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +23,12 @@ import java.util.Locale;
 
 /** All settings of a broker, read from its environment and checked before the first socket. */
 record BrokerConfig(
-    ApiConfig api, EngineConfig engine, AuthConfig auth, SpoolConfig spool, String spoolToken) {
+    ApiConfig api,
+    EngineConfig engine,
+    AuthConfig auth,
+    SpoolConfig spool,
+    String spoolToken,
+    int warmUpMs) {
   private static final int PORT = 6632;
   private static final int PG_PORT = 5466;
   private static final int PORT_MAX = 65_535;
@@ -64,14 +70,15 @@ record BrokerConfig(
             engine(settings, ownUrl),
             AuthSettings.read(settings),
             spool(settings, ownUrl),
-            settings.secret("QUEENCELL_SPOOL_TOKEN"));
+            settings.secret("QUEENCELL_SPOOL_TOKEN"),
+            WarmUp.readLimitMs(settings));
     settings.conclude();
     return config;
   }
 
   /** The same, with its commits watched. */
   BrokerConfig with(CommitWatch watch) {
-    return new BrokerConfig(api, engine.with(watch), auth, spool, spoolToken);
+    return new BrokerConfig(api, engine.with(watch), auth, spool, spoolToken, warmUpMs);
   }
 
   private static ApiConfig api(Settings settings, String bindAddr, int port) {

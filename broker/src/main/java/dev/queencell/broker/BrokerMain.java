@@ -14,6 +14,7 @@ import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.sql.Primary;
+import dev.queencell.http.warmup.WarmUp;
 import java.util.ArrayDeque;
 
 /**
@@ -34,6 +35,8 @@ public final class BrokerMain implements AutoCloseable {
   private Maintenance maintenance;
   private Pushes pushes;
   private BrokerApi api;
+  private WarmUp warmUp;
+  private BrokerRehearsal rehearsal;
 
   private BrokerMain() {}
 
@@ -52,6 +55,7 @@ public final class BrokerMain implements AutoCloseable {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(broker::stop));
       broker.awaitReady();
       System.out.printf("ready on http://%s:%d%n", config.api().bindAddr(), broker.port());
+      broker.warmUp();
     } catch (IllegalStateException e) {
       System.err.println("queencell-broker: " + e.getMessage());
       System.exit(1);
@@ -92,14 +96,12 @@ public final class BrokerMain implements AutoCloseable {
     engine = OwnerEngine.open(cell.answering(HttpServer::together));
     var owner = started(new OwnerClient(config.spoolToken()));
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());
+    var gates = new Gates(access, maintenance, pushes, cell.cipher(), owner);
+    warmUp = started(new WarmUp(config.warmUpMs()));
+    rehearsal = new BrokerRehearsal(config, gates);
     api =
         BrokerApi.start(
-            socket,
-            config.api(),
-            engine,
-            engine.calls(),
-            new Gates(access, maintenance, pushes, cell.cipher(), owner),
-            BuildIdentity.read());
+            socket, config.api(), engine, engine.calls(), gates, BuildIdentity.read(), warmUp);
   }
 
   private <T extends AutoCloseable> T started(T part) {
@@ -113,6 +115,11 @@ public final class BrokerMain implements AutoCloseable {
       engine.requireKnownSchema();
       Thread.sleep(READY_POLL_MS);
     }
+  }
+
+  /** Starts the warm-up, which needs the schema. */
+  void warmUp() {
+    warmUp.start(engine.counters()::pushesAndPops, rehearsal);
   }
 
   /** The port that is listened on. */

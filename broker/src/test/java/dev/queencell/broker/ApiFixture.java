@@ -13,6 +13,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.OwnJar;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -122,7 +123,8 @@ public final class ApiFixture implements AutoCloseable {
             engine,
             calls(engine),
             gates.gates,
-            BUILD);
+            BUILD,
+            new WarmUp(0));
   }
 
   /** The way to the writer; to none for an engine that has no database. */

@@ -1,6 +1,7 @@
 package dev.queencell.proxy;
 
 import dev.queencell.http.Settings;
+import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.edge.EdgePolicy;
 import dev.queencell.proxy.edge.TrustedProxies;
@@ -46,6 +47,7 @@ record ProxyConfig(
     long reconcileMs,
     int replicas,
     boolean links,
+    int warmUpMs,
     EdgePolicy policy) {
 
   private static final int PORT_MAX = 65_535;
@@ -87,6 +89,7 @@ record ProxyConfig(
             "QUEENCELL_PROXY_BATCH_ROWS", Meter.BATCH_ROWS_MAX, 1, Meter.BATCH_ROWS_MAX);
     int replicas = settings.integer("QUEENCELL_PROXY_REPLICAS", 1, 1, REPLICAS_MAX);
     boolean links = settings.flag("QUEENCELL_PROXY_LINK", true);
+    int warmUpMs = WarmUp.readLimitMs(settings);
     var known = known(settings);
     var policy = policy(settings);
     settings.conclude();
@@ -106,6 +109,7 @@ record ProxyConfig(
         reconcileMs,
         replicas,
         links,
+        warmUpMs,
         policy);
   }
 

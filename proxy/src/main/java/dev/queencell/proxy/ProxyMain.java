@@ -8,6 +8,7 @@ import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Tls;
+import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.Snapshot;
@@ -161,8 +162,10 @@ public final class ProxyMain implements AutoCloseable {
                     enforcement,
                     metrics)));
     changes.tell(tenants);
+    var warmUp = opened(new WarmUp(config.warmUpMs()));
     // Last, so that its health answer also says that the tenants' port is open.
-    admin = opened(AdminApi.start(config.adminPort(), metrics, BuildIdentity.read()));
+    admin = opened(AdminApi.start(config.adminPort(), metrics, BuildIdentity.read(), warmUp));
+    warmUp.start(metrics::requestCount, new ProxyRehearsal(config));
   }
 
   private static ChangeFollower follow(

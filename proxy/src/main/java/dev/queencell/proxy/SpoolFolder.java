@@ -52,6 +52,12 @@ final class SpoolFolder implements AutoCloseable {
     }
   }
 
+  /** A temporary folder for usage that nobody is billed for. */
+  static SpoolFolder scratch() throws IOException {
+    var taken = take(Files.createTempDirectory("queencell-warm-up-"));
+    return new SpoolFolder(taken.path, taken.lock, true);
+  }
+
   Path path() {
     return path;
   }

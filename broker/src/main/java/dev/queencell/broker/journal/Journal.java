@@ -48,24 +48,38 @@ public final class Journal implements AutoCloseable {
       Comparator.comparingLong(CursorRow::partitionId).thenComparingLong(CursorRow::groupId);
 
   private final Connection connection;
+  private final Statements statements;
   private final Arrays arrays;
   private final CommitWatch watch;
   private final Map<Integer, String> compounds = new HashMap<>();
   private long commits;
   private volatile long commitUnderWay;
 
-  private Journal(Connection connection, CommitWatch watch) throws SQLException {
+  private Journal(Connection connection, Statements statements, CommitWatch watch)
+      throws SQLException {
     this.connection = connection;
     this.arrays = new Arrays(connection);
+    this.statements = statements;
     this.watch = watch;
   }
 
   /** Opens the session of the writer in the given epoch. */
   public static Journal open(Database database, long epoch, CommitWatch watch) throws SQLException {
-    var connection = FencedSession.enter(database, "journal", epoch);
+    return open(FencedSession.enter(database, "journal", epoch), SESSION_SETTINGS, SQL, watch);
+  }
+
+  /** Opens a session that can write only temporary copies of the tables, which end with it. */
+  public static Journal openScratch(Database database) throws SQLException {
+    var setUp = SQL.named("scratch_tables") + ";" + SESSION_SETTINGS;
+    return open(database.open("warm-up"), setUp, SQL.moved("queen", "pg_temp"), CommitWatch.NONE);
+  }
+
+  private static Journal open(
+      Connection connection, String setUp, Statements statements, CommitWatch watch)
+      throws SQLException {
     try (var statement = connection.createStatement()) {
-      statement.execute(SESSION_SETTINGS);
-      return new Journal(connection, watch);
+      statement.execute(setUp);
+      return new Journal(connection, statements, watch);
     } catch (SQLException e) {
       connection.close();
       throw e;
@@ -127,20 +141,20 @@ public final class Journal implements AutoCloseable {
     var sql = new StringBuilder();
     int segments = shape >> 4;
     if (segments > 0) {
-      sql.append(SQL.named("insert_segments")).append('\n').append(SEGMENT_ROW);
+      sql.append(statements.named("insert_segments")).append('\n').append(SEGMENT_ROW);
       sql.repeat(", " + SEGMENT_ROW, segments - 1).append(";\n");
     }
     if ((shape & 8) != 0) {
-      sql.append(SQL.named("write_entries")).append(";\n");
+      sql.append(statements.named("write_entries")).append(";\n");
     }
     if ((shape & 4) != 0) {
-      sql.append(SQL.named("insert_hashes")).append(";\n");
+      sql.append(statements.named("insert_hashes")).append(";\n");
     }
     if ((shape & 2) != 0) {
-      sql.append(SQL.named("insert_cursors")).append(";\n");
+      sql.append(statements.named("insert_cursors")).append(";\n");
     }
     if ((shape & 1) != 0) {
-      sql.append(SQL.named("update_cursors")).append(";\n");
+      sql.append(statements.named("update_cursors")).append(";\n");
     }
     return sql.toString();
   }
@@ -191,7 +205,7 @@ public final class Journal implements AutoCloseable {
     if (!commit.deletedGroups.isEmpty()) {
       run("delete_groups", s -> arrays.bindIds(s, commit.deletedGroups));
     }
-    RareRows.write(new Tx(connection, SQL), commit);
+    RareRows.write(new Tx(connection, statements), commit);
     if (!commit.entries.isEmpty()) {
       run("write_entries", s -> commit.entries.bind(s, 1));
     }
@@ -199,7 +213,7 @@ public final class Journal implements AutoCloseable {
       run("insert_partitions", s -> arrays.bindPartitions(s, commit.partitions));
     }
     if (!commit.segments.isEmpty()) {
-      SegmentCopy.write(connection, SQL.named("copy_segments"), commit.segments);
+      SegmentCopy.write(connection, statements.named("copy_segments"), commit.segments);
     }
     if (!commit.hashes.isEmpty()) {
       run("insert_hashes", s -> arrays.bindHashes(s, commit.hashes, 1));
@@ -228,7 +242,7 @@ public final class Journal implements AutoCloseable {
   }
 
   private void run(String name, Binder binder) throws SQLException {
-    try (var statement = connection.prepareStatement(SQL.named(name))) {
+    try (var statement = connection.prepareStatement(statements.named(name))) {
       binder.bind(statement);
       statement.execute();
     }

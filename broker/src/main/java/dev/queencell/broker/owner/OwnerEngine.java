@@ -20,6 +20,7 @@ import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.PopCalls;
 import dev.queencell.broker.writer.PushCalls;
 import dev.queencell.broker.writer.QueueTasks;
+import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.PrimaryStatus;
@@ -69,6 +70,15 @@ public final class OwnerEngine implements Engine {
   public static OwnerEngine open(EngineConfig config) {
     var engine = new OwnerEngine(config);
     engine.loopThread.start();
+    return engine;
+  }
+
+  /**
+   * An engine that serves a {@link Term#scratch} and never contends. The caller runs its writer.
+   */
+  public static OwnerEngine serving(Term scratch, EngineConfig config) {
+    var engine = new OwnerEngine(config);
+    engine.terms.become(Role.OWNER, scratch, config.ownUrl());
     return engine;
   }
 

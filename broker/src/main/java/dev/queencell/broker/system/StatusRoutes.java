@@ -7,6 +7,7 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.json.JsonGrammar;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -20,17 +21,21 @@ public final class StatusRoutes {
   private final ApiConfig config;
   private final BuildIdentity build;
   private final MetricsPages metrics;
+  private final WarmUp warmUp;
 
-  public StatusRoutes(Engine engine, ApiConfig config, BuildIdentity build, MetricsPages metrics) {
+  public StatusRoutes(
+      Engine engine, ApiConfig config, BuildIdentity build, MetricsPages metrics, WarmUp warmUp) {
     this.engine = engine;
     this.config = config;
     this.build = build;
     this.metrics = metrics;
+    this.warmUp = warmUp;
   }
 
   public void register(RoutesConfig routes) {
     routes.get("/health", this::health);
-    routes.get("/live", ctx -> Answer.send(ctx, 200, Json.object().put("status", "live")));
+    routes.get(
+        "/live", ctx -> Answer.send(ctx, 200, warmUp.addTo(Json.object().put("status", "live"))));
     routes.get("/ready", this::ready);
     routes.get("/status", this::status);
     routes.get("/metrics", ctx -> Answer.send(ctx, 200, metrics.json()));

@@ -71,4 +71,9 @@ public final class EngineCounters {
         tailCacheBytes,
         inboxBytes);
   }
+
+  /** Requests of both kinds since the start. */
+  public long pushesAndPops() {
+    return pushRequests.sum() + popRequests.sum();
+  }
 }

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.StateLoader.HighestIds;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,11 +39,33 @@ public final class Term {
   /** Opens the writer's session; its memory is empty and its thread is not started. */
   public Term(long epoch, EngineCounters counters, HighestIds ids, EngineConfig config)
       throws SQLException {
+    this(epoch, counters, ids, config, Journal.open(config.database(), epoch, config.watch()));
+  }
+
+  /**
+   * An empty term on temporary tables. No owner has its epoch, so the fence keeps its reads out.
+   */
+  public static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
+    var term =
+        new Term(
+            -1,
+            counters,
+            new HighestIds(0, 0, 0, 0),
+            config,
+            Journal.openScratch(config.database()));
+    for (var ring : Ring.values()) {
+      term.writer.slots.moveOn(ring, Ring.KEPT);
+    }
+    return term;
+  }
+
+  private Term(
+      long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Journal journal) {
     this.epoch = epoch;
     this.database = config.database();
     this.counters = counters;
     this.queues = new TermQueues(ids);
-    var journal = Journal.open(database, epoch, config.watch());
+
     this.writer = new Writer(this, journal, MessageClock.behind(ids.createdAtMicros()), config);
   }
 

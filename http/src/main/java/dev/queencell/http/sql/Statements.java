@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 
 /**
  * The SQL statements in the {@code .sql} resources of a folder. The name {@code reader} stands for
@@ -16,13 +17,24 @@ public final class Statements {
   private static final String SECTION = "-- name: ";
 
   private final String folder;
+  private final UnaryOperator<String> change;
   private final Map<String, String> byName = new ConcurrentHashMap<>();
 
   /**
    * @param folder a path from the root of the class path, with a slash at both ends
    */
   public Statements(String folder) {
+    this(folder, UnaryOperator.identity());
+  }
+
+  private Statements(String folder, UnaryOperator<String> change) {
     this.folder = folder;
+    this.change = change;
+  }
+
+  /** The same statements for the tables of another schema. */
+  public Statements moved(String schema, String other) {
+    return new Statements(folder, sql -> sql.replace(schema + ".", other + "."));
   }
 
   /** The statements in the package of a class. */
@@ -60,7 +72,7 @@ public final class Statements {
       if (in == null) {
         throw new IllegalStateException("no resource " + path);
       }
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      return change.apply(new String(in.readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -3,6 +3,7 @@ package dev.queencell.proxy.metrics;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.warmup.WarmUp;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,14 +21,15 @@ public final class AdminApi {
    *
    * @throws IllegalStateException when the address can't be bound
    */
-  public static HttpServer start(int port, EdgeMetrics metrics, BuildIdentity identity) {
+  public static HttpServer start(
+      int port, EdgeMetrics metrics, BuildIdentity identity, WarmUp warmUp) {
     return HttpServer.start(
         LOOPBACK,
         port,
         STOP_TIMEOUT_MS,
         routes -> {
           routes.get("/metrics/prometheus", ctx -> scrape(ctx, metrics));
-          routes.get("/healthz", ctx -> health(ctx, identity));
+          routes.get("/healthz", ctx -> health(ctx, identity, warmUp));
         });
   }
 
@@ -39,12 +41,14 @@ public final class AdminApi {
     response.getOutputStream().write(text);
   }
 
-  private static void health(Context ctx, BuildIdentity identity) throws IOException {
+  private static void health(Context ctx, BuildIdentity identity, WarmUp warmUp)
+      throws IOException {
     HttpServer.json(
         ctx,
         200,
         Json.bytes(
-            Json.object()
+            warmUp
+                .addTo(Json.object())
                 .put("status", "ok")
                 .put("version", identity.version())
                 .put("commit", identity.commit())));

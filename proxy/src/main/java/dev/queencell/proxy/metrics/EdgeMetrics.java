@@ -60,6 +60,11 @@ public final class EdgeMetrics implements AutoCloseable {
         .record(System.nanoTime() - startedNs, TimeUnit.NANOSECONDS);
   }
 
+  /** Requests that were answered. */
+  public long requestCount() {
+    return requests.values().stream().mapToLong(Timer::count).sum();
+  }
+
   /** A refusal with one of the contract's codes. */
   public void refused(String code) {
     refusals

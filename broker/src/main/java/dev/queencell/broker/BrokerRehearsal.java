@@ -1,0 +1,104 @@
+package dev.queencell.broker;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.message.AsyncMessages;
+import dev.queencell.broker.message.Messages;
+import dev.queencell.broker.message.Pops;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.queues.ConfigureRoute;
+import dev.queencell.broker.queues.QueueRoutes;
+import dev.queencell.broker.spool.Pushes;
+import dev.queencell.broker.writer.CommitPace;
+import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.EngineCounters;
+import dev.queencell.broker.writer.QueuePurge;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.warmup.SampleTraffic;
+import dev.queencell.http.warmup.WarmUp;
+import io.javalin.config.RoutesConfig;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * The broker's warm-up: a second listener on loopback, with its own engine, counters and temporary
+ * tables. The real code runs from the socket to PostgreSQL, and leaves no row and no count.
+ */
+final class BrokerRehearsal implements WarmUp.Rehearsal {
+  private static final int MEMORY_BYTES = 8 * 1024 * 1024;
+
+  private final BrokerConfig config;
+  private final Gates gates;
+
+  BrokerRehearsal(BrokerConfig config, Gates gates) {
+    this.config = config;
+    this.gates = gates;
+  }
+
+  @Override
+  public int run(BooleanSupplier goesOn) throws Exception {
+    if (gates.maintenance().popPaused()) {
+      return 0;
+    }
+    var scratch =
+        new EngineConfig(config.engine().database(), "", MEMORY_BYTES, MEMORY_BYTES)
+            .with(new CommitPace.Budget(0.5, 1))
+            .answering(HttpServer::together);
+    var term = Term.scratch(new EngineCounters(), scratch);
+    var writing =
+        new FutureTask<Void>(
+            () -> {
+              term.writer.run();
+              return null;
+            });
+    Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
+    try (var _ = term.writer.journal();
+        AutoCloseable _ = term.writer.reader::close;
+        AutoCloseable _ = writing::get;
+        AutoCloseable _ = term.writer::stop;
+        var engine = OwnerEngine.serving(term, scratch)) {
+      return serve(engine, goesOn);
+    }
+  }
+
+  private int serve(OwnerEngine engine, BooleanSupplier goesOn)
+      throws InterruptedException, ExecutionException {
+    var tenancy = new Tenancy(true, engine.calls()::requireHere);
+    var bodies = new BodyBudget(MEMORY_BYTES, MEMORY_BYTES);
+    var counters = new HttpCounters();
+    var refusals =
+        new Refusals(
+            engine, new OwnerForward(engine, gates.owner()::ask, bodies, counters), counters);
+    var messages = new Messages(engine, new Pushes(engine, null, () -> false, gates.owner(), 0));
+    var pops = new Pops(engine, gates.maintenance(), PayloadCipher.NONE, config.api(), counters);
+    var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
+    var client = new AsyncClient(true);
+    Consumer<RoutesConfig> management =
+        routes -> {
+          new ConfigureRoute(engine, tenancy, bodies).register(routes);
+          new QueueRoutes(engine, new QueuePurge(engine.calls()), tenancy, _ -> 0).register(routes);
+        };
+    try (pops;
+        var server =
+            HttpServer.start(
+                SampleTraffic.HOST,
+                0,
+                0,
+                ClientProbes.DEFAULT,
+                management,
+                new HttpServer.Async(async, async, client))) {
+      var tenant = "x-queen-tenant: " + UUID.randomUUID() + "\r\n";
+      return new SampleTraffic(client, server.port(), tenant).run(goesOn);
+    }
+  }
+}

@@ -1,0 +1,13 @@
+-- Empty copies of the tables that pushes, pops and acknowledgements write. A read-only session can write
+-- temporary tables and no others.
+SET synchronous_commit = off;
+CREATE TEMP TABLE queues (LIKE queen.queues INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE partitions (LIKE queen.partitions INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE groups (LIKE queen.groups INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE segments (LIKE queen.segments INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE transaction_hashes (LIKE queen.transaction_hashes INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE cursors (LIKE queen.cursors INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE checkpoints (LIKE queen.checkpoints INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE queue_minutes (LIKE queen.queue_minutes INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE cell_minutes (LIKE queen.cell_minutes INCLUDING DEFAULTS INCLUDING INDEXES);
+SET default_transaction_read_only = on
