@@ -5,6 +5,7 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * The 16 bytes by which a transaction id is found again: the id itself where it is a canonical UUID
@@ -12,6 +13,10 @@ import java.util.UUID;
  */
 public record TransactionKey(long high, long low) {
   public static final int BYTES = 16;
+
+  /** A table, since no processor predicts whether the next random digit is a letter. */
+  private static final int[] DIGITS =
+      IntStream.range(0, 256).map("0123456789abcdef"::indexOf).toArray();
 
   public static TransactionKey of(UUID id) {
     return new TransactionKey(id.getMostSignificantBits(), id.getLeastSignificantBits());
@@ -36,27 +41,34 @@ public record TransactionKey(long high, long low) {
   }
 
   private static TransactionKey canonicalUuid(Slice id) {
-    long high = 0;
-    long low = 0;
-    for (int i = 0; i < 36; i++) {
-      byte c = id.array()[id.offset() + i];
-      if (i == 8 || i == 13 || i == 18 || i == 23) {
-        if (c != '-') {
-          return null;
-        }
-        continue;
-      }
-      int digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-      if (digit < 0) {
-        return null;
-      }
-      if (i < 18) {
-        high = high << 4 | digit;
-      } else {
-        low = low << 4 | digit;
-      }
+    var text = id.array();
+    int at = id.offset();
+    if (text[at + 8] != '-'
+        || text[at + 13] != '-'
+        || text[at + 18] != '-'
+        || text[at + 23] != '-') {
+      return null;
     }
+    long first = hex(text, at, 8);
+    long second = hex(text, at + 9, 4);
+    long third = hex(text, at + 14, 4);
+    long fourth = hex(text, at + 19, 4);
+    long fifth = hex(text, at + 24, 12);
+    if ((first | second | third | fourth | fifth) < 0) {
+      return null;
+    }
+    long high = first << 32 | second << 16 | third;
+    long low = fourth << 48 | fifth;
     // All zeros mean "no key" where keys are stored.
     return (high | low) == 0 ? null : new TransactionKey(high, low);
+  }
+
+  /** The value of up to twelve digits; negative when one is no lower-case hexadecimal digit. */
+  private static long hex(byte[] text, int from, int digits) {
+    long value = 0;
+    for (int i = from; i < from + digits; i++) {
+      value = value << 4 | DIGITS[text[i] & 0xff];
+    }
+    return value;
   }
 }

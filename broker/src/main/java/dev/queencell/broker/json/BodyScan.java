@@ -106,7 +106,7 @@ public final class BodyScan {
         return name;
       }
     }
-    if (!hasEscape(start, end)) {
+    if (!grammar.hadEscape) {
       return UNKNOWN;
     }
     var written = JsonStrings.decode(body, start + 1, end - 1);
@@ -170,7 +170,7 @@ public final class BodyScan {
   public Slice utf8() {
     int start = at;
     at = grammar.string(at);
-    if (!hasEscape(start, at)) {
+    if (!grammar.hadEscape) {
       return new Slice(body, start + 1, at - start - 2);
     }
     var text = JsonStrings.decode(body, start + 1, at - 1);
@@ -189,7 +189,7 @@ public final class BodyScan {
     if (guess != null && isText(start, at, guess)) {
       return guess;
     }
-    return hasEscape(start, at)
+    return grammar.hadEscape
         ? JsonStrings.decode(body, start + 1, at - 1)
         : new String(body, start + 1, at - start - 2, StandardCharsets.UTF_8);
   }
@@ -215,27 +215,17 @@ public final class BodyScan {
     return true;
   }
 
-  /** Whether the string literal in [start, end) is plain ASCII without escapes and this text. */
+  /** Whether the last string, in [start, end), is plain ASCII without escapes and this text. */
   private boolean isText(int start, int end, String text) {
     int length = text.length();
-    if (end - start - 2 != length) {
+    if (end - start - 2 != length || grammar.hadEscape) {
       return false;
     }
     for (int i = 0; i < length; i++) {
-      byte b = body[start + 1 + i];
-      if (b != text.charAt(i) || b == '\\') {
+      if (body[start + 1 + i] != text.charAt(i)) {
         return false;
       }
     }
     return true;
-  }
-
-  private boolean hasEscape(int start, int end) {
-    for (int i = start; i < end; i++) {
-      if (body[i] == '\\') {
-        return true;
-      }
-    }
-    return false;
   }
 }

@@ -21,12 +21,15 @@ public final class JsonGrammar {
   public static final int NESTING_MAX = 10_000;
 
   private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final long ONES = 0x0101010101010101L;
   private static final long HIGH_BITS = 0x8080808080808080L;
   private static final long QUOTES = '"' * ONES;
   private static final long BACKSLASHES = '\\' * ONES;
   private static final long SPACES = ' ' * ONES;
+
+  /** Whether the last string that was walked over holds an escape. */
+  boolean hadEscape;
 
   private final byte[] text;
 
@@ -111,6 +114,7 @@ public final class JsonGrammar {
       throw expected("a string", start);
     }
     int at = start + 1;
+    hadEscape = false;
     while (true) {
       at = plainText(at);
       byte b = byteAt(at);
@@ -120,6 +124,7 @@ public final class JsonGrammar {
       if (b != '\\') {
         throw BodyScan.bad("a control character in a string at byte " + at);
       }
+      hadEscape = true;
       at = escape(at + 1);
     }
   }
@@ -145,10 +150,11 @@ public final class JsonGrammar {
     while (at + Long.BYTES <= text.length) {
       long word = (long) LONG.get(text, at);
       // Sets the high bit of bytes that are below ' ', or a quote, or a backslash; a false alarm
-      // is possible only beside a true one. Bytes of multi-byte characters never count.
+      // is possible only behind a true one. Bytes of multi-byte characters never count.
       long special = (word - SPACES) | ((word ^ QUOTES) - ONES) | ((word ^ BACKSLASHES) - ONES);
-      if ((special & ~word & HIGH_BITS) != 0) {
-        break;
+      special &= ~word & HIGH_BITS;
+      if (special != 0) {
+        return at + Long.numberOfTrailingZeros(special) / Byte.SIZE;
       }
       at += Long.BYTES;
     }

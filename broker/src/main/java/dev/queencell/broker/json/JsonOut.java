@@ -169,9 +169,14 @@ public final class JsonOut {
   }
 
   private void hex(long value, int digits) {
-    for (int shift = (digits - 1) * 4; shift >= 0; shift -= 4) {
-      buffer[size++] = HEX[(int) (value >>> shift) & 0xf];
+    var bytes = buffer;
+    int start = size;
+    long rest = value;
+    for (int at = start + digits - 1; at >= start; at--) {
+      bytes[at] = HEX[(int) rest & 0xf];
+      rest >>>= 4;
     }
+    size = start + digits;
   }
 
   private JsonOut digits(int value, int count) {
@@ -186,12 +191,15 @@ public final class JsonOut {
   }
 
   private void reserve(int more) {
-    long needed = (long) size + more;
-    if (needed > buffer.length) {
-      if (needed > CAPACITY_MAX) {
-        throw new IllegalStateException("an answer of more than " + CAPACITY_MAX + " bytes");
-      }
-      buffer = Arrays.copyOf(buffer, (int) Math.min(CAPACITY_MAX, Math.max(needed, size * 2L)));
+    if (more > buffer.length - size) {
+      grow((long) size + more);
     }
+  }
+
+  private void grow(long needed) {
+    if (needed > CAPACITY_MAX) {
+      throw new IllegalStateException("an answer of more than " + CAPACITY_MAX + " bytes");
+    }
+    buffer = Arrays.copyOf(buffer, (int) Math.min(CAPACITY_MAX, Math.max(needed, size * 2L)));
   }
 }

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -84,10 +85,18 @@ public final class AckCalls {
       return List.of(List.of(0));
     }
     Map<Key, List<Integer>> places = new LinkedHashMap<>();
+    Key last = null;
+    List<Integer> ofLast = null;
     for (int i = 0; i < items.size(); i++) {
       var item = items.get(i);
       var lease = item.leaseId() == null ? "" : item.leaseId();
-      places.computeIfAbsent(new Key(item.partitionId(), lease), key -> new ArrayList<>()).add(i);
+      if (last == null
+          || !last.leaseId.equals(lease)
+          || !Objects.equals(last.partitionId, item.partitionId())) {
+        last = new Key(item.partitionId(), lease);
+        ofLast = places.computeIfAbsent(last, key -> new ArrayList<>());
+      }
+      ofLast.add(i);
     }
     return places.values();
   }

@@ -244,6 +244,10 @@ public final class Partition {
   private int indexBefore(long offset) {
     int low = 0;
     int high = cached.size() - 1;
+    // Most look for the newest, and a search would touch segments that no CPU cache holds.
+    if (high > 0 && cached.get(high).base() < offset) {
+      return high;
+    }
     while (low <= high) {
       int middle = (low + high) >>> 1;
       if (cached.get(middle).base() < offset) {

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Counts the elements of the top-level {@code messages} list of a pop's answer while it streams by,
- * a state machine over single bytes: no allocation, no buffering, any split into pieces. What is
- * not such an answer counts nothing.
+ * a state machine: no allocation, no buffering, any split into pieces. What is not such an answer
+ * counts nothing.
  *
  * <p>Not thread-safe; one use.
  */
@@ -29,11 +29,17 @@ public final class DeliveryCount implements AnswerCount {
 
   @Override
   public void feed(byte[] bytes, int offset, int length) {
-    for (int i = offset; i < offset + length; i++) {
-      if (inString) {
-        string(bytes[i]);
-      } else {
+    int end = offset + length;
+    for (int i = offset; i < end; i++) {
+      if (!inString) {
         structure(bytes[i]);
+        continue;
+      }
+      if (matched < 0 && !escaped) {
+        i = PlainText.end(bytes, i, end);
+      }
+      if (i < end) {
+        string(bytes[i]);
       }
     }
   }

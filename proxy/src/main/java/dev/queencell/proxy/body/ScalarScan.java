@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Walks JSON byte by byte and reports every member of an object whose value is a string, a number,
- * {@code true} or {@code false}: its depth, its key and its value, as far as they are short. Splits
- * into pieces don't matter, nothing is allocated, and what is not JSON reports nothing of worth.
+ * Walks JSON and reports every member of an object whose value is a string, a number, {@code true}
+ * or {@code false}: its depth, its key and its value, as far as they are short. Splits into pieces
+ * don't matter, nothing is allocated, and what is not JSON reports nothing of worth.
  *
  * <p>Not thread-safe; one use.
  */
@@ -53,12 +53,19 @@ abstract class ScalarScan implements AnswerCount {
 
   @Override
   public final void feed(byte[] bytes, int offset, int length) {
-    for (int i = offset; i < offset + length; i++) {
-      byte b = bytes[i];
-      if (inString) {
-        string(b);
-      } else {
-        structure(b);
+    int end = offset + length;
+    for (int i = offset; i < end; i++) {
+      if (!inString) {
+        structure(bytes[i]);
+        continue;
+      }
+      if (!escaped) {
+        int from = i;
+        i = PlainText.end(bytes, from, end);
+        appendAll(bytes, from, i - from);
+      }
+      if (i < end) {
+        string(bytes[i]);
       }
     }
   }
@@ -67,6 +74,7 @@ abstract class ScalarScan implements AnswerCount {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
+  /** A quote, a backslash, or the byte behind a backslash. */
   private void string(byte b) {
     if (escaped) {
       escaped = false;
@@ -74,13 +82,11 @@ abstract class ScalarScan implements AnswerCount {
       valueLength = SHORT_MAX + 1;
     } else if (b == '\\') {
       escaped = true;
-    } else if (b == '"') {
+    } else {
       inString = false;
       if (afterColon) {
         ended();
       }
-    } else {
-      append(b);
     }
   }
 
@@ -142,6 +148,13 @@ abstract class ScalarScan implements AnswerCount {
     if (valueLength <= SHORT_MAX) {
       valueLength++;
     }
+  }
+
+  private void appendAll(byte[] bytes, int from, int length) {
+    if (valueLength + length <= SHORT_MAX) {
+      System.arraycopy(bytes, from, value, valueLength, length);
+    }
+    valueLength = Math.min(valueLength + length, SHORT_MAX + 1);
   }
 
   private static boolean matches(byte[] text, int length, byte[] wanted) {
