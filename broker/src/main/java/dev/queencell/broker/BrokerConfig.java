@@ -34,6 +34,7 @@ record BrokerConfig(
   private static final int PORT_MAX = 65_535;
   private static final int LANES_MAX = 64;
   private static final int COMMIT_WAIT_MS_MAX = 20;
+  private static final int POLL_HOLD_MS_MAX = 200;
   private static final long MIB = 1024 * 1024;
   private static final long BYTES_MAX = 1L << 40;
   private static final int BODY_BYTES_MIN = 1024;
@@ -145,7 +146,9 @@ record BrokerConfig(
     return CommitPace.Budget.of(
         settings.integer("QUEENCELL_COMMIT_CPU_PERCENT", CommitPace.Budget.PERCENT_DEFAULT, 1, 100),
         settings.integer(
-            "QUEENCELL_COMMIT_WAIT_MS", CommitPace.Budget.WAIT_MS_DEFAULT, 0, COMMIT_WAIT_MS_MAX));
+            "QUEENCELL_COMMIT_WAIT_MS", CommitPace.Budget.WAIT_MS_DEFAULT, 0, COMMIT_WAIT_MS_MAX),
+        settings.integer(
+            "QUEENCELL_POLL_HOLD_MS", CommitPace.Budget.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX));
   }
 
   /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */

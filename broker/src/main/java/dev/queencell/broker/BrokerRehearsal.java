@@ -52,7 +52,7 @@ final class BrokerRehearsal implements WarmUp.Rehearsal {
     }
     var scratch =
         new EngineConfig(config.engine().database(), "", MEMORY_BYTES, MEMORY_BYTES)
-            .with(new CommitPace.Budget(0.5, 1))
+            .with(new CommitPace.Budget(0.5, 1, 0))
             .answering(HttpServer::together);
     var term = Term.scratch(new EngineCounters(), scratch);
     var writing =

@@ -100,9 +100,7 @@ public final class Pops implements AutoCloseable {
             .request(tenant, queue, partition, waitMs, chosen)
             .leasedAs(leaseId == null ? null : Uuids.parse(leaseId));
     var pop = new Pop(engine.pop(request), query, queue == null ? "" : queue, chosen);
-    if (query.longPoll()) {
-      maintenance.onPopPause(pop.endWait);
-    }
+    maintenance.onPopPause(pop.endWait);
     return pop;
   }
 

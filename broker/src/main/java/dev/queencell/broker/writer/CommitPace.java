@@ -25,15 +25,18 @@ public final class CommitPace {
    * @param cpus that commits may take. A commit counts with its whole duration, because the CPU
    *     time of PostgreSQL can't be seen from here.
    * @param waitMsMax between the end of a commit and the next one
+   * @param pollHoldMs how long a pop may be held, see {@link EmptyPolls}
    */
-  public record Budget(double cpus, int waitMsMax) {
+  public record Budget(double cpus, int waitMsMax, int pollHoldMs) {
     public static final int PERCENT_DEFAULT = 10;
     public static final int WAIT_MS_DEFAULT = 4;
-    public static final Budget DEFAULT = of(PERCENT_DEFAULT, WAIT_MS_DEFAULT);
+    public static final int POLL_HOLD_MS_DEFAULT = 50;
+    public static final Budget DEFAULT = of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT);
 
     /** A share of the processors that this JVM may use. */
-    public static Budget of(int percent, int waitMsMax) {
-      return new Budget(Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax);
+    public static Budget of(int percent, int waitMsMax, int pollHoldMs) {
+      return new Budget(
+          Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax, pollHoldMs);
     }
   }
 

@@ -70,6 +70,8 @@ public final class Group {
   /** Holds waiting pops for fuller batches. */
   final PopFill fill = new PopFill();
 
+  final EmptyPolls polls = new EmptyPolls();
+
   /** Cursors whose next segments are being read. */
   int fetching;
 

@@ -368,6 +368,7 @@ final class PopClaims {
     long lagMicros = match.commit.createdAtMicros() - due;
     match.history.popped(cursor.partition.queue, count, lagMicros);
     cursor.group.behind = lagMicros > BEHIND_MICROS;
+    cursor.group.polls.served(nanoTime);
     match.commit.serves(cursor.group);
     if (durable) {
       match.commit.dirty(cursor);

@@ -29,6 +29,7 @@ public final class PopMatch {
   final QueueMinutes history;
   final EngineCounters counters;
 
+  private final long pollHoldNanos;
   private final Leases leases;
   private final Set<Group> touched = new LinkedHashSet<>();
 
@@ -41,7 +42,9 @@ public final class PopMatch {
       ColdReader reader,
       QueueDirectory directory,
       QueueMinutes history,
-      EngineCounters counters) {
+      EngineCounters counters,
+      int pollHoldMs) {
+    this.pollHoldNanos = pollHoldMs * 1_000_000L;
     this.commit = commit;
     this.alarms = alarms;
     this.reader = reader;
@@ -305,7 +308,12 @@ public final class PopMatch {
       if (held && !group.ready.isEmpty()) {
         serveParked(group, pop, nanoTime);
       }
-      endIfImpatient(pop, group.fetching > 0);
+      if (!pop.isOver() && group.fetching == 0 && group.polls.holds(nanoTime, pollHoldNanos)) {
+        group.impatient.remove(pop);
+        pop.alarm = alarms.at(nanoTime + pollHoldNanos, () -> timedOut(pop));
+      } else {
+        endIfImpatient(pop, group.fetching > 0);
+      }
     }
   }
 

@@ -91,7 +91,9 @@ public final class Writer {
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
-    this.delivery = new PopMatch(commit, alarms, reader, directory, history, counters);
+    this.delivery =
+        new PopMatch(
+            commit, alarms, reader, directory, history, counters, config.pace().pollHoldMs());
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
     this.entries = new Entries(term.epoch, commit, clock, entryCache);

@@ -18,7 +18,7 @@ class CommitPaceTest {
   private static final long COMMIT = MS / 4;
   private static final UUID TENANT = UUID.randomUUID();
 
-  private CommitPace pace = new CommitPace(new CommitPace.Budget(0.1, 4), 0);
+  private CommitPace pace = new CommitPace(new CommitPace.Budget(0.1, 4, 0), 0);
   private long now;
 
   /** Commits and waits as asked, while so many works come up to the end of each wait. */
@@ -58,7 +58,7 @@ class CommitPaceTest {
 
   @Test
   void aLongestWaitOfZeroTurnsPacingOff() {
-    pace = new CommitPace(new CommitPace.Budget(0.1, 0), 0);
+    pace = new CommitPace(new CommitPace.Budget(0.1, 0, 0), 0);
     assertEquals(0, waitedFor(1_000, COMMIT, 5));
   }
 
@@ -96,7 +96,7 @@ class CommitPaceTest {
   private static void assertEndsAPause(WorkKind kind, int works) throws Exception {
     long start = System.nanoTime();
     long hour = 3_600_000 * MS;
-    var endless = new CommitPace(new CommitPace.Budget(1e-9, 3_600_000), start);
+    var endless = new CommitPace(new CommitPace.Budget(1e-9, 3_600_000, 0), start);
     endless.committed(start, start + MS);
     var inbox = new Inbox(new WorkMeters());
     inbox.hurry(Set.of(TENANT), start + hour);
