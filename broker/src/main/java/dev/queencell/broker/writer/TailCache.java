@@ -8,6 +8,9 @@ import java.util.function.LongSupplier;
  * Keeps recent segments unpacked under one byte budget, so that a pop of recent messages needs no
  * SQL. First in, first out: what was written or read longest ago leaves first. Used by one thread.
  *
+ * <p>A segment that all groups complete soon leaves early. It would otherwise grow old in the heap,
+ * where only a long collection frees it.
+ *
  * <p>It makes room for partitions. They and what is kept share twice the budget, so that a heap
  * which is large enough for either is not filled by a million partitions that each have a recent
  * segment. An eighth of the budget stays.
@@ -18,12 +21,26 @@ final class TailCache {
 
   private static final int SHARE_KEPT = 8;
 
-  private record Entry(Partition partition, Segment segment) {}
+  /** The part of the budget that holds the newest segments, completed or not. */
+  private static final int SHARE_YOUNG = 64;
 
-  private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+  private record Entry(Partition partition, Segment segment) {
+    boolean isCompleted() {
+      for (var cursor : partition.cursors()) {
+        if (cursor.committed < segment.end() - 1) {
+          return false;
+        }
+      }
+      return partition.cursors().length > 0;
+    }
+  }
+
+  private final ArrayDeque<Entry> young = new ArrayDeque<>();
+  private final ArrayDeque<Entry> old = new ArrayDeque<>();
   private final long budgetBytes;
   private final LongSupplier partitions;
   private long bytes;
+  private long youngBytes;
 
   /**
    * @param partitions tells how many partitions of messages there are
@@ -37,15 +54,28 @@ final class TailCache {
     if (!partition.cache(segment)) {
       return;
     }
-    entries.add(new Entry(partition, segment));
+    young.add(new Entry(partition, segment));
     bytes += cost(segment);
+    youngBytes += cost(segment);
     // The newest always stays, whatever its size: somebody is about to read it.
-    long room = room();
-    while (bytes > room && entries.size() > 1) {
-      var oldest = entries.remove();
-      oldest.partition().uncache(oldest.segment());
-      bytes -= cost(oldest.segment());
+    while (youngBytes > budgetBytes / SHARE_YOUNG && young.size() > 1) {
+      var aged = young.remove();
+      youngBytes -= cost(aged.segment());
+      if (aged.isCompleted()) {
+        forget(aged);
+      } else {
+        old.add(aged);
+      }
     }
+    long room = room();
+    while (!old.isEmpty() && (bytes > room || old.element().isCompleted())) {
+      forget(old.remove());
+    }
+  }
+
+  private void forget(Entry entry) {
+    entry.partition().uncache(entry.segment());
+    bytes -= cost(entry.segment());
   }
 
   private long room() {
@@ -55,12 +85,14 @@ final class TailCache {
 
   /** Forgets what is kept of a queue that goes, and with it the queue's partitions. */
   void drop(Queue queue) {
-    entries.removeIf(
-        entry -> {
-          boolean goes = entry.partition().queue == queue;
-          bytes -= goes ? cost(entry.segment()) : 0;
-          return goes;
-        });
+    youngBytes = drop(queue, young);
+    bytes = youngBytes + drop(queue, old);
+  }
+
+  /** Returns the bytes that stay. */
+  private static long drop(Queue queue, ArrayDeque<Entry> entries) {
+    entries.removeIf(entry -> entry.partition().queue == queue);
+    return entries.stream().mapToLong(entry -> cost(entry.segment())).sum();
   }
 
   long bytes() {

@@ -67,4 +67,20 @@ class TailCacheTest {
     assertNotNull(partition.cachedAt(1));
     assertTrue(cache.bytes() < BUDGET_BYTES);
   }
+
+  @Test
+  void onlySegmentsThatEveryGroupHasCompletedLeaveEarly() {
+    partition.addCursor(null, 19);
+    var slower = partition.addCursor(null, 9);
+    for (int i = 0; i < 20; i++) {
+      cache.add(partition, segment(i));
+    }
+    assertNull(partition.cachedAt(9));
+    assertNotNull(partition.cachedAt(10));
+
+    slower.committed = 14;
+    cache.add(partition, segment(20));
+    assertNull(partition.cachedAt(14));
+    assertNotNull(partition.cachedAt(15));
+  }
 }
