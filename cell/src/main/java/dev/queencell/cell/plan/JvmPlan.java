@@ -29,6 +29,8 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
 
   private static final int COLLECTOR_THREADS_MAX = 8;
 
+  private static final int LEAN_COMPILER_PROCESSORS_MAX = 3;
+
   /** The smallest container that gives a broker the heap of the smallest cell. */
   private static final long ALONE_BYTES_MIN = 320 * MIB;
 
@@ -117,12 +119,13 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "the cell's CPUs, not the machine's: sizes every pool of the JVM and of libraries");
     addCollector(flags);
     if (name.equals("state")) {
-      addQuickCompiler(flags, "rarely called: saves the CPU and memory of the optimising compiler");
-    } else if (name.equals("broker") && processors <= 1) {
-      addQuickCompiler(
+      add(
           flags,
-          "one CPU: the optimising compiler would take half of it for a minute after each start, and"
-              + " gains a broker little");
+          "-XX:TieredStopAtLevel=1",
+          "",
+          "rarely called: saves the CPU and memory of the optimising compiler");
+    } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
+      addLeanCompiler(flags);
     }
     add(
         flags,
@@ -138,8 +141,19 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     return List.copyOf(flags);
   }
 
-  private static void addQuickCompiler(List<Setting> flags, String reason) {
-    add(flags, "-XX:TieredStopAtLevel=1", "", reason);
+  /**
+   * With its defaults the optimising compiler takes most of a CPU for a minute after each start.
+   */
+  private static void addLeanCompiler(List<Setting> flags) {
+    add(
+        flags,
+        "-XX:MaxInlineLevel=",
+        "6",
+        "few CPUs: small units compile in a fraction of the time");
+    add(flags, "-XX:FreqInlineSize=", "80", "few CPUs: long methods are called, not copied");
+    add(flags, "-XX:InlineSmallCode=", "500", "few CPUs: compiled methods are not compiled again");
+    add(flags, "-XX:LoopOptsCount=", "5", "few CPUs: fewer passes over each loop");
+    add(flags, "-XX:LoopUnrollLimit=", "0", "few CPUs: the loops here are too short to unroll");
   }
 
   private void addCollector(List<Setting> flags) {

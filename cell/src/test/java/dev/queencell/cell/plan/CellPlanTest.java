@@ -73,8 +73,9 @@ class CellPlanTest {
       if (budget.cpus() <= 1) {
         assertTrue(flags.contains("-XX:+UseSerialGC"), flags::toString);
       }
-      boolean quick =
-          jvm.name().equals("state") || (jvm.name().equals("broker") && budget.cpus() <= 1);
+      boolean quick = jvm.name().equals("state");
+      assertEquals(
+          !quick && processors <= 3, flags.contains("-XX:MaxInlineLevel=6"), flags::toString);
       assertEquals(quick, flags.contains("-XX:TieredStopAtLevel=1"), flags::toString);
       assertTrue(jvm.heapBytes() >= 48 * (1L << 20), jvm::toString);
     }
