@@ -279,10 +279,11 @@ teardown() {
   kit psql <<<'DROP VIEW public.report;' >/dev/null
 }
 
-@test "reset --with-proxy restarts the proxy too" {
+@test "reset --with-proxy restarts the proxy too, and waits until both have warmed up" {
   proxy=$(pid_of proxy)
-  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --with-proxy 3>&-
+  QUEENCELL_WARM_UP_MS=3000 run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --with-proxy 3>&-
   exits 0
+  for unit in broker proxy; do grep -qE 'warm-up: [0-9]+ rounds' "$CELL_HOME/log/$unit.log"; done
   [[ $(pid_of proxy) != "$proxy" ]]
   eventually 30 all_well
 }

@@ -7,6 +7,7 @@ ROOT=$(cd -- "${BATS_TEST_DIRNAME}/../.." && pwd -P)
 export QUEENCELL_FORCE_POINT=1
 # The loads of tests are too small for the optimising compiler to pay.
 export LOADER_JAVA_OPTS=-XX:TieredStopAtLevel=1
+export QUEENCELL_WARM_UP_MS=0
 
 # A folder of this test that the services' user can enter and write to, whoever runs the tests.
 open_folder() {

@@ -6,7 +6,7 @@
 UNITS=(pg statepg state broker proxy)
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
-WARM_UP_MS_DEFAULT=5000
+WARM_UP_MS_DEFAULT=8000
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
 unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }

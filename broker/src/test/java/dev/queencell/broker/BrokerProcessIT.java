@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.process.Ports;
+import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
@@ -16,6 +17,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -140,11 +142,48 @@ class BrokerProcessIT {
     return start(database, Ports.free());
   }
 
+  @Test
+  void theWarmUpLeavesNoRowAndNoCount() throws Exception {
+    try (var database = TestDatabase.standalone();
+        var broker = launch(database, Ports.free()).env("QUEENCELL_WARM_UP_MS", "6000").start()) {
+      var url = broker.awaitReady();
+      assertEquals(
+          201,
+          send(asNeighbour(url, "/api/v1/push").POST(BodyPublishers.ofString(PUSH))).statusCode());
+
+      Await.until("the broker is warm", () -> !get(url, "/live").body().contains("warming"));
+      assertFalse(
+          String.join("", broker.output()).contains("no warm-up"), broker.output()::toString);
+      assertEquals(
+          1, Json.mapper().readTree(get(url, "/metrics").body()).at("/messages/total").asLong());
+      assertEquals(1, count(database, "queen.queues"));
+      assertEquals(1, count(database, "queen.segments"));
+      assertEquals(0, count(database, "queen.cursors"));
+      Await.until(
+          "the copies are gone", () -> count(database, "pg_class WHERE relpersistence = 't'") == 0);
+      assertTrue(send(asNeighbour(url, "/api/v1/pop/queue/q")).body().contains("kept"));
+    }
+  }
+
+  private static long count(TestDatabase database, String from) {
+    try (var session = database.connect();
+        var rows = session.createStatement().executeQuery("SELECT count(*) FROM " + from)) {
+      rows.next();
+      return rows.getLong(1);
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
+  }
+
   private static JavaProcess start(int port) {
     return start(DATABASE, port);
   }
 
   private static JavaProcess start(TestDatabase database, int port) {
+    return launch(database, port).start();
+  }
+
+  private static JavaProcess.Launch launch(TestDatabase database, int port) {
     return JavaProcess.ofClass(MAIN)
         .env("PORT", Integer.toString(port))
         .env("PG_HOST", database.host())
@@ -154,8 +193,7 @@ class BrokerProcessIT {
         .env("PG_DB", database.database())
         .env("QUEENCELL_LANES", "1")
         .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
-        .start();
+        .env("QUEEN_KV_TRUSTED_PROXY", "true");
   }
 
   private HttpResponse<String> get(URI base, String path) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.Settings;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +75,19 @@ class AsyncEdgeIT extends EdgeFixture {
     var atTheBound = new byte[65_536];
     assertEquals(200, taken(true, call("POST", "/api/v1/ack").body(atTheBound)).status());
     assertArrayEquals(atTheBound, bench.broker.last().body());
+  }
+
+  @Test
+  void theWarmUpNeedsNoTenantStateAndReachesNoBroker() throws Exception {
+    var settings = bench.environment(Map.of("QUEENCELL_STATE_URL", "http://127.0.0.1:1"));
+    var asked = new AtomicInteger();
+
+    int rounds =
+        new ProxyRehearsal(ProxyConfig.read(new Settings(settings)))
+            .run(() -> asked.incrementAndGet() <= 60);
+
+    assertEquals(60, rounds);
+    assertEquals(POP, bench.broker.last().pathAndQuery());
   }
 
   @Test

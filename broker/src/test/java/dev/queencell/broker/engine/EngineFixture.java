@@ -8,6 +8,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.testsupport.Await;
@@ -34,6 +35,7 @@ final class EngineFixture implements AutoCloseable {
   private final RetentionConfig retention;
   Neighbour neighbour = new Neighbour(() -> this.engine);
   OwnerEngine engine;
+  CommitPace.Budget pace = CommitPace.Budget.DEFAULT;
 
   EngineFixture(TestDatabase database, long tailCacheBytes) {
     this(database, tailCacheBytes, RetentionConfig.DEFAULTS);
@@ -64,7 +66,8 @@ final class EngineFixture implements AutoCloseable {
                     "http://127.0.0.1:1",
                     tailCacheBytes,
                     dedupBytes)
-                .with(retention));
+                .with(retention)
+                .with(pace));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
   }
 

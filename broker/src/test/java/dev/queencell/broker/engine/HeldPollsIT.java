@@ -1,0 +1,50 @@
+package dev.queencell.broker.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.writer.CommitPace;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Pops without a wait in a group that is polled far more often than messages come. */
+@Timeout(120)
+class HeldPollsIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  @Test
+  void aHeldPollGetsTheNextMessageAndTheOthersEndEmptyWithTheBroker() throws Exception {
+    var polls = new ArrayList<CompletableFuture<PopResult>>();
+    try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
+      fixture.pace = new CommitPace.Budget(1, 0, 600_000);
+      fixture.restart();
+      fixture.push("q", "a", "first");
+      assertEquals(1, fixture.pop("q", 1).size());
+      while (polls.size() < 2) {
+        for (int i = 0; i < 1_000; i++) {
+          polls.add(
+              fixture
+                  .engine
+                  .pop(EngineFixture.request("q", null, PopRequest.QUEUE_MODE, 1))
+                  .result());
+        }
+        // The second call is decided in a pass after that of the last poll.
+        fixture.engine.queues(EngineFixture.TENANT);
+        fixture.engine.queues(EngineFixture.TENANT);
+        polls.removeIf(CompletableFuture::isDone);
+      }
+
+      fixture.push("q", "b", "second");
+
+      assertEquals(
+          List.of("second"), EngineFixture.texts(EngineFixture.got(polls.removeFirst().get())));
+    }
+    for (var poll : polls) {
+      assertEquals(List.of(), poll.get().claims());
+    }
+  }
+}
