@@ -43,7 +43,8 @@ train_aot() {
 }
 
 train_unit() {
-  build_unit "$1"
+  # A JVM refuses to read one cache and write another.
+  QUEENCELL_AOT=0 build_unit "$1"
   add_settings "$1"
   rm -f -- "$QUEENCELL_HOME/log/$1.training.log"
   launch "$QUEENCELL_HOME/log/$1.training.log" '' "${UNIT_ARGV[0]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot" "${UNIT_ARGV[@]:1}"
