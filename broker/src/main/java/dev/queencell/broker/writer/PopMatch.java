@@ -100,7 +100,10 @@ public final class PopMatch {
   }
 
   private Alarms.Alarm alarm(PopWork pop) {
-    return alarms.at(pop.deadlineNanos, () -> timedOut(pop));
+    // Not in this pass: a pop whose time ran out in the inbox still gets the messages that are
+    // there.
+    long now = System.nanoTime();
+    return alarms.at(now + Math.max(1, pop.deadlineNanos - now), () -> timedOut(pop));
   }
 
   private void timedOut(PopWork pop) {

@@ -47,4 +47,28 @@ class HeldPollsIT {
       assertEquals(List.of(), poll.get().claims());
     }
   }
+
+  @Test
+  void aPopWhoseWaitIsOverOnArrivalStillGetsTheBacklog() throws Exception {
+    try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
+      fixture.push("brief", "a", "there");
+      var request =
+          new PopRequest(
+              EngineFixture.TENANT,
+              "brief",
+              null,
+              null,
+              null,
+              PopRequest.QUEUE_MODE,
+              1,
+              1,
+              false,
+              1,
+              1,
+              false,
+              null);
+
+      assertEquals(List.of("there"), EngineFixture.texts(fixture.pop(request)));
+    }
+  }
 }
