@@ -21,4 +21,10 @@ public interface PopTicket {
    * available again at once. Safe to call at any time, also after the result.
    */
   void cancel();
+
+  /**
+   * Says whether a pop without a wait may be held briefly for the next messages. Only a caller that
+   * watches the client allows it. Taking it back ends a hold without messages.
+   */
+  default void allowHold(boolean allowed) {}
 }

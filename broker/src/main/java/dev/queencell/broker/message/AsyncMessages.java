@@ -162,10 +162,13 @@ public final class AsyncMessages implements AsyncRoutes<AsyncExchange> {
       paused.send(exchange, () -> {});
       return;
     }
-    var pop =
-        pops.start(tenant, queue, partition, query, exchange.header(OwnerForward.LEASE_HEADER));
+    var leaseId = exchange.header(OwnerForward.LEASE_HEADER);
+    var pop = pops.start(tenant, queue, partition, query, leaseId);
     if (pop.waits()) {
       pop.park(exchange::glance, exchange::watch, () -> exchange.execute(exchange::abandon));
+    } else if (leaseId == null) {
+      // A proxy, which names the lease, neither watches such a client nor has a permit to spare.
+      pop.poll(exchange::glance);
     }
     var _ =
         pop.result()

@@ -169,6 +169,12 @@ public final class Pops implements AutoCloseable {
       parked.add(this::look);
     }
 
+    /** Lets the engine hold a pop without a wait for as long as its client is seen to be there. */
+    void poll(Function<Runnable, ClientWatch> watch) {
+      ticket.allowHold(true);
+      first = watch.apply(() -> ticket.allowHold(false));
+    }
+
     /** Waits on the request's own thread until there is a result, or the client has left. */
     void await(Function<Runnable, ClientWatch> watch) throws InterruptedException {
       var ended = new CountDownLatch(1);

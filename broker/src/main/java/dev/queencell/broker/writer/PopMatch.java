@@ -311,7 +311,8 @@ public final class PopMatch {
       if (held && !group.ready.isEmpty()) {
         serveParked(group, pop, nanoTime);
       }
-      if (!pop.isOver() && group.fetching == 0 && group.polls.holds(nanoTime, pollHoldNanos)) {
+      boolean foundNothing = !pop.isOver() && group.fetching == 0;
+      if (foundNothing && group.polls.holds(nanoTime, pollHoldNanos) && pop.hold()) {
         group.impatient.remove(pop);
         pop.alarm = alarms.at(nanoTime + pollHoldNanos, () -> timedOut(pop));
       } else {

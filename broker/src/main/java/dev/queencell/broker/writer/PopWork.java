@@ -56,6 +56,8 @@ public final class PopWork extends Work implements PopTicket {
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
   private volatile boolean cancelled;
+  private volatile boolean mayHold;
+  private volatile boolean held;
 
   /** It was served by a commit of which nobody knows yet whether it happened. */
   private volatile boolean inDoubt;
@@ -265,6 +267,20 @@ public final class PopWork extends Work implements PopTicket {
     } else if (inDoubt && endsInDoubt()) {
       endDoubted();
     }
+  }
+
+  @Override
+  public void allowHold(boolean allowed) {
+    mayHold = allowed;
+    if (!allowed && held) {
+      endWait();
+    }
+  }
+
+  /** Keeps a pop waiting that found nothing; false when its caller does not allow that. */
+  boolean hold() {
+    held = true;
+    return mayHold;
   }
 
   @Override

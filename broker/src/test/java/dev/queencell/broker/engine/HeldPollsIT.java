@@ -6,7 +6,6 @@ import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -17,34 +16,35 @@ class HeldPollsIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
   @Test
-  void aHeldPollGetsTheNextMessageAndTheOthersEndEmptyWithTheBroker() throws Exception {
-    var polls = new ArrayList<CompletableFuture<PopResult>>();
+  void theFirstHeldPollWhoseClientStaysGetsTheNextMessage() throws Exception {
+    var polls = new ArrayList<PopTicket>();
     try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
       fixture.pace = new CommitPace.Budget(1, 0, 600_000);
       fixture.restart();
       fixture.push("q", "a", "first");
       assertEquals(1, fixture.pop("q", 1).size());
-      while (polls.size() < 2) {
+      while (polls.size() < 3) {
         for (int i = 0; i < 1_000; i++) {
-          polls.add(
-              fixture
-                  .engine
-                  .pop(EngineFixture.request("q", null, PopRequest.QUEUE_MODE, 1))
-                  .result());
+          polls.add(fixture.engine.pop(EngineFixture.request("q", null, PopRequest.QUEUE_MODE, 1)));
+          polls.getLast().allowHold(true);
         }
         // The second call is decided in a pass after that of the last poll.
         fixture.engine.queues(EngineFixture.TENANT);
         fixture.engine.queues(EngineFixture.TENANT);
-        polls.removeIf(CompletableFuture::isDone);
+        polls.removeIf(poll -> poll.result().isDone());
       }
 
+      var left = polls.removeFirst();
+      left.allowHold(false);
+      assertEquals(List.of(), left.result().get().claims());
       fixture.push("q", "b", "second");
 
       assertEquals(
-          List.of("second"), EngineFixture.texts(EngineFixture.got(polls.removeFirst().get())));
+          List.of("second"),
+          EngineFixture.texts(EngineFixture.got(polls.removeFirst().result().get())));
     }
     for (var poll : polls) {
-      assertEquals(List.of(), poll.get().claims());
+      assertEquals(List.of(), poll.result().get().claims());
     }
   }
 
