@@ -245,7 +245,7 @@ class AsyncEdgeIT extends EdgeFixture {
     try (var flaky = new FlakyBroker()) {
       state.useBroker(flaky.port());
       Await.until("it is asked", () -> call("GET", POP).send().status() == 200);
-      assertEquals(200, taken(true, call("GET", POP)).status());
+      EdgeClient.onEverySelector(() -> assertEquals(200, taken(true, call("GET", POP)).status()));
       flaky.dropNext();
       assertEquals(200, taken(true, call("GET", POP)).status());
       assertEquals(1, EdgeBench.metric(proxy, "queencell_proxy_broker_repeats"));

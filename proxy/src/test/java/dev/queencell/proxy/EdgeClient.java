@@ -183,4 +183,11 @@ final class EdgeClient {
     }
     return line.toString();
   }
+
+  /** Each call has a new connection, and the selectors, eight at most, take connections in turn. */
+  static void onEverySelector(Runnable call) {
+    for (int i = 0; i < 8; i++) {
+      call.run();
+    }
+  }
 }

@@ -2,6 +2,7 @@ package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -68,13 +69,16 @@ class ForwardingIT extends ForwardingFixture {
 
   @Test
   void uploadsShareAConnection() {
+    EdgeClient.onEverySelector(() -> call("POST", "/api/v1/ack").body("{}").send());
+    var idle = gauge("queencell_proxy_broker_connections_idle");
+    assertNotEquals("0.0", idle);
     for (int i = 0; i < 10; i++) {
       var text = Integer.toString(i).repeat(70_000);
       assertEquals(200, call("POST", "/api/v1/ack").chunked(text).send().status());
       assertEquals(200, call("POST", "/api/v1/ack").body(text).send().status());
       assertEquals(text, new String(broker.last().body(), StandardCharsets.UTF_8));
     }
-    assertEquals("1.0", gauge("queencell_proxy_broker_connections_idle"));
+    assertEquals(idle, gauge("queencell_proxy_broker_connections_idle"));
   }
 
   @Test

@@ -56,12 +56,17 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   private void awaitLink() {
-    int before = broker.linked.get();
+    var sent = new AtomicInteger();
     Await.until(
-        "requests go over the link",
+        "the requests of every selector go over a link",
         () -> {
-          call("GET", POP + "empty").send();
-          return broker.linked.get() > before;
+          sent.set(broker.linked.get());
+          EdgeClient.onEverySelector(
+              () -> {
+                call("GET", POP + "empty").send();
+                sent.incrementAndGet();
+              });
+          return broker.linked.get() == sent.get();
         });
     broker.heads.clear();
   }

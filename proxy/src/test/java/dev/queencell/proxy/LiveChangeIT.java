@@ -248,8 +248,10 @@ class LiveChangeIT extends EdgeFixture {
     try (var flaky = new FlakyBroker()) {
       state.useBroker(flaky.port());
       Await.until("the new address is known", () -> call("GET", "/health").send().status() == 200);
+      EdgeClient.onEverySelector(() -> call("GET", "/health").send());
       flaky.dropNext();
       assertEquals(200, call("GET", "/health").send().status());
+      EdgeClient.onEverySelector(() -> call("GET", "/health").send());
       flaky.dropNext();
       assertEquals(200, call("HEAD", "/health").send().status());
       flaky.dropNext();

@@ -106,6 +106,10 @@ public final class AsyncClient {
     return selector == null ? outlets.values().iterator().next() : outlets.get(selector);
   }
 
+  void closeIdle(Address address) {
+    outlets.values().forEach(outlet -> outlet.idle.closeAll(address));
+  }
+
   private void look() {
     try {
       for (var call = fresh.poll(); call != null; call = fresh.poll()) {

@@ -100,6 +100,10 @@ public final class Call {
     failSoon(AnswerReceiver.Failure.CANCELLED);
   }
 
+  void closeIdleOfItsServer() {
+    client.closeIdle(address);
+  }
+
   void failSoon(AnswerReceiver.Failure failure) {
     outlet.later(() -> fail(failure));
   }
@@ -206,7 +210,7 @@ public final class Call {
       return;
     }
     if (!answered) {
-      outlet.idle.closeAll(address);
+      closeIdleOfItsServer();
     }
     if (!answered && repeatable && !repeated && broken.hasRested()) {
       repeated = true;

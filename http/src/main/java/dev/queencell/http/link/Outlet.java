@@ -84,7 +84,7 @@ final class Outlet {
                 register(channel, connecting);
               } catch (IOException | RuntimeException e) {
                 LOG.debug("no connection to {}: {}", call.address(), e.toString());
-                idle.closeAll(call.address());
+                call.closeIdleOfItsServer();
                 connecting.failed();
               }
             });

@@ -75,8 +75,11 @@ public final class WatchedConnector extends ServerConnector {
 
   @Override
   protected void doStart() throws Exception {
+    // No request may come before the outbound side is ready.
+    setAccepting(false);
     super.doStart();
     onStart.accept(this);
+    setAccepting(true);
   }
 
   @Override
