@@ -39,7 +39,7 @@ public final class SampleTraffic {
   private static final int ROUNDS = 600;
 
   private static final int CLIENTS = 6;
-  private static final long TIMEOUT_MS = 20_000;
+  private static final long TIMEOUT_MS = 10_000;
 
   private final AsyncClient client;
   private final int port;

@@ -1,6 +1,7 @@
 package dev.queencell.http.warmup;
 
 import dev.queencell.http.Settings;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -14,6 +15,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class WarmUp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
   private static final int LIMIT_MS_MAX = 30_000;
+  private static final long CLOSE_MS = 1_000;
 
   /** So many requests are traffic, and not only consumers that have come back to wait. */
   private static final int CLIENT_REQUESTS_MAX = 100;
@@ -27,6 +29,7 @@ public final class WarmUp implements AutoCloseable {
 
   private final int limitMs;
   private volatile boolean over;
+  private volatile Thread thread;
 
   /**
    * @param limitMs 0 for no warm-up
@@ -43,7 +46,8 @@ public final class WarmUp implements AutoCloseable {
   /** Starts the rehearsal on a thread of its own. */
   public void start(LongSupplier clientRequests, Rehearsal rehearsal) {
     if (!over) {
-      Thread.ofPlatform().daemon().name("warm-up").start(() -> run(clientRequests, rehearsal));
+      thread =
+          Thread.ofPlatform().daemon().name("warm-up").start(() -> run(clientRequests, rehearsal));
     }
   }
 
@@ -59,7 +63,10 @@ public final class WarmUp implements AutoCloseable {
       int rounds = goesOn.getAsBoolean() ? rehearsal.run(goesOn) : 0;
       LOG.info("warm-up: {} rounds in {} ms", rounds, passedMs.getAsLong());
     } catch (Exception e) {
-      LOG.warn("no warm-up, so the first requests will be slow: {}", e.toString());
+      LOG.warn(
+          "no warm-up, so the first requests will be slow: {} {}",
+          e.toString(),
+          List.of(e.getSuppressed()));
     } finally {
       over = true;
     }
@@ -70,8 +77,16 @@ public final class WarmUp implements AutoCloseable {
     return over ? health : health.put("warming", true);
   }
 
+  /** Ends the rehearsal, and gives it a moment to clear its files away. */
   @Override
   public void close() {
     over = true;
+    try {
+      if (thread != null) {
+        thread.join(CLOSE_MS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }
