@@ -154,6 +154,11 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     add(flags, "-XX:InlineSmallCode=", "500", "few CPUs: compiled methods are not compiled again");
     add(flags, "-XX:LoopOptsCount=", "5", "few CPUs: fewer passes over each loop");
     add(flags, "-XX:LoopUnrollLimit=", "0", "few CPUs: the loops here are too short to unroll");
+    var later = "few CPUs: spreads the compiler's work over the first minute of a light load";
+    add(flags, "-XX:Tier4InvocationThreshold=", "15000", later);
+    add(flags, "-XX:Tier4MinInvocationThreshold=", "2000", later);
+    add(flags, "-XX:Tier4CompileThreshold=", "60000", later);
+    add(flags, "-XX:Tier4BackEdgeThreshold=", "400000", later);
   }
 
   private void addCollector(List<Setting> flags) {
