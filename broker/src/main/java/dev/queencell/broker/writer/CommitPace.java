@@ -28,7 +28,7 @@ public final class CommitPace {
    * @param pollHoldMs how long a pop may be held, see {@link EmptyPolls}
    */
   public record Budget(double cpus, int waitMsMax, int pollHoldMs) {
-    public static final int PERCENT_DEFAULT = 10;
+    public static final int PERCENT_DEFAULT = 20;
     public static final int WAIT_MS_DEFAULT = 4;
     public static final int POLL_HOLD_MS_DEFAULT = 50;
     public static final Budget DEFAULT = of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT);
