@@ -22,6 +22,7 @@ latencies, memory, allocation. Leaves the points, bench.json and bench.csv.
   s5  the pipeline cm over 1,000 properties (the rate is of events); 12,000 connections
   s6  a million partitions, made during the run
   s7  no load: 10,000 parked consumers
+  s8  the pipeline of s5 with gathered pushes, and pops over many partitions
 
   --cases A:R,B:R     shape and messages/s of each column; s7 goes without a rate
                       (default $CASES_DEFAULT)
@@ -53,7 +54,7 @@ check_cases() {
   IFS=, read -r -a cases <<<"$1,"
   for one in "${cases[@]}"; do
     if [[ $one == s7 ]]; then continue; fi
-    if [[ ! $one =~ ^s[1-6]:([^:]+)$ ]]; then wrong_use "--cases has '$one'; it takes s1:RATE to s6:RATE, and s7"; fi
+    if [[ ! $one =~ ^s[1-68]:([^:]+)$ ]]; then wrong_use "--cases has '$one'; it takes s1:RATE to s6:RATE, s7 and s8:RATE"; fi
     check_decimal --cases "${BASH_REMATCH[1]}"
   done
 }

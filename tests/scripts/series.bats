@@ -187,7 +187,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   wrong "no option '--'" bench -- -rate 5
   wrong "no option '--factor'" compare --factor 2
   wrong "no option '--cases'" ceiling --cases s1:5
-  wrong "--cases has 's8:5'" bench --cases s8:5
+  wrong "--cases has 's9:5'" bench --cases s9:5
   wrong "--cases has 's1'" bench --cases s1
   wrong "--cases is 'x'" bench --cases s1:x
   wrong "--rounds is 'x'" bench --rounds x

@@ -21,6 +21,7 @@ shape() {
     s5) SHAPE_OPTIONS=(-mode cm -properties 1000) ;;
     s6) SHAPE_OPTIONS=(-mode openloop -partitions 1000000 -active-partitions 1000 -push-batch 100 -verify) ;;
     s7) SHAPE_OPTIONS=(-mode openloop -partitions 10000 -consumers 10000 -pop-wait -pop-timeout 30000 -push-batch 1 -verify) ;;
+    s8) SHAPE_OPTIONS=(-mode cm -properties 1000 -gather -final-targeted=false -intermediate-targeted=false -workers 1 -pop-partitions 100) ;;
     *) return 1 ;;
   esac
 }
