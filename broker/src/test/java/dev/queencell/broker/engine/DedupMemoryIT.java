@@ -1,14 +1,19 @@
 package dev.queencell.broker.engine;
 
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
-import static dev.queencell.broker.engine.PartitionMemoryIT.usedAfterCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.TestDatabase;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,6 +26,10 @@ class DedupMemoryIT {
   private static final int BUDGET_BYTES = 2 << 20;
   private static final int PARTITIONS = 15_000;
   private static final String LONG = "k".repeat(300);
+
+  /** The classes that windows and their index can consist of. */
+  private static final Pattern STRUCTURE =
+      Pattern.compile("\\[[JI]|.*dev\\.queencell\\..*|.*java\\.util\\.(Linked)?Hash.*");
 
   @Test
   void partitionsOfOneKeyEachKeepTheBudget() {
@@ -51,9 +60,41 @@ class DedupMemoryIT {
       }
       assertEquals(Status.DUPLICATE, cell.pushWithId("q", "p0", LONG + 0, "again").status());
       cell.neighbour.push("q", "p0");
-      long full = usedAfterCollection();
+      var full = liveBytes();
       cell.engine.deleteQueue(TENANT, "q");
-      return full - usedAfterCollection();
+      var empty = liveBytes();
+      assertTrue(
+          full.get(false) - empty.get(false) < (long) keys * LONG.length(),
+          "the ids' texts are kept");
+      return full.get(true) - empty.get(true);
+    }
+  }
+
+  /**
+   * The bytes of live objects, of the structure (true) and of texts (false). The used heap would
+   * also count the allocation buffers of threads, which can be as large as this budget.
+   */
+  private static Map<Boolean, Long> liveBytes() {
+    try {
+      var histogram =
+          (String)
+              ManagementFactory.getPlatformMBeanServer()
+                  .invoke(
+                      new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                      "gcClassHistogram",
+                      new Object[] {null},
+                      new String[] {String[].class.getName()});
+      return histogram
+          .lines()
+          .map(line -> line.strip().split(" +", -1))
+          .filter(row -> row[0].endsWith(":"))
+          .filter(row -> row[3].equals("[B") || STRUCTURE.matcher(row[3]).matches())
+          .collect(
+              Collectors.partitioningBy(
+                  row -> !row[3].equals("[B"),
+                  Collectors.summingLong(row -> Long.parseLong(row[2]))));
+    } catch (JMException e) {
+      throw new AssertionError(e);
     }
   }
 }
