@@ -32,13 +32,13 @@ class DedupMemoryIT {
       Pattern.compile("\\[[JI]|.*dev\\.queencell\\..*|.*java\\.util\\.(Linked)?Hash.*");
 
   @Test
-  void partitionsOfOneKeyEachKeepTheBudget() {
+  void partitionsOfOneKeyEachKeepTheBudget() throws InterruptedException {
     long bare = weigh(0, PARTITIONS, PARTITIONS);
     assertFull(weigh(BUDGET_BYTES, PARTITIONS, PARTITIONS) - bare);
   }
 
   @Test
-  void largeWindowsOfLongKeysKeepTheBudget() {
+  void largeWindowsOfLongKeysKeepTheBudget() throws InterruptedException {
     assertFull(weigh(BUDGET_BYTES, 10, 45_000));
   }
 
@@ -48,7 +48,7 @@ class DedupMemoryIT {
   }
 
   /** The heap that a queue gives back when it is deleted. */
-  private static long weigh(long dedupBytes, int partitions, int keys) {
+  private static long weigh(long dedupBytes, int partitions, int keys) throws InterruptedException {
     try (var cell = new EngineFixture(DATABASE, 1, dedupBytes)) {
       for (int from = 0; from < keys; from += 1_000) {
         var items = new ArrayList<PushItem>();
@@ -60,9 +60,9 @@ class DedupMemoryIT {
       }
       assertEquals(Status.DUPLICATE, cell.pushWithId("q", "p0", LONG + 0, "again").status());
       cell.neighbour.push("q", "p0");
-      var full = liveBytes();
+      var full = settledBytes();
       cell.engine.deleteQueue(TENANT, "q");
-      var empty = liveBytes();
+      var empty = settledBytes();
       assertTrue(
           full.get(false) - empty.get(false) < (long) keys * LONG.length(),
           "the ids' texts are kept");
@@ -96,5 +96,17 @@ class DedupMemoryIT {
     } catch (JMException e) {
       throw new AssertionError(e);
     }
+  }
+
+  /** An answered push stays in the heap until the watch of timeouts looks, four times a second. */
+  private static Map<Boolean, Long> settledBytes() throws InterruptedException {
+    var now = liveBytes();
+    long before;
+    do {
+      before = now.get(true);
+      Thread.sleep(600);
+      now = liveBytes();
+    } while (before - now.get(true) > BUDGET_BYTES / 100);
+    return now;
   }
 }
