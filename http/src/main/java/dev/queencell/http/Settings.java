@@ -60,44 +60,29 @@ public final class Settings {
 
   /** A whole number; the unit belongs in the name ({@code …_MS}, {@code …_BYTES}). */
   public long number(String name, long fallback, long min, long max) {
-    var value = raw(name);
-    if (value == null) {
-      shown(name, Long.toString(fallback), true);
-      return fallback;
+    var value = text(name, Long.toString(fallback));
+    var parsed = Numbers.parse(value, min, max);
+    if (parsed.isEmpty() && raw(name) != null) {
+      problem("%s is '%s'; it takes a whole number from %d to %d".formatted(name, value, min, max));
     }
-    try {
-      long parsed = Long.parseLong(value);
-      if (parsed >= min && parsed <= max) {
-        shown(name, value, false);
-        return parsed;
-      }
-    } catch (NumberFormatException e) {
-      // Falls through to the one message for every unusable number.
-    }
-    problems.add(
-        "%s is '%s'; it takes a whole number from %d to %d".formatted(name, value, min, max));
-    return fallback;
+    return parsed.orElse(fallback);
   }
 
   /** A boolean: true/false, 1/0, yes/no, on/off in any case. */
   public boolean flag(String name, boolean fallback) {
     var value = raw(name);
-    if (value == null) {
-      shown(name, Boolean.toString(fallback), true);
-      return fallback;
-    }
-    var parsed =
-        switch (value.toLowerCase(Locale.ROOT)) {
-          case "true", "1", "yes", "on" -> Boolean.TRUE;
-          case "false", "0", "no", "off" -> Boolean.FALSE;
-          default -> null;
+    boolean flag =
+        switch (value == null ? "" : value.toLowerCase(Locale.ROOT)) {
+          case "" -> fallback;
+          case "true", "1", "yes", "on" -> true;
+          case "false", "0", "no", "off" -> false;
+          default -> {
+            problem("%s is '%s'; it takes true or false".formatted(name, value));
+            yield fallback;
+          }
         };
-    if (parsed == null) {
-      problems.add("%s is '%s'; it takes true or false".formatted(name, value));
-      return fallback;
-    }
-    shown(name, parsed.toString(), false);
-    return parsed;
+    shown(name, Boolean.toString(flag), value == null);
+    return flag;
   }
 
   /** One word of a closed choice. */

@@ -36,12 +36,7 @@ public final class Waits implements AutoCloseable {
   }
 
   private void lookAtAll() {
-    while (true) {
-      try {
-        Thread.sleep(LOOK_INTERVAL_MS);
-      } catch (InterruptedException e) {
-        return;
-      }
+    while (Interrupts.sleep(LOOK_INTERVAL_MS)) {
       for (var wait = fresh.poll(); wait != null; wait = fresh.poll()) {
         waiting.add(wait);
       }

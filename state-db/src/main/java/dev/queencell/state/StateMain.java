@@ -1,5 +1,6 @@
 package dev.queencell.state;
 
+import dev.queencell.http.Housekeeping;
 import dev.queencell.http.Settings;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
@@ -24,6 +25,7 @@ import java.util.List;
 
 /** Starts the tenant-state service, or says in one line why it can't. */
 public final class StateMain implements AutoCloseable {
+  private static final long STOP_MS = 3_000;
   private static final long PRUNE_INTERVAL_MS = 600_000;
   private static final long SWEEP_INTERVAL_MS = 3_600_000;
   private static final long EXPIRY_INTERVAL_MS = 500;
@@ -85,17 +87,19 @@ public final class StateMain implements AutoCloseable {
       // A broker that hangs must not keep keys from expiring.
       var purging = new Housekeeping("purge");
       var rollUp = new RollUp(database, config.usage().keepDays());
-      housekeeping.every("prune the change feed", PRUNE_INTERVAL_MS, feed::prune);
+      housekeeping.every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune);
       housekeeping.every(
           "add usage up",
+          0,
           config.usage().rollUpMs(),
           () -> {
             var _ = rollUp.run();
             quotas.judgeAll();
           });
-      housekeeping.every("forget ended sessions", SWEEP_INTERVAL_MS, sessions::sweep);
-      housekeeping.every("end rotated keys", EXPIRY_INTERVAL_MS, new KeyRotation(ledger)::expire);
-      purging.every("purge", PURGE_INTERVAL_MS, new Purger(database, ledger, PURGE_SETTLE)::run);
+      housekeeping.every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sessions::sweep);
+      housekeeping.every(
+          "end rotated keys", 0, EXPIRY_INTERVAL_MS, new KeyRotation(ledger)::expire);
+      purging.every("purge", 0, PURGE_INTERVAL_MS, new Purger(database, ledger, PURGE_SETTLE)::run);
       var sampling = new Housekeeping("sample");
       if (config.history().cell() != null) {
         // The first sample waits, and leaves the CPU to the processes that are starting.
@@ -104,7 +108,7 @@ public final class StateMain implements AutoCloseable {
       }
       // Long work must not let the claim of a move run out.
       var moving = new Housekeeping("moves");
-      moving.every("move clusters", MOVE_INTERVAL_MS, new Mover(ledger)::run);
+      moving.every("move clusters", 0, MOVE_INTERVAL_MS, new Mover(ledger)::run);
       return new StateMain(
           database, feed, server, List.of(housekeeping, purging, moving, sampling));
     } catch (RuntimeException e) {
@@ -120,7 +124,7 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    housekeeping.forEach(Housekeeping::close);
+    housekeeping.forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {
       server.close();

@@ -1,8 +1,6 @@
 package dev.queencell.http.sql;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import dev.queencell.http.Resources;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
@@ -67,14 +65,6 @@ public final class Statements {
   }
 
   private String file(String name) {
-    var path = folder + name + ".sql";
-    try (var in = Statements.class.getResourceAsStream(path)) {
-      if (in == null) {
-        throw new IllegalStateException("no resource " + path);
-      }
-      return change.apply(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return change.apply(Resources.text(folder + name + ".sql"));
   }
 }

@@ -14,11 +14,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs named statements on one connection and reads their rows. Every value goes in as a parameter;
- * a list goes in as an array of texts, which the statement casts. A row is read as a record whose
+ * a list goes in as an array of texts, which the statement casts. A statement that needs a value
+ * twice numbers all its parameters: {@code ?1}, {@code ?2}. A row is read as a record whose
  * components are named like the columns ({@code tenantId} is {@code tenant_id}), as an {@link
  * ObjectNode} of all columns, or, where it has only one, as that column's value. A record's
  * component without a column, and NULL where it is a primitive, are mistakes that throw. Where rows
@@ -26,9 +28,11 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <p>Not thread-safe.
  */
-public final class Tx {
+public class Tx {
   /** Rows that are in memory at once while {@link #each} runs inside a transaction. */
   private static final int FETCH_ROWS = 5_000;
+
+  private static final Pattern NUMBERED = Pattern.compile("\\?(\\d+)");
 
   private final Connection connection;
   private final UnaryOperator<String> sqlOfName;
@@ -41,6 +45,11 @@ public final class Tx {
 
   public Tx(Connection connection, Statements statements) {
     this(connection, statements::named);
+  }
+
+  /** Continues on the connection of another one. */
+  protected Tx(Tx other) {
+    this(other.connection, other.sqlOfName);
   }
 
   private Tx(Connection connection, UnaryOperator<String> sqlOfName) {
@@ -112,6 +121,11 @@ public final class Tx {
     return one(statement, row -> row.getLong(1), parameters).orElseThrow();
   }
 
+  /** The one truth value that a statement gives. */
+  public boolean holds(String statement, Object... parameters) throws SQLException {
+    return one(statement, row -> row.getBoolean(1), parameters).orElseThrow();
+  }
+
   private static <T> Row<T> rowOf(Class<T> type) {
     boolean wide = type.isRecord() || type == ObjectNode.class;
     return result -> {
@@ -130,11 +144,18 @@ public final class Tx {
   }
 
   private PreparedStatement prepare(String statement, Object... parameters) throws SQLException {
-    var prepared = connection.prepareStatement(sqlOfName.apply(statement));
+    var sql = sqlOfName.apply(statement);
+    var values = parameters;
+    if (sql.contains("?1")) {
+      var numbers = NUMBERED.matcher(sql);
+      values =
+          numbers.results().map(use -> parameters[Integer.parseInt(use.group(1)) - 1]).toArray();
+      sql = numbers.replaceAll("?");
+    }
+    var prepared = connection.prepareStatement(sql);
     try {
-      for (int i = 0; i < parameters.length; i++) {
-        prepared.setObject(
-            i + 1, parameters[i] instanceof List<?> values ? texts(values) : parameters[i]);
+      for (int i = 0; i < values.length; i++) {
+        prepared.setObject(i + 1, values[i] instanceof List<?> list ? texts(list) : values[i]);
       }
       return prepared;
     } catch (SQLException e) {

@@ -1,0 +1,53 @@
+package dev.queencell.http;
+
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Periodic work, one round at a time, on a virtual thread of its own. A round that fails is logged
+ * and comes again. Thread-safe.
+ */
+public final class Housekeeping implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
+
+  private final ScheduledExecutorService executor;
+
+  public Housekeeping(String threadName) {
+    var threads = Thread.ofVirtual().name(threadName).factory();
+    executor = Executors.newSingleThreadScheduledExecutor(threads);
+  }
+
+  /** Schedules rounds with a pause between them; a failure is logged as "can't WHAT now". */
+  public Housekeeping every(String what, long firstAfterMs, long pauseMs, Runnable work) {
+    // A round never throws, so that the future has nothing to tell.
+    Runnable round = () -> round(what, work);
+    var _ = executor.scheduleWithFixedDelay(round, firstAfterMs, pauseMs, TimeUnit.MILLISECONDS);
+    return this;
+  }
+
+  /** Gives a running round some time to end, then interrupts the round. */
+  public void close(long waitMs) {
+    executor.shutdown();
+    Interrupts.await(() -> executor.awaitTermination(waitMs, TimeUnit.MILLISECONDS));
+    close();
+  }
+
+  /** Interrupts a running round, and does not wait for its end. */
+  @Override
+  public void close() {
+    executor.shutdownNow();
+  }
+
+  private void round(String what, Runnable work) {
+    try {
+      work.run();
+    } catch (RuntimeException e) {
+      if (!executor.isShutdown()) {
+        LOG.warn("can't {} now: {}", what, e.getMessage());
+      }
+    }
+  }
+}
