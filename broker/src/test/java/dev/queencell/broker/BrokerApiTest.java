@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.http.Tenancy;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -142,14 +143,15 @@ class BrokerApiTest {
             false,
             null,
             PopRequest.Width.DEFAULT,
-            false),
+            false,
+            null),
         plain);
     var full =
         popped(
             "/api/v1/pop/queue/q/partition/p%2F1?batch=7&partitions=0&autoAck=true&leaseSeconds=9&consumerGroup=g"
                 + "&subscriptionMode=all&subscriptionFrom=2026-01-02T03:04:05Z&namespace=n&unknown=%F0%9F%98%80");
     assertEquals(
-        new PopRequest(
+        PopRequests.plain(
             Tenancy.DEFAULT_TENANT,
             "q",
             "p/1",
@@ -181,7 +183,8 @@ class BrokerApiTest {
             true,
             null,
             PopRequest.Width.DEFAULT,
-            false),
+            false,
+            null),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")

@@ -20,7 +20,7 @@ public record Consumers(int waiting, Instant lastPopAt, Instant lastAckAt, Insta
   /** On the writer's thread. */
   static Consumers of(Writer writer, Group group) {
     return new Consumers(
-        group.waiting().size() + writer.delivery.discovery().waitingFor(group),
+        group.waiting().size() + writer.delivery.discovery.waitingFor(group),
         instant(group.lastPopMicros),
         instant(group.lastAckMicros),
         instant(writer.commit.createdAtMicros()));

@@ -212,7 +212,7 @@ final class GroupTasks {
 
   private static int delete(Writer writer, Group group, boolean deleteMetadata) {
     for (var pop : group.waiting()) {
-      writer.delivery.leave(pop);
+      writer.delivery.pops.leave(pop);
       pop.endEmpty();
     }
     int positions = 0;
@@ -220,7 +220,7 @@ final class GroupTasks {
       var cursor = partition.cursor(group);
       if (cursor != null) {
         if (cursor.lease != null) {
-          writer.delivery.leases().release(cursor);
+          writer.delivery.leases.release(cursor);
         }
         partition.removeCursor(cursor);
         // What only this group had not completed is wanted by nobody.

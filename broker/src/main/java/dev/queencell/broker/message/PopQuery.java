@@ -120,7 +120,8 @@ record PopQuery(
         fromNew,
         from,
         width,
-        conflation);
+        conflation,
+        null);
   }
 
   private static boolean fromNew(String mode, String from, boolean fallback) {

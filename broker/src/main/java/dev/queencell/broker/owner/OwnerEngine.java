@@ -160,7 +160,7 @@ public final class OwnerEngine implements Engine {
       return new ExtendOutcome(0, null);
     }
     int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
-    return calls.onWriter(tenant, writer -> writer.delivery.leases().renew(tenant, id, bounded));
+    return calls.onWriter(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded));
   }
 
   @Override

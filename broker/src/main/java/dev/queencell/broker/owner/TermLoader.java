@@ -139,7 +139,7 @@ final class TermLoader {
               new UUID(row.leaseHigh(), row.leaseLow()),
               row.leaseEnd(),
               System.nanoTime() + row.leaseMs() * 1_000_000);
-      term.writer.delivery.leases().watch(cursor);
+      term.writer.delivery.leases.watch(cursor);
     }
   }
 

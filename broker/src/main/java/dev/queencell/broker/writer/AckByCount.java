@@ -30,7 +30,7 @@ public record AckByCount(
   /** Why the acknowledgement can't be done; null when it can. */
   public String refusal(Partition partition) {
     var cursor = held(partition);
-    if (cursor == null || cursor.lease.deadlineNanos - System.nanoTime() <= 0) {
+    if (cursor == null || !cursor.lease.isLive()) {
       return AckOutcome.LEASE_INVALID;
     }
     return isRepeated(cursor) ? AckOutcome.ALREADY_COMMITTED : null;
@@ -73,7 +73,7 @@ public record AckByCount(
     cursor.unanswered = 0;
     boolean released = whole || !completed;
     if (released) {
-      writer.delivery.leases().release(cursor);
+      writer.delivery.leases.release(cursor);
     }
     writer.delivery.ready(cursor);
     writer.commit.dirty(cursor);

@@ -111,7 +111,7 @@ final class AckGroup {
       return refused(AckOutcome.CONSUMER_NOT_FOUND);
     }
     var lease = cursor.lease;
-    var live = lease == null || lease.deadlineNanos - System.nanoTime() <= 0 ? null : lease;
+    var live = lease != null && lease.isLive() ? lease : null;
     if (rule.refuses(live)) {
       return refused(AckOutcome.LEASE_INVALID);
     }
@@ -255,24 +255,18 @@ final class AckGroup {
   }
 
   private Step findPoison(Writer writer, WriterWork waiter) {
-    var found =
-        poison.find(
-            writer.reader, cursor.partition, decision.deadLetter(), () -> writer.resume(waiter));
-    if (found == DeadLetterFiling.Found.READING) {
+    if (poison.reads(writer.delivery, cursor, decision.deadLetter(), () -> writer.resume(waiter))) {
       writer.hold(waiter);
+      return Step.READING;
     }
-    return switch (found) {
-      case HERE -> Step.READY;
-      case READING -> Step.READING;
-      case GONE -> refused(AckOutcome.DLQ_REJECTED);
-    };
+    return poison.holds(decision.deadLetter()) ? Step.READY : refused(AckOutcome.DLQ_REJECTED);
   }
 
   /** Does what was decided; only behind a {@link #prepare} that was ready, with nothing between. */
   AckOutcome[] apply(Writer writer) {
     long dead = decision.deadLetter();
     if (dead >= 0) {
-      poison.file(writer.commit, writer.history, cursor, dead, cause(dead), cursor.retries);
+      poison.file(writer.delivery, cursor, dead, cause(dead), cursor.retries);
     }
     boolean released = decision.release() && cursor.lease != null;
     long conflated = conflated();
@@ -290,7 +284,7 @@ final class AckGroup {
       cursor.attempts = 0;
     }
     if (released) {
-      writer.delivery.leases().release(cursor);
+      writer.delivery.leases.release(cursor);
     }
     if (decision.release() && !decision.batchCompleted()) {
       writer.delivery.restAfterFailure(cursor);

@@ -93,9 +93,7 @@ public final class ColdReader {
     var partition = cursor.partition;
     var source = partition.source();
     long to = Math.min(partition.nextOffset, from + messages);
-    cursor.fetching = true;
-    cursor.group.fetching++;
-    int moves = cursor.moves;
+    int moves = cursor.beginFetch();
     read(
         reader -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, FETCH_BYTES_MAX),
         segments -> {
@@ -120,9 +118,7 @@ public final class ColdReader {
    */
   void newest(GroupCursor cursor, long before, long notAfterMicros, Runnable then) {
     var partition = cursor.partition;
-    cursor.fetching = true;
-    cursor.group.fetching++;
-    int moves = cursor.moves;
+    int moves = cursor.beginFetch();
     read(
         reader -> reader.newest(partition.id, before, notAfterMicros),
         found -> {

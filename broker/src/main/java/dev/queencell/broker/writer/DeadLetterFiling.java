@@ -14,22 +14,14 @@ final class DeadLetterFiling {
   private Segment segment;
   private long readOffset = -1;
 
-  /** How far {@link #find} has come. */
-  enum Found {
-    HERE,
-    /** It is being read; the waiter is processed anew when that has ended. */
-    READING,
-    /** Retention was faster. */
-    GONE
-  }
-
-  Found find(ColdReader reader, Partition partition, long offset, Runnable then) {
-    var cached = partition.cachedAt(offset);
+  /** Looks for the message; true when it must be read, after which {@code then} runs. */
+  boolean reads(Deliveries delivery, GroupCursor cursor, long offset, Runnable then) {
+    var cached = cursor.partition.cachedAt(offset);
     if (cached != null) {
       segment = cached;
     } else if (readOffset != offset) {
-      reader.span(
-          partition,
+      delivery.reader.span(
+          cursor.partition,
           offset - 1,
           offset,
           segments -> {
@@ -37,26 +29,19 @@ final class DeadLetterFiling {
             segment = segments.isEmpty() ? null : segments.getFirst();
             then.run();
           });
-      return Found.READING;
+      return true;
     }
-    return segment == null || offset < segment.base() || offset >= segment.end()
-        ? Found.GONE
-        : Found.HERE;
+    return false;
   }
 
-  /**
-   * Files what was found.
-   *
-   * @param cause for people
-   * @param failures that were counted for it
-   */
-  void file(
-      OpenCommit commit,
-      QueueMinutes history,
-      GroupCursor cursor,
-      long offset,
-      String cause,
-      int failures) {
+  /** Whether the message was found; retention may have been faster. */
+  boolean holds(long offset) {
+    return segment != null && offset >= segment.base() && offset < segment.end();
+  }
+
+  /** Files the message, with a cause for people and the failures that were counted for it. */
+  void file(Deliveries delivery, GroupCursor cursor, long offset, String cause, int failures) {
+    var commit = delivery.commit;
     var partition = cursor.partition;
     var frame = ColdReader.frameAt(segment, offset);
     var producer = frame.producer();
@@ -78,7 +63,7 @@ final class DeadLetterFiling {
                 frame.traceId(),
                 producer == null ? null : producer.toBytes()));
     partition.addDeadLetters(1);
-    history.deadLettered(partition.queue);
+    delivery.history.deadLettered(partition.queue);
   }
 
   /** PostgreSQL's text can't hold NUL; a cause longer than this helps nobody. */

@@ -87,6 +87,23 @@ public final class GroupCursor {
     unanswered = 0;
   }
 
+  /** Enters the group's ready list, unless it stands there. */
+  void lineUp(boolean inFront) {
+    if (!inReady && inFront) {
+      group.ready.addFirst(this);
+    } else if (!inReady) {
+      group.ready.addLast(this);
+    }
+    inReady = true;
+  }
+
+  /** Holds the cursor until {@link Deliveries#fetched}; returns its {@link #moves}. */
+  int beginFetch() {
+    fetching = true;
+    group.fetching++;
+    return moves;
+  }
+
   /** Whether messages have been handed to the group here. */
   public boolean wasDelivered() {
     return attemptBase >= 0;
@@ -155,30 +172,18 @@ public final class GroupCursor {
   }
 
   CursorRow toRow(long nanoTime) {
-    return lease == null
-        ? new CursorRow(
-            partition.id,
-            group.id,
-            revision,
-            committed,
-            0,
-            0,
-            -1,
-            0,
-            attempts,
-            attemptBase,
-            retries)
-        : new CursorRow(
-            partition.id,
-            group.id,
-            revision,
-            committed,
-            lease.id.getMostSignificantBits(),
-            lease.id.getLeastSignificantBits(),
-            lease.end,
-            Math.max(1, (lease.deadlineNanos - nanoTime) / 1_000_000),
-            attempts,
-            attemptBase,
-            retries);
+    boolean leased = lease != null;
+    return new CursorRow(
+        partition.id,
+        group.id,
+        revision,
+        committed,
+        leased ? lease.id.getMostSignificantBits() : 0,
+        leased ? lease.id.getLeastSignificantBits() : 0,
+        leaseEnd(),
+        leased ? Math.max(1, (lease.deadlineNanos - nanoTime) / 1_000_000) : 0,
+        attempts,
+        attemptBase,
+        retries);
   }
 }

@@ -24,25 +24,25 @@ public final class GroupStart {
 
   private GroupStart() {}
 
-  static void register(PopMatch match, Group group, PopRequest request) {
+  static void register(Deliveries delivery, Group group, PopRequest request) {
     if (group.seeding || group.subscribes()) {
       return;
     }
     boolean fresh = !group.registered;
     if (fresh) {
-      subscribe(match, group, request);
+      subscribe(delivery, group, request);
     }
     group.seeded = true;
     if (group.mode.equals(ALL)) {
-      placeAll(match, group, true);
+      placeAll(delivery, group, true);
     } else if (fresh && group.mode.equals(NEW)) {
-      placeAll(match, group, false);
+      placeAll(delivery, group, false);
     } else {
-      placeSince(match, group);
+      placeSince(delivery, group);
     }
   }
 
-  private static void subscribe(PopMatch match, Group group, PopRequest request) {
+  private static void subscribe(Deliveries delivery, Group group, PopRequest request) {
     group.registered = true;
     group.conflation = request.conflation() && !group.isQueueMode();
     if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
@@ -50,14 +50,14 @@ public final class GroupStart {
       group.subscribedFromMicros = 0;
     } else if (request.from() == null) {
       group.mode = NEW;
-      group.subscribedFromMicros = match.commit.createdAtMicros();
+      group.subscribedFromMicros = delivery.commit.createdAtMicros();
     } else {
       group.mode = TIMESTAMP;
       group.subscribedFromMicros = micros(request.from());
     }
   }
 
-  private static void placeAll(PopMatch match, Group group, boolean atBeginning) {
+  private static void placeAll(Deliveries delivery, Group group, boolean atBeginning) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
       if (partition.cursor(group) == null) {
@@ -66,10 +66,10 @@ public final class GroupStart {
       }
     }
     if (placed.size() <= CURSORS_PER_COMMIT) {
-      placed.forEach(cursor -> write(match, cursor));
-      match.commit.rows().group(group.toRow());
+      placed.forEach(cursor -> write(delivery, cursor));
+      delivery.commit.rows().group(group.toRow());
     } else {
-      writeSome(match, group, begin(group), placed.iterator());
+      writeSome(delivery, group, begin(group), placed.iterator());
     }
   }
 
@@ -85,47 +85,48 @@ public final class GroupStart {
    * the group. Before that a restart knows nothing of its subscription.
    */
   private static void writeSome(
-      PopMatch match, Group group, int seeding, Iterator<GroupCursor> placed) {
+      Deliveries delivery, Group group, int seeding, Iterator<GroupCursor> placed) {
     boolean goesOn = group.seeding && group.seedings == seeding;
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && placed.hasNext(); i++) {
-      write(match, placed.next());
+      write(delivery, placed.next());
     }
     if (goesOn && placed.hasNext()) {
-      match.commit.later(() -> writeSome(match, group, seeding, placed));
+      delivery.commit.later(() -> writeSome(delivery, group, seeding, placed));
       return;
     }
     group.fetching--;
     if (goesOn) {
       group.seeding = false;
-      match.commit.rows().group(group.toRow());
-      match.seeded(group);
+      delivery.commit.rows().group(group.toRow());
+      delivery.seeded(group);
     } else {
       // Its cursors were deleted meanwhile; somebody may still wait for this.
-      match.touch(group);
+      delivery.touch(group);
     }
   }
 
-  private static void place(PopMatch match, Group group, Partition partition, long nextWanted) {
-    write(match, partition.addCursor(group, nextWanted - 1));
+  private static void place(
+      Deliveries delivery, Group group, Partition partition, long nextWanted) {
+    write(delivery, partition.addCursor(group, nextWanted - 1));
   }
 
-  private static void write(PopMatch match, GroupCursor placed) {
+  private static void write(Deliveries delivery, GroupCursor placed) {
     if (placed.committed >= placed.partition.firstOffset && !placed.gone) {
       // Without a row the cursor would be at the beginning after a restart.
-      match.commit.dirty(placed);
+      delivery.commit.dirty(placed);
     }
-    match.ready(placed);
+    delivery.ready(placed);
   }
 
   /** Places the cursors by the subscription's instant, once that has been read. */
-  private static void placeSince(PopMatch match, Group group) {
+  private static void placeSince(Deliveries delivery, Group group) {
     int seeding = begin(group);
     for (var partition : group.queue.partitions.values()) {
       if (partition.cursor(group) == null) {
         partition.addCursor(group, partition.nextOffset - 1);
       }
     }
-    match.reader.startsSince(
+    delivery.reader.startsSince(
         group.queue,
         group.subscribedFromMicros,
         starts -> {
@@ -138,12 +139,12 @@ public final class GroupStart {
               placed.add(cursor);
             }
           }
-          writeSome(match, group, seeding, placed.iterator());
+          writeSome(delivery, group, seeding, placed.iterator());
         });
   }
 
   /** Places a cursor for a pop on one partition, if the group has none there yet. */
-  static void seedPinned(PopMatch match, Group group, PopRequest request) {
+  static void seedPinned(Deliveries delivery, Group group, PopRequest request) {
     var partition = group.queue.partitions.get(request.partition());
     if (partition == null || partition.cursor(group) != null) {
       return;
@@ -155,45 +156,44 @@ public final class GroupStart {
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from);
     } else if (!group.isQueueMode() && request.fromNew()) {
-      place(match, group, partition, partition.nextOffset);
+      place(delivery, group, partition, partition.nextOffset);
       return;
     }
     if (sinceMicros <= 0) {
-      place(match, group, partition, partition.firstOffset);
+      place(delivery, group, partition, partition.firstOffset);
       return;
     }
     var cursor = partition.addCursor(group, partition.nextOffset - 1);
-    cursor.fetching = true;
-    group.fetching++;
-    match.reader.startSince(
+    cursor.beginFetch();
+    delivery.reader.startSince(
         partition,
         partition.firstOffset,
         sinceMicros,
         start -> {
           if (cursor.revision == 0 && !cursor.dirty && !cursor.gone) {
             cursor.committed = start - 1;
-            match.commit.dirty(cursor);
+            delivery.commit.dirty(cursor);
           }
-          match.fetched(cursor);
+          delivery.fetched(cursor);
         });
   }
 
   /** Places a cursor on a partition that came after the group did. */
-  static GroupCursor placeNew(PopMatch match, Group group, Partition partition) {
-    if (group.registered && match.commit.createdAtMicros() < group.subscribedFromMicros) {
+  static GroupCursor placeNew(Deliveries delivery, Group group, Partition partition) {
+    if (group.registered && delivery.commit.createdAtMicros() < group.subscribedFromMicros) {
       // It subscribed to what comes later than now.
       var cursor = partition.addCursor(group, partition.nextOffset - 1);
-      match.commit.dirty(cursor);
+      delivery.commit.dirty(cursor);
       return cursor;
     }
     return partition.addCursor(group, partition.firstOffset - 1);
   }
 
   /** Says anew since when a group wants messages; moves no cursor. */
-  public static void resubscribe(PopMatch match, Group group, Instant from) {
+  public static void resubscribe(Deliveries delivery, Group group, Instant from) {
     group.mode = TIMESTAMP;
     group.subscribedFromMicros = micros(from);
-    match.commit.rows().group(group.toRow());
+    delivery.commit.rows().group(group.toRow());
   }
 
   /** The first microsecond at or after an instant, within what PostgreSQL and the wire can hold. */

@@ -46,6 +46,10 @@ public final class Lease {
     this.deadlineNanos = deadlineNanos;
   }
 
+  boolean isLive() {
+    return deadlineNanos - System.nanoTime() > 0;
+  }
+
   boolean hasKeys() {
     return keys != null;
   }

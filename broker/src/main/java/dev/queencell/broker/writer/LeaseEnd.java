@@ -45,24 +45,54 @@ final class LeaseEnd {
   }
 
   /** Ends a cursor's lease whose deadline has passed. */
-  static void expired(PopMatch match, GroupCursor cursor) {
+  static void expired(Deliveries delivery, GroupCursor cursor) {
     var lease = cursor.lease;
     boolean single = cursor.group.conflation || lease.end <= cursor.nextWanted();
     var options = cursor.partition.queue.options;
     var decision = decide(options, single, cursor.retries, cursor.unanswered);
     if (decision.givesUp()) {
-      new LeaseGiveUp(match, cursor).decide();
+      giveUp(delivery, cursor, lease, new DeadLetterFiling());
       return;
     }
-    match.leases().release(cursor);
+    delivery.leases.release(cursor);
     cursor.unanswered = decision.unanswered();
     if (decision.oneByOne()) {
       cursor.singlyUpTo = lease.end;
     }
     if (decision.retries() != cursor.retries) {
       cursor.retries = decision.retries();
-      match.commit.dirty(cursor);
+      delivery.commit.dirty(cursor);
     }
-    match.ready(cursor);
+    delivery.ready(cursor);
+  }
+
+  /**
+   * Takes a message away: as a dead letter, or without a trace where the queue keeps none. Its last
+   * lease holds the partition while the message is read; whoever moves the cursor meanwhile is
+   * right.
+   */
+  private static void giveUp(
+      Deliveries delivery, GroupCursor cursor, Lease lease, DeadLetterFiling poison) {
+    boolean files = cursor.partition.queue.options.deadLetters();
+    Runnable again = () -> giveUp(delivery, cursor, lease, poison);
+    if (cursor.lease != lease || (files && poison.reads(delivery, cursor, lease.end, again))) {
+      return;
+    }
+    if (!files) {
+      cursor.pass(lease.end);
+    } else if (poison.holds(lease.end)) {
+      int leases = Math.max(cursor.retries, cursor.unanswered) + 1;
+      poison.file(delivery, cursor, lease.end, cause(cursor), leases);
+      cursor.pass(lease.end);
+    }
+    delivery.leases.release(cursor);
+    delivery.commit.dirty(cursor);
+    delivery.ready(cursor);
+  }
+
+  private static String cause(GroupCursor cursor) {
+    return cursor.partition.queue.options.countsDeliveries()
+        ? "Retries exhausted: the lease of the last delivery expired without an acknowledgement"
+        : "%d leases in a row expired without an acknowledgement".formatted(cursor.unanswered + 1);
   }
 }

@@ -18,20 +18,11 @@ public final class Leases {
   /** The age at which a relaxed lease is written. */
   private static final long YOUNG_NANOS = 500_000_000L;
 
-  private final PopMatch match;
+  private final Deliveries delivery;
   private final Map<UUID, List<GroupCursor>> byId = new HashMap<>();
 
-  Leases(PopMatch match) {
-    this.match = match;
-  }
-
-  /** Watches over the leases that a pop was just given. */
-  void granted(PopClaims claims) {
-    for (var cursor : claims.cursors()) {
-      if (cursor.lease != null) {
-        watch(cursor);
-      }
-    }
+  Leases(Deliveries delivery) {
+    this.delivery = delivery;
   }
 
   /** Watches over a cursor's lease; also for one that was loaded. */
@@ -42,23 +33,23 @@ public final class Leases {
         lease.unwritten
             ? Math.min(lease.deadlineNanos, System.nanoTime() + YOUNG_NANOS)
             : lease.deadlineNanos;
-    lease.alarm = match.alarms.at(first, () -> due(cursor, lease));
+    lease.alarm = delivery.alarms.at(first, () -> due(cursor, lease));
   }
 
   private void due(GroupCursor cursor, Lease lease) {
     if (cursor.lease != lease) {
       return;
     }
-    if (lease.unwritten && lease.deadlineNanos - System.nanoTime() > 0) {
-      match.commit.dirty(cursor);
-    }
-    if (lease.deadlineNanos - System.nanoTime() > 0) {
+    if (lease.isLive()) {
+      if (lease.unwritten) {
+        delivery.commit.dirty(cursor);
+      }
       // It was renewed meanwhile, or has just grown old enough to be written.
-      lease.alarm = match.alarms.at(lease.deadlineNanos, () -> due(cursor, lease));
+      lease.alarm = delivery.alarms.at(lease.deadlineNanos, () -> due(cursor, lease));
       return;
     }
-    match.counters.leasesExpired.increment();
-    LeaseEnd.expired(match, cursor);
+    delivery.counters.leasesExpired.increment();
+    LeaseEnd.expired(delivery, cursor);
   }
 
   /** Has every lease written that is in memory only; for the end of a term in order. */
@@ -66,27 +57,28 @@ public final class Leases {
     for (var holders : byId.values()) {
       for (var cursor : holders) {
         if (cursor.lease.unwritten) {
-          match.commit.dirty(cursor);
+          delivery.commit.dirty(cursor);
         }
       }
     }
   }
 
-  /** Ends a cursor's lease in memory; the caller decides what is written and delivered next. */
+  /** Ends a cursor's lease, if any, in memory; the caller decides what is written and delivered. */
   public void release(GroupCursor cursor) {
     var lease = cursor.lease;
-    cursor.lease = null;
-    if (lease.alarm != null) {
-      lease.alarm.cancel();
+    if (lease == null) {
+      return;
     }
+    cursor.lease = null;
+    lease.alarm.cancel();
     var holders = byId.get(lease.id);
-    if (holders != null && holders.remove(cursor) && holders.isEmpty()) {
+    if (holders.remove(cursor) && holders.isEmpty()) {
       byId.remove(lease.id);
     }
   }
 
   /** The cursors that a lease id covers for a tenant. */
-  List<GroupCursor> held(UUID tenant, UUID leaseId) {
+  private List<GroupCursor> held(UUID tenant, UUID leaseId) {
     var held = new ArrayList<GroupCursor>();
     for (var cursor : byId.getOrDefault(leaseId, List.of())) {
       if (cursor.group.queue.key.tenant().equals(tenant)) {
@@ -109,7 +101,7 @@ public final class Leases {
       }
       if (wished - lease.deadlineNanos > 0) {
         lease.deadlineNanos = wished;
-        match.commit.dirty(cursor);
+        delivery.commit.dirty(cursor);
       }
       renewed++;
       earliest = Math.min(earliest, lease.deadlineNanos - now);
@@ -121,10 +113,34 @@ public final class Leases {
   void drop(Queue queue) {
     for (var partition : queue.partitions.values()) {
       for (var cursor : partition.cursors()) {
-        if (cursor.lease != null) {
-          release(cursor);
-        }
+        release(cursor);
       }
     }
+  }
+
+  /** Takes back what was leased to a pop but never reached its consumer. */
+  void giveBack(PopWork pop, UUID leaseId) {
+    for (var cursor : held(pop.tenant, leaseId)) {
+      if (cursor.lease.popNanos == pop.cameNanos || cursor.lease.popNanos == 0) {
+        giveBack(cursor);
+      }
+    }
+  }
+
+  /** Whoever asks by the same lease id again has not got what it covers. */
+  void askedAgain(PopWork pop) {
+    for (var cursor : held(pop.tenant, pop.request.leaseId())) {
+      if (cursor.group.name.equals(pop.request.group())) {
+        giveBack(cursor);
+      }
+    }
+  }
+
+  private void giveBack(GroupCursor cursor) {
+    release(cursor);
+    // The consumer never saw it, so that this was no attempt.
+    cursor.attempts = Math.max(0, cursor.attempts - 1);
+    delivery.commit.dirty(cursor);
+    delivery.ready(cursor);
   }
 }

@@ -16,11 +16,11 @@ public final class MoveTasks {
   public static Void shut(Writer writer, UUID tenant, boolean gone) throws SQLException {
     writer.moving.shut(tenant, gone);
     writer.history.flush();
-    writer.delivery.leases().writeAll();
+    writer.delivery.leases.writeAll();
     writer.flush(System.nanoTime());
-    for (var pop : writer.delivery.allParked()) {
+    for (var pop : writer.delivery.pops.allParked()) {
       if (pop.tenant.equals(tenant)) {
-        writer.delivery.leave(pop);
+        writer.delivery.pops.leave(pop);
         pop.refuse(EngineUnavailableException.moving(gone));
       }
     }

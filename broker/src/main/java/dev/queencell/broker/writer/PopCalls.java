@@ -70,12 +70,12 @@ public final class PopCalls implements PopWork.Calls {
   }
 
   private static Void giveBack(Writer writer, PopWork pop, UUID leaseId) {
-    writer.delivery.giveBack(pop, leaseId);
+    writer.delivery.leases.giveBack(pop, leaseId);
     return null;
   }
 
   private static Void leave(Writer writer, PopWork pop) {
-    writer.delivery.leave(pop);
+    writer.delivery.pops.leave(pop);
     return null;
   }
 }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequest.Width;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Run;
@@ -33,24 +33,18 @@ final class PopClaims {
   /** A message that waited for longer shows that its consumers fall behind. */
   private static final long BEHIND_MICROS = 50_000;
 
+  /** Reads that one pop may set off per pass. */
+  private static final int READS_MAX = 8;
+
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-  enum Result {
-    CLAIMED,
-    /** Nothing to deliver now. */
-    NOTHING,
-    /** Its next segments are being read. */
-    COLD
-  }
-
-  private final PopMatch match;
+  private final Deliveries delivery;
   private final PopWork pop;
   private final long nanoTime;
   private final UUID leaseId;
   private final List<Offer> offers = new ArrayList<>(1);
   private final Set<GroupCursor> reading = new LinkedHashSet<>(0);
-  private final List<Claim> claims = new ArrayList<>(1);
-  private final List<GroupCursor> cursors = new ArrayList<>(1);
+
   private final boolean patient;
   private int wanted;
 
@@ -64,143 +58,98 @@ final class PopClaims {
   /** A span that may be taken. */
   private record Offer(GroupCursor cursor, List<Run> runs, int count, long last) {}
 
-  PopClaims(PopMatch match, PopWork pop, long nanoTime) {
-    this.match = match;
+  PopClaims(Deliveries delivery, PopWork pop, long nanoTime) {
+    this.delivery = delivery;
     this.pop = pop;
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
-    this.patient = match.reads().goesOn(pop);
+    this.patient = pop.reads.mayGoOn();
     var chosen = pop.request.leaseId();
-    this.leaseId = pop.request.autoAck() ? null : chosen == null ? match.commit.mint() : chosen;
+    this.leaseId = pop.request.autoAck() ? null : chosen == null ? delivery.commit.mint() : chosen;
   }
 
-  boolean wantsMore() {
-    return wanted - coming > 0 && bytes < ANSWER_BYTES_MAX;
-  }
-
-  boolean isEmpty() {
-    return offers.isEmpty();
-  }
-
-  /** Partitions that it has, or waits for. */
-  int partitions() {
-    return offers.size() + (patient ? reading.size() : 0);
-  }
-
-  int reads() {
-    return reading.size();
-  }
-
-  /** Whether it takes nothing until reads that are under way bring more. */
-  boolean waits() {
-    return patient && !reading.isEmpty();
-  }
-
-  /** Leaves the partitions to whoever comes, in their turn. */
-  void leave() {
-    for (var offer : offers.reversed()) {
-      var cursor = offer.cursor();
-      if (!cursor.inReady) {
-        cursor.inReady = true;
-        cursor.group.ready.addFirst(cursor);
-      }
+  /** Looks at a group's ready partitions; true when they have something for the pop. */
+  boolean claimReady(Group group) {
+    int before = messages;
+    int partitionsMax = partitionsMax(group);
+    // Every ready partition gets one look; those that become ready meanwhile stand behind.
+    for (int looks = group.ready.size(); looks > 0 && wantsMore(partitionsMax); looks--) {
+      var cursor = group.ready.remove();
+      cursor.inReady = false;
+      claim(cursor);
     }
-    offers.clear();
+    return messages > before;
   }
 
-  /** Remembers the reads that it has set off, after all partitions were looked at. */
-  void looked() {
-    if (!reading.isEmpty()) {
-      match.reads().round(pop, reading);
-    }
-  }
-
-  int messages() {
-    return messages;
-  }
-
-  List<GroupCursor> cursors() {
-    return cursors;
-  }
-
-  PopResult result() {
-    return new PopResult(leaseId, claims, pop.policy(), isShadow() ? 0 : width);
+  private boolean wantsMore(int partitionsMax) {
+    return wanted - coming > 0
+        && bytes < ANSWER_BYTES_MAX
+        && offers.size() + (patient ? reading.size() : 0) < partitionsMax
+        && reading.size() < READS_MAX;
   }
 
   private boolean isShadow() {
-    return pop.request.width() == PopRequest.Width.SHADOW;
+    return pop.request.width() == Width.SHADOW;
   }
 
-  /** Counts what autopilot has chosen, or would have, for a pop that is served. */
-  void countWidth() {
-    if (width > 0) {
-      (isShadow() ? match.counters.autopilotShadow : match.counters.autopilotOn).chose(width);
-    }
-  }
-
-  /**
-   * Partitions that may be claimed in all, when this group is asked.
-   *
-   * @param ready partitions of the group that have something
-   * @param waiting consumers that wait for them
-   */
-  int partitionsMax(Group group, int ready, int waiting) {
+  /** Partitions that may be claimed in all, when this group is asked. */
+  private int partitionsMax(Group group) {
     var request = pop.request;
     int sent = request.partitions() <= 0 ? Integer.MAX_VALUE : request.partitions();
     if (group.conflation) {
       // A batch of one message per partition.
-      int wide = request.width() == PopRequest.Width.SENT ? sent : request.batch();
+      int wide = request.width() == Width.SENT ? sent : request.batch();
       return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
     }
-    if (request.width() != PopRequest.Width.AUTOPILOT
-        && request.width() != PopRequest.Width.SHADOW) {
+    if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
       return sent;
     }
-    int share = Math.ceilDiv(ready, Math.max(1, waiting));
+    int share = Math.ceilDiv(group.ready.size(), Math.max(1, group.parked.size()));
     width = Math.clamp(share, 1, request.batch());
     return isShadow() ? sent : width;
   }
 
   /** Looks what this partition has for the pop. */
-  Result claim(GroupCursor cursor) {
-    var result = look(cursor);
-    if (result == Result.COLD) {
+  void claim(GroupCursor cursor) {
+    if (cursor.isHeld()) {
+      return;
+    }
+    look(cursor);
+    if (cursor.fetching) {
       reading.add(cursor);
       if (patient) {
         long there = cursor.group.conflation ? 1 : Math.max(1, cursor.pending());
         coming += (int) Math.min(wanted - coming, there);
       }
     }
-    return result;
   }
 
-  private Result look(GroupCursor cursor) {
-    if (cursor.isHeld()) {
-      return Result.NOTHING;
+  private void look(GroupCursor cursor) {
+    var visible = Visibility.of(cursor.partition.queue.options, delivery.commit.createdAtMicros());
+    if (cursor.isBehindGap()) {
+      // The messages that the cursor still wanted are gone for good; its row says so from here on.
+      PopTtl.complete(delivery, cursor, cursor.partition.nextOffset);
+    } else if (visible.ttlMicros() > 0) {
+      PopTtl.stepOver(delivery, cursor, visible);
     }
-    if (!cursor.hasPending()) {
-      sealGap(cursor);
-      return Result.NOTHING;
+    if (cursor.fetching || !cursor.hasPending()) {
+      return;
     }
-    var options = cursor.partition.queue.options;
-    var visible = Visibility.of(options, match.commit.createdAtMicros());
-    if (visible.ttlMicros() > 0) {
-      var result = PopTtl.stepOver(match, cursor, visible);
-      if (result != Result.CLAIMED) {
-        return result;
-      }
+    if (cursor.group.conflation) {
+      claimNewest(cursor, visible);
+    } else {
+      claimSpan(cursor, visible);
     }
-    return cursor.group.conflation ? claimNewest(cursor, visible) : claimSpan(cursor, visible);
   }
 
-  private Result claimSpan(GroupCursor cursor, Visibility visible) {
+  private void claimSpan(GroupCursor cursor, Visibility visible) {
     var partition = cursor.partition;
     var runs = new ArrayList<Run>(1);
     long start = cursor.nextWanted();
     long offset = start;
     boolean singly = start <= cursor.singlyUpTo && !pop.request.autoAck();
     int left = singly ? 1 : wanted - coming;
-    int most = left;
+
     var seen = new ArrayList<Segment>(1);
     long bytesBefore = bytes;
     boolean missing = false;
@@ -214,7 +163,7 @@ final class PopClaims {
       seen.add(segment);
       int skip = (int) (offset - segment.base());
       if (offset == start && rests(cursor, segment, skip, visible)) {
-        return Result.NOTHING;
+        return;
       }
       int there = Math.min(left, segment.count() - skip);
       int count =
@@ -231,20 +180,11 @@ final class PopClaims {
       bytes = bytesBefore;
       // What is in memory must still be there when the rest comes.
       cursor.fetched = seen;
-      match.reader.fetch(cursor, offset, left, () -> match.fetched(cursor));
-      return Result.COLD;
+      delivery.reader.fetch(cursor, offset, left, () -> delivery.fetched(cursor));
+      return;
     }
-    wanted -= most - left;
-    offer(new Offer(cursor, runs, (int) (offset - start), offset - 1));
-    return Result.CLAIMED;
-  }
 
-  /** What the cursor still wanted is gone for good; it says so from here on. */
-  private void sealGap(GroupCursor cursor) {
-    if (cursor.isBehindGap()) {
-      cursor.pass(cursor.partition.nextOffset - 1);
-      match.commit.dirty(cursor);
-    }
+    offer(new Offer(cursor, runs, (int) (offset - start), offset - 1));
   }
 
   /** Whether the partition's head is not to be seen yet; then it rests until it is. */
@@ -252,10 +192,13 @@ final class PopClaims {
     long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
     if (delay > 0) {
       rest(cursor, CursorRest.Why.DELAY, delay);
-      return true;
     }
+    return delay > 0 || gathers(cursor, head, visible);
+  }
+
+  private boolean gathers(GroupCursor cursor, Segment head, Visibility visible) {
     long gathering = visible.untilGatheredMicros(head);
-    if (gathering > 0 && cursor.pending() < PopMatch.WINDOW_MESSAGES) {
+    if (gathering > 0 && cursor.pending() < Deliveries.WINDOW_MESSAGES) {
       rest(cursor, CursorRest.Why.WINDOW, gathering);
       return true;
     }
@@ -264,18 +207,15 @@ final class PopClaims {
 
   private void rest(GroupCursor cursor, CursorRest.Why why, long micros) {
     // One more: what is due within a microsecond must not be looked at within the same one.
-    match.rest(cursor, why, nanoTime + (micros + 1) * 1_000);
+    delivery.rest(cursor, why, nanoTime + (micros + 1) * 1_000);
   }
 
   /** Takes the newest message that may be seen; what is below is completed with it. */
-  private Result claimNewest(GroupCursor cursor, Visibility visible) {
+  private void claimNewest(GroupCursor cursor, Visibility visible) {
     long start = cursor.nextWanted();
     var head = cursor.partition.cachedAt(start);
-    if (head != null
-        && visible.untilGatheredMicros(head) > 0
-        && cursor.pending() < PopMatch.WINDOW_MESSAGES) {
-      rest(cursor, CursorRest.Why.WINDOW, visible.untilGatheredMicros(head));
-      return Result.NOTHING;
+    if (head != null && gathers(cursor, head, visible)) {
+      return;
     }
     long soonest = Long.MAX_VALUE;
     long end = cursor.partition.nextOffset;
@@ -287,8 +227,8 @@ final class PopClaims {
       }
       if (segment == null || segment.base() >= end) {
         long notAfter = visible.nowMicros() - visible.delayMicros();
-        match.reader.newest(cursor, end, notAfter, () -> match.fetched(cursor));
-        return Result.COLD;
+        delivery.reader.newest(cursor, end, notAfter, () -> delivery.fetched(cursor));
+        return;
       }
       long hidden = visible.untilVisibleMicros(segment);
       int from = (int) Math.max(0, start - segment.base());
@@ -299,12 +239,12 @@ final class PopClaims {
       }
       int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
       if (at >= 0 && visible.isExpired(segment, at)) {
-        PopTtl.complete(match, cursor, segment.base() + at + 1);
+        PopTtl.complete(delivery, cursor, segment.base() + at + 1);
         break;
       }
       if (at >= 0) {
         offer(cursor, segment, at);
-        return Result.CLAIMED;
+        return;
       }
       soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
       end = read ? start : segment.base();
@@ -313,13 +253,12 @@ final class PopClaims {
     if (cursor.hasPending()) {
       rest(cursor, CursorRest.Why.DELAY, Math.min(soonest, NEWEST_REST_MICROS_MAX));
     }
-    return Result.NOTHING;
   }
 
   private void offer(GroupCursor cursor, Segment segment, int index) {
     long offset = segment.base() + index;
     bytes += segment.frames().length / segment.count();
-    wanted--;
+
     var run = new Run(offset, segment.createdAtMicros(), segment.frames(), index, 1);
     offer(new Offer(cursor, List.of(run), 1, offset));
   }
@@ -327,16 +266,37 @@ final class PopClaims {
   private void offer(Offer offer) {
     offers.add(offer);
     messages += offer.count();
+    wanted -= offer.count();
   }
 
-  /** Takes what was offered. */
-  void take() {
-    for (var offer : offers) {
-      take(offer.cursor(), offer.runs(), offer.count(), offer.last());
+  /** Serves the pop with the offers. False when there are none, or the pop waits for its reads. */
+  boolean serve() {
+    if (!reading.isEmpty()) {
+      pop.reads.addRound(reading);
     }
+    if (offers.isEmpty() || (patient && !reading.isEmpty())) {
+      offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
+      if (!pop.untake()) {
+        delivery.pops.leave(pop);
+      }
+      return false;
+    }
+    delivery.pops.leave(pop);
+    var claims = new ArrayList<Claim>(offers.size());
+    for (var offer : offers) {
+      claims.add(take(offer.cursor(), offer.runs(), offer.count(), offer.last()));
+    }
+    pop.serve(new PopResult(leaseId, claims, pop.policy, isShadow() ? 0 : width), messages);
+    if (width > 0) {
+      (isShadow() ? delivery.counters.autopilotShadow : delivery.counters.autopilotOn).chose(width);
+    }
+    delivery.counters.popMessages.add(messages);
+    delivery.commit.answer(pop);
+    return true;
   }
 
-  private void take(GroupCursor cursor, List<Run> runs, int count, long last) {
+  private Claim take(GroupCursor cursor, List<Run> runs, int count, long last) {
+    var partition = cursor.partition;
     cursor.fetched = List.of();
     boolean durable = true;
     long start = cursor.nextWanted();
@@ -358,32 +318,27 @@ final class PopClaims {
       cursor.lease.index(runs);
       durable = !cursor.partition.queue.options.relaxesLeases();
       cursor.lease.unwritten = !durable;
+      delivery.leases.watch(cursor);
       if (attempt > 1) {
-        match.counters.redeliveries.add(count);
+        delivery.counters.redeliveries.add(count);
       }
     }
     var head = runs.getFirst();
     long delay = Visibility.delayMicros(cursor.partition.queue.options);
     long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
-    long lagMicros = match.commit.createdAtMicros() - due;
-    match.history.popped(cursor.partition.queue, count, lagMicros);
+    long lagMicros = delivery.commit.createdAtMicros() - due;
+    delivery.history.popped(cursor.partition.queue, count, lagMicros);
     cursor.group.behind = lagMicros > BEHIND_MICROS;
     cursor.group.polls.served(nanoTime);
-    match.commit.serves(cursor.group);
+    delivery.commit.serves(cursor.group);
     if (durable) {
-      match.commit.dirty(cursor);
+      delivery.commit.dirty(cursor);
     }
-    cursors.add(cursor);
-    claims.add(
-        new Claim(
-            cursor.partition.queue.key.name(),
-            cursor.partition.name,
-            cursor.partition.uuid(),
-            attempt,
-            count,
-            runs));
+
     // Auto-acknowledged, it may have more; leased, this does nothing.
-    match.ready(cursor);
+    delivery.ready(cursor);
+    var queue = partition.queue.key.name();
+    return new Claim(queue, partition.name, partition.uuid(), attempt, count, runs);
   }
 
   private long leaseSeconds(GroupCursor cursor) {

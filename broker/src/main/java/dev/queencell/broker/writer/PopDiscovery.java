@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,22 +22,21 @@ public final class PopDiscovery {
       Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
           .thenComparingLong(group -> group.queue.served);
 
-  private final PopMatch match;
+  private final Deliveries delivery;
 
-  /** Who waits, by tenant, each with an alarm of its own; null: without one. */
-  private final Map<UUID, Map<PopWork, Alarms.Alarm>> waiting = new HashMap<>();
+  private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
 
   /** What the next pass has to look after, of tenants with pops that wait. */
   private final Map<UUID, Due> due = new TreeMap<>();
 
   private long servings;
 
-  PopDiscovery(PopMatch match) {
-    this.match = match;
+  PopDiscovery(Deliveries delivery) {
+    this.delivery = delivery;
   }
 
   /** What may have changed for the pops of one tenant. */
-  private final class Due {
+  private static final class Due {
     boolean everything;
     final Set<PopWork> pops = new HashSet<>();
 
@@ -60,12 +58,12 @@ public final class PopDiscovery {
       return concerned;
     }
 
-    private boolean mayServe(Group group, PopWork pop) {
+    private static boolean mayServe(Group group, PopWork pop) {
       if (!group.name.equals(pop.request.group())) {
         return false;
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
-      boolean waitsForReads = pop.request.waitMs() <= 0 || match.reads().isKnown(pop);
+      boolean waitsForReads = !pop.waits() || pop.reads.haveBegun();
       return waitsForReads || (!group.ready.isEmpty() && group.queue.matches(pop.request));
     }
 
@@ -83,8 +81,8 @@ public final class PopDiscovery {
   }
 
   /** A pop waits from here on. */
-  void arrive(PopWork pop, Alarms.Alarm alarm) {
-    waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashMap<>()).put(pop, alarm);
+  void arrive(PopWork pop) {
+    waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
     look(pop);
   }
 
@@ -95,35 +93,20 @@ public final class PopDiscovery {
   /** How many discovery pops wait for a group. */
   public int waitingFor(Group group) {
     int count = 0;
-    for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Map.of()).keySet()) {
+    for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Set.of())) {
       count += group.name.equals(pop.request.group()) && group.queue.matches(pop.request) ? 1 : 0;
     }
     return count;
   }
 
-  /** Gives a pop that waits here another end. */
-  void rearm(PopWork pop, Alarms.Alarm end) {
-    var pops = waiting.get(pop.tenant);
-    if (pops != null && pops.containsKey(pop)) {
-      pops.put(pop, end);
-      look(pop);
-    }
-  }
-
-  /** True when the pop was waiting here; its alarm is cancelled. */
+  /** True when the pop was waiting here. */
   boolean leave(PopWork pop) {
     var pops = waiting.get(pop.tenant);
-    if (pops == null || !pops.containsKey(pop)) {
-      return false;
-    }
-    var alarm = pops.remove(pop);
-    if (alarm != null) {
-      alarm.cancel();
-    }
-    if (pops.isEmpty()) {
+    boolean waited = pops != null && pops.remove(pop);
+    if (waited && pops.isEmpty()) {
       waiting.remove(pop.tenant);
     }
-    return true;
+    return waited;
   }
 
   /** Has all pops of a tenant looked after. */
@@ -133,7 +116,7 @@ public final class PopDiscovery {
     }
   }
 
-  private void look(PopWork pop) {
+  void look(PopWork pop) {
     if (waiting.containsKey(pop.tenant)) {
       dueOf(pop.tenant).pops.add(pop);
     }
@@ -158,9 +141,7 @@ public final class PopDiscovery {
   }
 
   List<PopWork> all() {
-    var all = new ArrayList<PopWork>();
-    waiting.values().forEach(pops -> all.addAll(pops.keySet()));
-    return all;
+    return waiting.values().stream().flatMap(Set::stream).toList();
   }
 
   /** Serves all that can be served. */
@@ -172,31 +153,27 @@ public final class PopDiscovery {
     due.clear();
     now.forEach(
         (tenant, what) -> {
-          for (var pop : List.copyOf(waiting.getOrDefault(tenant, Map.of()).keySet())) {
-            if (!match.reads().isReading(pop) && what.concerns(pop)) {
-              look(pop, nanoTime);
+          for (var pop : List.copyOf(waiting.getOrDefault(tenant, Set.of()))) {
+            if (!pop.reads.areUnderWay() && what.concerns(pop)) {
+              serve(pop, nanoTime);
             }
           }
         });
   }
 
-  private void look(PopWork pop, long nanoTime) {
-    if (pop.take()) {
-      serve(pop, nanoTime);
-    } else {
-      match.leave(pop);
-    }
-  }
-
   private void serve(PopWork pop, long nanoTime) {
-    var claims = new PopClaims(match, pop, nanoTime);
+    if (!pop.take()) {
+      delivery.pops.leave(pop);
+      return;
+    }
+    var claims = new PopClaims(delivery, pop, nanoTime);
     boolean fetching = false;
     var candidates = new ArrayList<Group>();
-    for (var queue : List.copyOf(match.directory.queuesOf(pop.tenant))) {
+    for (var queue : List.copyOf(delivery.directory.queuesOf(pop.tenant))) {
       if (queue.matches(pop.request)) {
-        var group = match.directory.group(queue, pop.request.group());
-        GroupStart.register(match, group, pop.request);
-        group.lastPopMicros = match.commit.createdAtMicros();
+        var group = delivery.directory.group(queue, pop.request.group());
+        GroupStart.register(delivery, group, pop.request);
+        group.lastPopMicros = delivery.commit.createdAtMicros();
         pop.asks(group);
         fetching |= group.fetching > 0;
         if (!group.ready.isEmpty()) {
@@ -207,25 +184,14 @@ public final class PopDiscovery {
     candidates.sort(BY_RANK);
     var serving = new ArrayList<Queue>();
     for (var group : candidates) {
-      int before = claims.messages();
-      PopMatch.claimReady(group, claims);
-      fetching |= group.fetching > 0;
-      if (claims.messages() > before) {
+      if (claims.claimReady(group)) {
         serving.add(group.queue);
       }
+      fetching |= group.fetching > 0;
     }
-    claims.looked();
-    if (claims.waits()) {
-      claims.leave();
-      if (!pop.untake()) {
-        match.leave(pop);
-      }
-      return;
+    if (claims.serve()) {
+      serving.forEach(queue -> queue.served = ++servings);
     }
-    for (var queue : serving) {
-      queue.served = ++servings;
-    }
-    match.finish(pop, claims);
-    match.endIfImpatient(pop, fetching);
+    delivery.pops.endIfImpatient(pop, fetching);
   }
 }

@@ -18,7 +18,6 @@ final class PopFill {
 
   private long untilNanos;
   private Alarms.Alarm alarm;
-  private long alarmNanos;
 
   /**
    * Whether the pop is not to be served in this pass.
@@ -44,9 +43,8 @@ final class PopFill {
       end();
       return false;
     }
-    if (alarm == null || until - alarmNanos < 0) {
-      cancel();
-      alarmNanos = until;
+    if (alarm == null || until - alarm.atNanos < 0) {
+      end();
       alarm = alarms.at(until, () -> touch.accept(group));
     }
     return true;
@@ -54,13 +52,9 @@ final class PopFill {
 
   /** Nobody is held any more; the next one begins anew. */
   void end() {
-    cancel();
-    alarm = null;
-  }
-
-  private void cancel() {
     if (alarm != null) {
       alarm.cancel();
+      alarm = null;
     }
   }
 

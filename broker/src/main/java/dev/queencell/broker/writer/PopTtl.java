@@ -11,62 +11,52 @@ import java.util.List;
 final class PopTtl {
   private PopTtl() {}
 
-  /**
-   * Moves a cursor behind what is too old; it must not be held.
-   *
-   * @return {@code CLAIMED} when there may be something to deliver, {@code NOTHING} when all was
-   *     too old, {@code COLD} while the end of it is being looked for
-   */
-  static PopClaims.Result stepOver(PopMatch match, GroupCursor cursor, Visibility visible) {
-    var partition = cursor.partition;
+  /** Moves a cursor that is not held behind the messages that are too old; may set off a read. */
+  static void stepOver(Deliveries delivery, GroupCursor cursor, Visibility visible) {
     long start = cursor.nextWanted();
     long offset = start;
-    while (offset < partition.nextOffset) {
+    boolean cold = false;
+    while (offset < cursor.partition.nextOffset) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
-        if (offset == start) {
-          // Nobody knows yet; it is read like any other and comes here again.
-          return PopClaims.Result.CLAIMED;
-        }
-        complete(match, cursor, offset);
-        if (partition.queue.options.delaysMessages()) {
-          // Some have a delay of their own, which only their segment knows: each is looked at.
-          return PopClaims.Result.CLAIMED;
-        }
-        lookFor(match, cursor, offset, visible.aliveFromMicros());
-        return PopClaims.Result.COLD;
+        cold = true;
+        break;
       }
       offset += visible.expiredCount(segment, (int) (offset - segment.base()));
       if (offset < segment.end()) {
         break;
       }
     }
+    // A cold head is read like any other, and comes here again.
     if (offset > start) {
-      complete(match, cursor, offset);
+      complete(delivery, cursor, offset);
+      // Only its segment knows a message's own delay: then each segment is looked at.
+      if (cold && !cursor.partition.queue.options.delaysMessages()) {
+        lookFor(delivery, cursor, offset, visible.aliveFromMicros());
+      }
     }
-    return cursor.hasPending() ? PopClaims.Result.CLAIMED : PopClaims.Result.NOTHING;
   }
 
   /** Has the group complete everything below an offset. */
-  static void complete(PopMatch match, GroupCursor cursor, long next) {
+  static void complete(Deliveries delivery, GroupCursor cursor, long next) {
     cursor.pass(next - 1);
-    match.commit.dirty(cursor);
+    delivery.commit.dirty(cursor);
   }
 
-  private static void lookFor(PopMatch match, GroupCursor cursor, long from, long aliveFromMicros) {
-    cursor.fetching = true;
-    cursor.group.fetching++;
+  private static void lookFor(
+      Deliveries delivery, GroupCursor cursor, long from, long aliveFromMicros) {
+
     cursor.fetched = List.of();
-    int moves = cursor.moves;
-    match.reader.startSince(
+    int moves = cursor.beginFetch();
+    delivery.reader.startSince(
         cursor.partition,
         from,
         aliveFromMicros,
         start -> {
           if (cursor.moves == moves && start > cursor.nextWanted()) {
-            complete(match, cursor, start);
+            complete(delivery, cursor, start);
           }
-          match.fetched(cursor);
+          delivery.fetched(cursor);
         });
   }
 }

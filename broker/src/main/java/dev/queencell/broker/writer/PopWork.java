@@ -52,6 +52,7 @@ public final class PopWork extends Work implements PopTicket {
   Group group;
 
   Alarms.Alarm alarm;
+  final PopReads reads = new PopReads();
 
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
@@ -65,8 +66,9 @@ public final class PopWork extends Work implements PopTicket {
   /** Guarded by this: where it waits for a term; null while it has one. */
   private CompletableFuture<?> nextTerm;
 
-  private volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
+  volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
   private PopResult served;
+  private int messages;
 
   public PopWork(PopRequest request, Calls calls, long nanoTime) {
     super(request.tenant());
@@ -151,22 +153,12 @@ public final class PopWork extends Work implements PopTicket {
 
   @Override
   int messages() {
-    int messages = 0;
-    if (served != null) {
-      for (var claim : served.claims()) {
-        messages += claim.messageCount();
-      }
-    }
     return messages;
   }
 
   /** A group is asked for it, whose policy shows in every answer. */
   void asks(Group asked) {
     policy = policy.and(asked.conflation, request);
-  }
-
-  PopResult.Policy policy() {
-    return policy;
   }
 
   /** The answer without messages. */
@@ -198,7 +190,8 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   /** Serves it with the commit that is being filled. */
-  void serve(PopResult result) {
+  void serve(PopResult result, int count) {
+    messages = count;
     served = result;
     state.set(State.SERVED);
   }
@@ -248,11 +241,6 @@ public final class PopWork extends Work implements PopTicket {
   private void endDoubted() {
     cancelled = true;
     future.complete(nothing());
-  }
-
-  /** What it was served, for a commit in doubt; null before. */
-  PopResult served() {
-    return served;
   }
 
   @Override

@@ -82,11 +82,6 @@ public final class QueueMinutes {
     queue.meters.popMessages.add(messages);
   }
 
-  /** A pop on the queue ended with nothing. */
-  void poppedEmpty(Queue queue) {
-    add(queue, QueueCount.POP_EMPTY, 1);
-  }
-
   void acked(Queue queue, int succeeded, int failed) {
     var counts = counts(queue);
     counts.add(QueueCount.ACK_REQUESTS, 1);

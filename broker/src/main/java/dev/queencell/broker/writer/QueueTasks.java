@@ -33,7 +33,7 @@ public final class QueueTasks {
     writer.commit.sealing.check(options);
     if (queue == null) {
       queue = writer.directory.create(tenant, name, orEmpty(namespace), orEmpty(task), options);
-      writer.delivery.queueAppeared(queue);
+      writer.delivery.discovery.look(queue);
     } else {
       queue.change(options);
       queue.namespace = changed(queue.namespace, namespace, replace);
@@ -48,7 +48,7 @@ public final class QueueTasks {
         }
       }
       // It may be another namespace's now.
-      writer.delivery.discovery().touch(tenant);
+      writer.delivery.discovery.touch(tenant);
     }
     return view(queue, null, false);
   }
@@ -89,7 +89,7 @@ public final class QueueTasks {
     // What was decided before is committed first; the deletion is a commit of its own.
     writer.flush(System.nanoTime());
     for (var pop : queue.waiting()) {
-      writer.delivery.leave(pop);
+      writer.delivery.pops.leave(pop);
       pop.endEmpty();
     }
     writer.drop(queue);

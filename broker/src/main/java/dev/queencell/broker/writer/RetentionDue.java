@@ -41,7 +41,7 @@ public final class RetentionDue {
   private final QueueDirectory directory;
   private final QueueMinutes history;
   private final DedupWindows dedup;
-  private final PopMatch delivery;
+  private final Deliveries delivery;
   private final long cleanupMicros;
   private final PriorityQueue<Due> due =
       new PriorityQueue<>((a, b) -> Long.compare(a.atMicros, b.atMicros));
@@ -69,7 +69,7 @@ public final class RetentionDue {
       QueueDirectory directory,
       QueueMinutes history,
       DedupWindows dedup,
-      PopMatch delivery,
+      Deliveries delivery,
       RetentionConfig config) {
     this.commit = commit;
     this.directory = directory;

@@ -47,7 +47,7 @@ public final class Writer {
   public final QueueMinutes history;
   public final QueueDirectory directory;
   public final ColdReader reader;
-  public final PopMatch delivery;
+  public final Deliveries delivery;
   public final RetentionDue retention;
   public final TableSlots slots = new TableSlots();
   public final Entries entries;
@@ -92,7 +92,7 @@ public final class Writer {
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
     this.delivery =
-        new PopMatch(
+        new Deliveries(
             commit, alarms, reader, directory, history, counters, config.pace().pollHoldMs());
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
@@ -156,7 +156,7 @@ public final class Writer {
     }
     alarms.fire(now);
     sealSegments();
-    delivery.match(now);
+    delivery.match.run(now);
     flush(now);
     gathered.clear();
   }
@@ -169,7 +169,7 @@ public final class Writer {
     } else if (work instanceof WriterWork own) {
       own.process(this);
     } else {
-      delivery.arrive((PopWork) work);
+      delivery.pops.arrive((PopWork) work);
     }
   }
 
@@ -297,7 +297,7 @@ public final class Writer {
 
   /** Forgets all that is kept of a queue that goes. */
   void drop(Queue queue) {
-    delivery.leases().drop(queue);
+    delivery.leases.drop(queue);
     history.drop(queue);
     commit.drop(queue);
     dedup.drop(queue);
@@ -310,8 +310,8 @@ public final class Writer {
   private void stopInOrder() throws SQLException {
     long now = System.nanoTime();
     history.flush();
-    delivery.endAllParked();
-    delivery.leases().writeAll();
+    delivery.pops.endAllParked();
+    delivery.leases.writeAll();
     nextCheckpointNanos = now;
     commit.stamp(clock.stamp(now));
     flush(now);
@@ -359,8 +359,8 @@ public final class Writer {
   /** All that waits on the writer, for a read or for messages; after its thread has ended. */
   public List<Work> waiting() {
     var waiting = new ArrayList<Work>(held);
-    for (var pop : delivery.allParked()) {
-      delivery.leave(pop);
+    for (var pop : delivery.pops.allParked()) {
+      delivery.pops.leave(pop);
       waiting.add(pop);
     }
     return waiting;

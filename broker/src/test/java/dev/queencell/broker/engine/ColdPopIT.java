@@ -64,7 +64,7 @@ class ColdPopIT {
   }
 
   private PopRequest request(int batch, int partitions, long waitMs) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, queue, null, null, null, "g", batch, partitions, false, waitMs, 0, false, null);
   }
 
@@ -109,7 +109,7 @@ class ColdPopIT {
       cell.engine.configure(TENANT, name, "found", "", Json.object(), false);
     }
     var discovery =
-        new PopRequest(TENANT, null, null, "found", null, "d", 500, 0, false, 0, 0, false, null);
+        PopRequests.plain(TENANT, null, null, "found", null, "d", 500, 0, false, 0, 0, false, null);
     assertEquals(2 * PARTITIONS * EACH, cell.pop(discovery).size());
     assertEquals(0, cell.pop(discovery).size());
   }

@@ -43,7 +43,7 @@ class DiscoveryPopsIT {
   }
 
   private static PopRequest request(String namespace, String group, long waitMs) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, null, null, namespace, null, group, 10, 1, false, waitMs, 300, false, null);
   }
 

@@ -115,7 +115,7 @@ final class EngineFixture implements AutoCloseable {
   }
 
   static PopRequest request(String queue, String partition, String group, int batch) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, queue, partition, null, null, group, batch, 1, false, 0, 0, false, null);
   }
 

@@ -40,7 +40,7 @@ class EngineGroupsIT {
   }
 
   private PopRequest request(boolean fromNew, Instant from) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, queue, null, null, null, queue, 100, 0, false, 0, 0, fromNew, from);
   }
 
@@ -140,7 +140,7 @@ class EngineGroupsIT {
   }
 
   private PopRequest popFrom(int number) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, queue + number, null, null, null, queue, 1, 0, false, 0, 0, true, null);
   }
 

@@ -187,7 +187,7 @@ class EngineModelIT {
   }
 
   private PopRequest request(int batch, boolean autoAck, int leaseSeconds) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT,
         queue,
         partition,

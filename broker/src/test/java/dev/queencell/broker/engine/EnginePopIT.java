@@ -67,12 +67,13 @@ class EnginePopIT {
         false,
         null,
         Width.DEFAULT,
-        true);
+        true,
+        null);
   }
 
   private List<Got> pop(long waitMs) throws Exception {
     return cell.pop(
-        new PopRequest(
+        PopRequests.plain(
             TENANT, queue, null, null, null, "g", 100, 0, false, waitMs, 0, false, null));
   }
 

@@ -137,7 +137,7 @@ class EngineRestartIT {
   private static List<Got> popWhenItComes(String queue, int batch) throws Exception {
     var group = PopRequest.QUEUE_MODE;
     return cell.pop(
-        new PopRequest(
+        PopRequests.plain(
             TENANT, queue, null, null, null, group, batch, 1, false, 15_000, 0, false, null));
   }
 
@@ -170,7 +170,8 @@ class EngineRestartIT {
   @Test
   void aNewGroupsPlaceSurvives() throws Exception {
     var asNew =
-        new PopRequest(TENANT, "place", null, null, null, "fresh", 10, 0, false, 0, 0, true, null);
+        PopRequests.plain(
+            TENANT, "place", null, null, null, "fresh", 10, 0, false, 0, 0, true, null);
     cell.push("place", "p", "old");
     assertEquals(List.of(), cell.pop(asNew));
     cell.restart();
@@ -255,7 +256,7 @@ class EngineRestartIT {
   }
 
   private static PopRequest waiting(String queue, String namespace) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, queue, null, namespace, null, "g", 5, 30, false, 60_000, 0, false, null);
   }
 

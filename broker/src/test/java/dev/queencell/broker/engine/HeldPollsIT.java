@@ -53,7 +53,7 @@ class HeldPollsIT {
     try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
       fixture.push("brief", "a", "there");
       var request =
-          new PopRequest(
+          PopRequests.plain(
               EngineFixture.TENANT,
               "brief",
               null,

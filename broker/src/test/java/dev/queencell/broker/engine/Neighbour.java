@@ -124,7 +124,7 @@ public final class Neighbour {
                     engine
                         .get()
                         .pop(
-                            new PopRequest(
+                            PopRequests.plain(
                                 TENANT, queue, null, null, null, group, batch, BATCH, false, 0, 0,
                                 false, null))
                         .result()

@@ -62,7 +62,7 @@ class OwnerEngineIT {
   void aWaitingConsumerGetsThePushThatComesLater() throws Exception {
     var waiting =
         cell.engine.pop(
-            new PopRequest(
+            PopRequests.plain(
                 TENANT, "wait", null, null, null, "g", 10, 1, false, 15_000, 0, false, null));
     cell.push("wait", "p", "late");
     var got = EngineFixture.got(waiting.result().get(10, TimeUnit.SECONDS));
@@ -73,7 +73,7 @@ class OwnerEngineIT {
   void aCancelledWaiterTakesNothingWithIt() throws Exception {
     var waiting =
         cell.engine.pop(
-            new PopRequest(
+            PopRequests.plain(
                 TENANT,
                 "cancel",
                 null,
@@ -119,7 +119,8 @@ class OwnerEngineIT {
   @Test
   void ofTwoPopsWithOneLeaseIdTheOneThatLeavesTakesNothingFromTheOther() throws Exception {
     var request =
-        new PopRequest(TENANT, "twice", null, null, null, "g", 1, 1, false, 15_000, 0, false, null)
+        PopRequests.plain(
+                TENANT, "twice", null, null, null, "g", 1, 1, false, 15_000, 0, false, null)
             .leasedAs(UUID.randomUUID());
     var left = cell.engine.pop(request);
     var stays = cell.engine.pop(request);
@@ -217,7 +218,7 @@ class OwnerEngineIT {
     cell.push("expire", "p", "a");
     var first =
         cell.pop(
-            new PopRequest(
+            PopRequests.plain(
                 TENANT,
                 "expire",
                 null,
@@ -233,7 +234,7 @@ class OwnerEngineIT {
                 null));
     var second =
         cell.pop(
-            new PopRequest(
+            PopRequests.plain(
                 TENANT,
                 "expire",
                 null,
@@ -285,7 +286,7 @@ class OwnerEngineIT {
   void aNewGroupSkipsTheBacklogButNotPartitionsThatComeLater() throws Exception {
     cell.push("subscribe", "old", "1");
     var asNew =
-        new PopRequest(
+        PopRequests.plain(
             TENANT, "subscribe", null, null, null, "fresh", 10, 0, false, 0, 0, true, null);
     assertEquals(List.of(), cell.pop(asNew));
     cell.push("subscribe", "late", "2");
@@ -308,7 +309,7 @@ class OwnerEngineIT {
     cell.push("ns.one", "p", "a");
     cell.push("ns.two", "p", "b");
     var discovery =
-        new PopRequest(
+        PopRequests.plain(
             TENANT, null, null, "ns", null, PopRequest.QUEUE_MODE, 10, 0, false, 0, 0, false, null);
     assertEquals(List.of("a", "b"), texts(cell.pop(discovery)).stream().sorted().toList());
   }
@@ -393,7 +394,7 @@ class OwnerEngineIT {
     }
     assertTrue(cell.engine.push(TENANT, items).stream().allMatch(o -> o.status() == Status.QUEUED));
     var all =
-        new PopRequest(
+        PopRequests.plain(
             TENANT,
             "copy",
             null,

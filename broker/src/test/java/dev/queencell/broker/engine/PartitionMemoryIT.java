@@ -81,7 +81,7 @@ class PartitionMemoryIT {
     int left = PARTITIONS;
     while (left > 0) {
       var pop =
-          new PopRequest(
+          PopRequests.plain(
               TENANT, "idle", null, null, null, "g", 1_000, 1_000, true, 0, 0, false, null);
       var result = cell.engine.pop(pop).result().get(20, TimeUnit.SECONDS);
       left -= result.claims().size();

@@ -52,7 +52,7 @@ class PinnedPopsIT {
   private CompletableFuture<PopResult> park(String partition, int leaseSeconds) {
     return cell.engine
         .pop(
-            new PopRequest(
+            PopRequests.plain(
                 TENANT,
                 queue,
                 partition,

@@ -118,7 +118,7 @@ class PostgresCrashIT {
     while (consuming.get()) {
       try {
         var request =
-            new PopRequest(
+            PopRequests.plain(
                 tenant, "crash", null, null, null, "g", 20, 2, false, 200, 5, false, null);
         var result = engine.pop(request).result().get(20, TimeUnit.SECONDS);
         for (var claim : result.claims()) {

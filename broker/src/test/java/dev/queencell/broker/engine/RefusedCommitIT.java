@@ -65,7 +65,7 @@ class RefusedCommitIT {
     var leased = cell.pop(request("leased", null, PopRequest.QUEUE_MODE, 1)).getFirst();
     var waiting =
         cell.engine.pop(
-            new PopRequest(
+            PopRequests.plain(
                 TENANT, "parked", null, null, null, "g", 5, 30, false, 60_000, 0, false, null));
     List<Future<Status>> good = new ArrayList<>();
     Future<List<PushOutcome>> bad;

@@ -148,7 +148,7 @@ class RetentionIT {
   }
 
   private static PopRequest auto(String queue, String partition, String group, int batch) {
-    return new PopRequest(
+    return PopRequests.plain(
         TENANT, queue, partition, null, null, group, batch, 1, true, 0, 0, false, null);
   }
 

@@ -1,0 +1,144 @@
+package dev.queencell.broker.writer;
+
+import java.util.List;
+
+/**
+ * Decides when a partition is ready for a group, and when it rests. Nothing polls: a push, an
+ * acknowledgement, an expired lease or a finished read makes a partition ready, and the next pass
+ * of {@link PopMatch} hands it out. The other parts of a delivery find each other here. Used by the
+ * writer's thread.
+ */
+public final class Deliveries {
+  /** So many messages need not wait for the end of a window. */
+  static final int WINDOW_MESSAGES = 100;
+
+  public final Leases leases = new Leases(this);
+  public final PopWaits pops = new PopWaits(this);
+  public final PopDiscovery discovery = new PopDiscovery(this);
+  final PopMatch match;
+  final OpenCommit commit;
+  final Alarms alarms;
+  final ColdReader reader;
+  final QueueDirectory directory;
+  final QueueMinutes history;
+  final EngineCounters counters;
+
+  Deliveries(
+      OpenCommit commit,
+      Alarms alarms,
+      ColdReader reader,
+      QueueDirectory directory,
+      QueueMinutes history,
+      EngineCounters counters,
+      int pollHoldMs) {
+    this.commit = commit;
+    this.alarms = alarms;
+    this.reader = reader;
+    this.directory = directory;
+    this.history = history;
+    this.counters = counters;
+    this.match = new PopMatch(this, pollHoldMs);
+  }
+
+  /** New messages: every group that reads the partition has something to deliver. */
+  void appended(Partition partition) {
+    for (var group : partition.queue.groups.values()) {
+      var cursor = partition.cursor(group);
+      if (cursor == null && (group.subscribes() || group.pinned.containsKey(partition.name))) {
+        cursor = GroupStart.placeNew(this, group, partition);
+      }
+      if (cursor != null) {
+        if (cursor.isGathering() && cursor.pending() >= WINDOW_MESSAGES) {
+          endRest(cursor);
+        }
+        ready(cursor);
+      }
+    }
+    discovery.look(partition.queue);
+  }
+
+  /** Lets a partition take its turn in its group, if there is anything to deliver. */
+  public void ready(GroupCursor cursor) {
+    if (!cursor.isHeld() && (cursor.hasPending() || cursor.isBehindGap())) {
+      cursor.lineUp(false);
+      touch(cursor);
+    }
+  }
+
+  private void touch(GroupCursor cursor) {
+    cursor.group.lookAt(cursor.partition.name);
+    touch(cursor.group);
+  }
+
+  /** Has those served who wait for a group's ready partitions. */
+  void touch(Group group) {
+    match.touched.add(group);
+    discovery.look(group);
+  }
+
+  /** Has nobody look at a partition until an instant. */
+  void rest(GroupCursor cursor, CursorRest.Why why, long untilNanos) {
+    endRest(cursor);
+    var alarm =
+        alarms.at(
+            untilNanos,
+            () -> {
+              cursor.rest = null;
+              ready(cursor);
+            });
+    cursor.rest = new CursorRest(why, alarm);
+  }
+
+  /** Has a partition looked at again, whatever it rested for; the caller makes it ready. */
+  public void endRest(GroupCursor cursor) {
+    if (cursor.rest != null) {
+      cursor.rest.alarm().cancel();
+      cursor.rest = null;
+    }
+  }
+
+  /** Places a cursor anew; its lease and its rest end. */
+  public void move(GroupCursor cursor, long committed) {
+    leases.release(cursor);
+    endRest(cursor);
+    cursor.moveTo(committed);
+    commit.dirty(cursor);
+    ready(cursor);
+  }
+
+  /** Has a partition rest whose delivery has failed, if its queue asks for that. */
+  void restAfterFailure(GroupCursor cursor) {
+    long millis = cursor.partition.queue.options.retryDelayInForceMs();
+    if (millis > 0) {
+      rest(cursor, CursorRest.Why.RETRY, System.nanoTime() + millis * 1_000_000);
+    }
+  }
+
+  /**
+   * A read has brought a partition's next segments: it is served before they leave the cache again.
+   */
+  void fetched(GroupCursor cursor) {
+    cursor.fetching = false;
+    cursor.group.fetching--;
+    if (!cursor.group.hasWaiting() && !discovery.isWaiting(cursor.group.queue.key.tenant())) {
+      // Whoever wanted it has left; it may be in the cache.
+      cursor.fetched = List.of();
+    }
+    if (!cursor.isHeld() && cursor.hasPending()) {
+      cursor.lineUp(true);
+    }
+    touch(cursor);
+  }
+
+  /** The cursors of a group have been placed: it is served from here on. */
+  void seeded(Group group) {
+    for (var partition : group.queue.partitions.values()) {
+      var cursor = partition.cursor(group);
+      if (cursor != null) {
+        ready(cursor);
+      }
+    }
+    group.lookAtAllPinned();
+    touch(group);
+  }
+}

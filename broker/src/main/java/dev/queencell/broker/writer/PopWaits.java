@@ -1,0 +1,124 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.store.QueueCount;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Begins and ends the waits of pops. Used by the writer's thread. */
+public final class PopWaits {
+  /** A pop whose time is over while it waits for reads is served with what there is, or ends. */
+  private static final long LAST_CALL_NANOS = 2_000_000;
+
+  private final Deliveries delivery;
+
+  PopWaits(Deliveries delivery) {
+    this.delivery = delivery;
+  }
+
+  /** A pop has come: it waits from here on, if only until the end of this pass. */
+  void arrive(PopWork pop) {
+    if (pop.request.leaseId() != null) {
+      delivery.leases.askedAgain(pop);
+    }
+    if (pop.isOver()) {
+      return;
+    }
+    var request = pop.request;
+    if (request.queue() == null) {
+      delivery.discovery.arrive(pop);
+    } else {
+      var queue = delivery.directory.popped(pop.tenant, request.queue());
+      var group = delivery.directory.group(queue, request.group());
+      // A policy is declared by registering, on one partition too.
+      if (request.partition() == null || request.conflation()) {
+        GroupStart.register(delivery, group, request);
+      } else {
+        GroupStart.seedPinned(delivery, group, request);
+      }
+      pop.asks(group);
+      pop.group = group;
+      group.park(pop);
+      group.lastPopMicros = delivery.commit.createdAtMicros();
+      delivery.match.touched.add(group);
+    }
+    if (pop.waits()) {
+      // Not in this pass: a pop whose time ran out in the inbox still gets what is there.
+      long now = System.nanoTime();
+      endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
+    }
+    delivery.counters.parked.increment();
+  }
+
+  void endAt(PopWork pop, long nanoTime) {
+    pop.alarm = delivery.alarms.at(nanoTime, () -> timedOut(pop));
+  }
+
+  private void timedOut(PopWork pop) {
+    if (!pop.isOver() && pop.reads.lastCall()) {
+      endAt(pop, System.nanoTime() + LAST_CALL_NANOS);
+      if (pop.group == null) {
+        delivery.discovery.look(pop);
+      } else {
+        pop.group.lookAt(pop.request.partition());
+        delivery.touch(pop.group);
+      }
+      return;
+    }
+    leave(pop);
+    if (pop.endEmpty()) {
+      countEmpty(pop);
+    }
+  }
+
+  /** A pop waits no more. */
+  public void leave(PopWork pop) {
+    pop.reads.end();
+    if (pop.group == null && delivery.discovery.leave(pop)) {
+      delivery.counters.parked.decrement();
+    } else if (pop.group != null && pop.group.unpark(pop)) {
+      pop.group.lastPopMicros = delivery.commit.createdAtMicros();
+      delivery.counters.parked.decrement();
+    }
+    if (pop.alarm != null) {
+      pop.alarm.cancel();
+    }
+  }
+
+  /**
+   * A pop that does not wait is answered in the pass it came in, unless a read is under way for it.
+   */
+  void endIfImpatient(PopWork pop, boolean readUnderWay) {
+    if (pop.waits() || readUnderWay || pop.isOver()) {
+      return;
+    }
+    leave(pop);
+    if (pop.take()) {
+      pop.serve(pop.nothing(), 0);
+      countEmpty(pop);
+      delivery.commit.answer(pop);
+    }
+  }
+
+  private void countEmpty(PopWork pop) {
+    delivery.counters.popEmpty.increment();
+    if (pop.group != null && !pop.group.queue.awaited) {
+      delivery.history.add(pop.group.queue, QueueCount.POP_EMPTY, 1);
+    }
+  }
+
+  /** Answers everybody who waits; for the end of a term in order. */
+  void endAllParked() {
+    for (var pop : allParked()) {
+      leave(pop);
+      pop.endEmpty();
+    }
+  }
+
+  /** Everybody who waits for messages. */
+  List<PopWork> allParked() {
+    var all = new ArrayList<>(delivery.discovery.all());
+    delivery.directory.queues().forEach(queue -> all.addAll(queue.waiting()));
+    delivery.directory.awaited.all().forEach(queue -> all.addAll(queue.waiting()));
+    return all;
+  }
+}

@@ -1,0 +1,43 @@
+package dev.queencell.broker.engine;
+
+import java.time.Instant;
+import java.util.UUID;
+
+/** Makes pops for tests. */
+public final class PopRequests {
+  private PopRequests() {}
+
+  /** A pop that says its width itself, does not conflate, and names no lease. */
+  public static PopRequest plain(
+      UUID tenant,
+      String queue,
+      String partition,
+      String namespace,
+      String task,
+      String group,
+      int batch,
+      int partitions,
+      boolean autoAck,
+      long waitMs,
+      int leaseSeconds,
+      boolean fromNew,
+      Instant from) {
+    return new PopRequest(
+        tenant,
+        queue,
+        partition,
+        namespace,
+        task,
+        group,
+        batch,
+        partitions,
+        autoAck,
+        waitMs,
+        leaseSeconds,
+        fromNew,
+        from,
+        PopRequest.Width.SENT,
+        false,
+        null);
+  }
+}
