@@ -49,7 +49,7 @@ class PackageDirectionsTest {
     uses("plan", "output");
     uses("kernel");
     uses("cgroup", "kernel");
-    uses("prepare", "cgroup", "home", "plan", "postgres", "process");
+    uses("prepare", "cgroup", "home", "output", "plan", "postgres", "process");
     uses("postgres", "home", "output", "process");
     uses("sql", "postgres", "output");
     uses("home");

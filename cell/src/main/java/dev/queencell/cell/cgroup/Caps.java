@@ -34,13 +34,14 @@ public record Caps(double cpus, long memoryBytes) {
     return new Caps(cpus, Math.round(memoryGib * (1L << 30)));
   }
 
-  /** CPU time per {@link #PERIOD_MICROS}; only for a capped group. */
-  long quotaMicros() {
-    return Math.max(QUOTA_MICROS_MIN, Math.round(cpus * PERIOD_MICROS));
+  /** CPU time per {@link #PERIOD_MICROS}, or the kernel's word for no cap. */
+  String quotaMicrosOr(String none) {
+    long quota = Math.max(QUOTA_MICROS_MIN, Math.round(cpus * PERIOD_MICROS));
+    return cpus > 0 ? Long.toString(quota) : none;
   }
 
-  boolean hasCpus() {
-    return cpus > 0;
+  String memoryBytesOr(String none) {
+    return hasMemory() ? Long.toString(memoryBytes) : none;
   }
 
   boolean hasMemory() {

@@ -4,12 +4,10 @@ import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The groups of cells on this machine. A group is named by its path below the top of the hierarchy:
@@ -27,7 +25,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
 
   private static final long REMOVE_PAUSE_MS = 10;
 
-  private final Kernel kernel;
+  final Kernel kernel;
 
   Cgroups(Kernel kernel) {
     this.kernel = kernel;
@@ -40,7 +38,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
   abstract List<Path> tops();
 
   /** Gets the tops ready for groups with caps. */
-  abstract void prepareTops() throws IOException;
+  void prepareTops() throws IOException {}
 
   /** Called for a new parent before its children are made. */
   abstract void prepareCell(String cell) throws IOException;
@@ -65,7 +63,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
   public void create(String cell, List<String> children, Caps caps) {
     requireCell(cell);
     children.forEach(child -> requireGroup(cell + "/" + child));
-    boolean isNew = !exists(cell);
+    boolean keep = exists(cell);
     try {
       prepareTops();
       for (var top : tops()) {
@@ -78,12 +76,13 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
         }
       }
       cap(cell, caps);
+      keep = true;
     } catch (IOException e) {
-      removeIfNew(cell, isNew);
       throw new IllegalStateException("can't make the control group " + cell + ": " + text(e), e);
-    } catch (IllegalStateException e) {
-      removeIfNew(cell, isNew);
-      throw e;
+    } finally {
+      if (!keep) {
+        removeQuietly(cell);
+      }
     }
   }
 
@@ -127,20 +126,6 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
     return tops().stream().map(top -> top.resolve(group).resolve("cgroup.procs")).toList();
   }
 
-  /**
-   * Puts a process, with all its threads, into a group. Children that it has stay where they are.
-   */
-  public void add(String group, long pid) {
-    for (var file : joinFiles(group)) {
-      try {
-        kernel.write(file, Long.toString(pid));
-      } catch (IOException e) {
-        throw new IllegalStateException(
-            "can't put process %d into %s: %s".formatted(pid, group, text(e)), e);
-      }
-    }
-  }
-
   /** The processes in the group itself, not those in groups below it. */
   public List<Long> processes(String group) {
     return KernelFile.lines(processFolder(group).resolve("cgroup.procs")).stream()
@@ -150,20 +135,6 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
 
   public boolean exists(String group) {
     return Files.isDirectory(processFolder(group));
-  }
-
-  /** Names of the groups below a cell's. */
-  public List<String> children(String cell) {
-    requireExisting(cell);
-    try (Stream<Path> entries = Files.list(processFolder(cell))) {
-      return entries
-          .filter(Files::isDirectory)
-          .map(entry -> entry.getFileName().toString())
-          .sorted()
-          .toList();
-    } catch (IOException e) {
-      throw new IllegalStateException("can't list " + cell + ": " + text(e), e);
-    }
   }
 
   /**
@@ -184,17 +155,11 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
     folders.forEach(this::removeFolder);
   }
 
-  final Kernel kernel() {
-    return kernel;
-  }
-
-  private void removeIfNew(String cell, boolean isNew) {
-    if (isNew) {
-      try {
-        remove(cell);
-      } catch (IllegalStateException e) {
-        // What stopped the making is the reason to tell; an empty group harms nobody.
-      }
+  void removeQuietly(String cell) {
+    try {
+      remove(cell);
+    } catch (IllegalStateException e) {
+      // The failure that led here is the one to tell; an empty group harms nobody.
     }
   }
 
@@ -203,8 +168,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
       return List.of();
     }
     try (var entries = Files.walk(folder)) {
-      var folders = new ArrayList<>(entries.filter(Files::isDirectory).toList());
-      return folders.reversed();
+      return entries.filter(Files::isDirectory).toList().reversed();
     } catch (IOException e) {
       throw new IllegalStateException("can't list " + folder + ": " + text(e), e);
     }

@@ -2,8 +2,10 @@ package dev.queencell.cell.cgroup;
 
 import dev.queencell.cell.kernel.KernelFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,30 +51,24 @@ final class CgroupsV1 extends Cgroups {
   }
 
   @Override
-  void prepareTops() {}
-
-  @Override
   void prepareCell(String cell) throws IOException {
     // Kernels before 5.11 count a parent's memory without its children unless told to.
     var hierarchical = folder("memory", cell).resolve("memory.use_hierarchy");
     if (KernelFile.firstLine(hierarchical).equals("0")) {
-      kernel().write(hierarchical, "1");
+      kernel.write(hierarchical, "1");
     }
   }
 
   @Override
   void writeCaps(String cell, Caps caps) throws IOException {
     var cpu = folder("cpu", cell);
-    kernel().write(cpu.resolve("cpu.cfs_period_us"), Long.toString(Caps.PERIOD_MICROS));
-    kernel()
-        .write(
-            cpu.resolve("cpu.cfs_quota_us"),
-            caps.hasCpus() ? Long.toString(caps.quotaMicros()) : "-1");
+    kernel.write(cpu.resolve("cpu.cfs_period_us"), Long.toString(Caps.PERIOD_MICROS));
+    kernel.write(cpu.resolve("cpu.cfs_quota_us"), caps.quotaMicrosOr("-1"));
     var memory = folder("memory", cell);
-    var limit = caps.hasMemory() ? Long.toString(caps.memoryBytes()) : "-1";
+    var limit = caps.memoryBytesOr("-1");
     var withSwap = memory.resolve(LIMIT_WITH_SWAP);
     if (!Files.exists(withSwap)) {
-      kernel().write(memory.resolve(LIMIT), limit);
+      kernel.write(memory.resolve(LIMIT), limit);
       return;
     }
     // Memory with swap may never be below memory: a higher cap raises that one first.
@@ -80,7 +76,7 @@ final class CgroupsV1 extends Cgroups {
     boolean isHigher =
         !caps.hasMemory() || (before.hasMemory() && caps.memoryBytes() > before.memoryBytes());
     for (var file : isHigher ? List.of(LIMIT_WITH_SWAP, LIMIT) : List.of(LIMIT, LIMIT_WITH_SWAP)) {
-      kernel().write(memory.resolve(file), limit);
+      kernel.write(memory.resolve(file), limit);
     }
   }
 
@@ -120,17 +116,12 @@ final class CgroupsV1 extends Cgroups {
   /** A kill counts in the group of the process only: a parent's are its children's too. */
   private static OptionalLong oomKills(Path memory) {
     try (var entries = Files.walk(memory)) {
-      var counts =
-          entries
-              .filter(Files::isDirectory)
-              .map(folder -> KernelFile.keyed(folder.resolve("memory.oom_control")))
-              .filter(numbers -> numbers.containsKey("oom_kill"))
-              .mapToLong(numbers -> numbers.get("oom_kill"))
-              .toArray();
-      return counts.length == 0
-          ? OptionalLong.empty()
-          : OptionalLong.of(java.util.Arrays.stream(counts).sum());
-    } catch (IOException | java.io.UncheckedIOException e) {
+      return entries
+          .filter(Files::isDirectory)
+          .map(folder -> KernelFile.keyed(folder.resolve("memory.oom_control")))
+          .flatMapToLong(numbers -> KernelFile.get(numbers, "oom_kill").stream())
+          .reduce(Long::sum);
+    } catch (IOException | UncheckedIOException e) {
       return OptionalLong.empty();
     }
   }
@@ -141,7 +132,7 @@ final class CgroupsV1 extends Cgroups {
     if (folder == null) {
       return Map.of();
     }
-    var totals = new java.util.HashMap<String, Long>();
+    var totals = new HashMap<String, Long>();
     var file = folder.resolve(group).resolve("blkio.throttle.io_service_bytes_recursive");
     for (var line : KernelFile.lines(file)) {
       var words = line.split(" ", -1);
@@ -161,11 +152,7 @@ final class CgroupsV1 extends Cgroups {
   private Map<String, Long> pressureMicros(String group) {
     return pressure
         .map(top -> top.resolve(group))
-        .filter(
-            folder ->
-                KernelFile.get(KernelFile.keyed(folder.resolve("cgroup.events")), "populated")
-                        .orElse(0)
-                    == 1)
+        .filter(folder -> KernelFile.lines(folder.resolve("cgroup.events")).contains("populated 1"))
         .map(KernelFile::pressureMicros)
         .orElse(Map.of());
   }

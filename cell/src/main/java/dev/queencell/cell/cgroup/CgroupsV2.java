@@ -5,10 +5,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -56,16 +54,13 @@ final class CgroupsV2 extends Cgroups {
   @Override
   void writeCaps(String cell, Caps caps) throws IOException {
     var folder = top.resolve(cell);
-    var quota = caps.hasCpus() ? Long.toString(caps.quotaMicros()) : MAX;
-    kernel().write(folder.resolve("cpu.max"), quota + " " + Caps.PERIOD_MICROS);
-    kernel()
-        .write(
-            folder.resolve("memory.max"),
-            caps.hasMemory() ? Long.toString(caps.memoryBytes()) : MAX);
+    var quota = caps.quotaMicrosOr(MAX);
+    kernel.write(folder.resolve("cpu.max"), quota + " " + Caps.PERIOD_MICROS);
+    kernel.write(folder.resolve("memory.max"), caps.memoryBytesOr(MAX));
     var swap = folder.resolve("memory.swap.max");
     if (Files.exists(swap)) {
       // A cell that swaps would look as if it fitted.
-      kernel().write(swap, caps.hasMemory() ? "0" : MAX);
+      kernel.write(swap, caps.hasMemory() ? "0" : MAX);
     }
   }
 
@@ -73,14 +68,10 @@ final class CgroupsV2 extends Cgroups {
   public Caps caps(String cell) {
     var folder = top.resolve(cell);
     // A group without a controller is not capped by it, and has no file of it.
-    var cpu = KernelFile.firstLine(folder.resolve("cpu.max"));
-    int blank = cpu.indexOf(' ');
-    boolean hasCpus = blank > 0 && !cpu.startsWith(MAX);
+    var cpu = words(folder.resolve("cpu.max"));
+    boolean hasCpus = cpu.size() == 2 && !cpu.getFirst().equals(MAX);
     return new Caps(
-        hasCpus
-            ? Caps.cpusOf(
-                Long.parseLong(cpu.substring(0, blank)), Long.parseLong(cpu.substring(blank + 1)))
-            : 0,
+        hasCpus ? Caps.cpusOf(Long.parseLong(cpu.get(0)), Long.parseLong(cpu.get(1))) : 0,
         KernelFile.number(folder.resolve("memory.max")).orElse(0));
   }
 
@@ -99,7 +90,7 @@ final class CgroupsV2 extends Cgroups {
         KernelFile.get(KernelFile.keyed(folder.resolve("memory.events")), "oom_kill"),
         io.apply("rbytes="),
         io.apply("wbytes="),
-        Map.copyOf(KernelFile.pressureMicros(folder)));
+        KernelFile.pressureMicros(folder));
   }
 
   @Override
@@ -118,21 +109,17 @@ final class CgroupsV2 extends Cgroups {
       }
     }
     if (!missing.isEmpty()) {
-      kernel().write(folder.resolve("cgroup.subtree_control"), plus(missing.stream()));
+      kernel.write(folder.resolve("cgroup.subtree_control"), "+" + String.join(" +", missing));
     }
     for (var name : WELCOME) {
       if (offered.contains(name) && !handedDown.contains(name)) {
         try {
-          kernel().write(folder.resolve("cgroup.subtree_control"), plus(Stream.of(name)));
+          kernel.write(folder.resolve("cgroup.subtree_control"), "+" + name);
         } catch (IOException e) {
           // Then it is not counted; the caps hold without it.
         }
       }
     }
-  }
-
-  private static String plus(Stream<String> names) {
-    return names.map(name -> "+" + name).collect(Collectors.joining(" "));
   }
 
   private static List<String> words(Path file) {

@@ -23,12 +23,12 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
 
   /** Tries what this machine has. */
   public static Detection here() {
-    return of(MOUNTS, Kernel.REAL, ProcessHandle.current().pid());
+    return of(MOUNTS, new Kernel(), ProcessHandle.current().pid());
   }
 
   /** The hierarchies of this machine, tried or not: to read what others made. */
   public static Optional<Cgroups> present() {
-    return present(Hierarchies.read(MOUNTS), Kernel.REAL);
+    return present(Hierarchies.read(MOUNTS), new Kernel());
   }
 
   /**
@@ -55,7 +55,7 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
       cgroups.cap(probe, Caps.NONE);
       cgroups.remove(probe);
     } catch (IllegalStateException e) {
-      removeQuietly(cgroups, probe);
+      cgroups.removeQuietly(probe);
       return new Detection(
           Optional.empty(),
           "cgroup v%d is here, but can't be used: %s%s"
@@ -65,14 +65,6 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
         found,
         "cgroup v%d is writable and a cap on CPU and memory reads back"
             .formatted(cgroups.version()));
-  }
-
-  private static void removeQuietly(Cgroups cgroups, String probe) {
-    try {
-      cgroups.remove(probe);
-    } catch (IllegalStateException e) {
-      // An empty group without a process harms nobody, and the first failure is the one to tell.
-    }
   }
 
   private static Optional<Cgroups> present(Hierarchies hierarchies, Kernel kernel) {

@@ -1,10 +1,14 @@
 package dev.queencell.cell.output;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Comma-separated values as in RFC 4180, with line feeds. */
 public final class Csv {
+  private static final Pattern NEEDS_QUOTES = Pattern.compile("[,\"\r\n]");
+
   private Csv() {}
 
   /** One line with its line feed; a null value is empty. */
@@ -13,15 +17,7 @@ public final class Csv {
   }
 
   private static String field(Object value) {
-    if (value == null) {
-      return "";
-    }
-    var text = value.toString();
-    boolean plain =
-        text.indexOf(',') < 0
-            && text.indexOf('"') < 0
-            && text.indexOf('\n') < 0
-            && text.indexOf('\r') < 0;
-    return plain ? text : '"' + text.replace("\"", "\"\"") + '"';
+    var text = Objects.toString(value, "");
+    return NEEDS_QUOTES.matcher(text).find() ? '"' + text.replace("\"", "\"\"") + '"' : text;
   }
 }

@@ -1,13 +1,21 @@
 package dev.queencell.cell.output;
 
+import static java.util.stream.Collectors.joining;
+
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A table for a terminal: columns as wide as their widest cell, numbers to the right, no trailing
  * blanks. Not thread-safe.
  */
 public final class TextTable {
+  private static final Pattern NUMBER = Pattern.compile("[+-]?[0-9][0-9.,]*%?");
+  private static final Pattern TRAILING_BLANKS = Pattern.compile("(?<! ) +\\z");
   private static final String GAP = "  ";
 
   private final List<String> header;
@@ -27,59 +35,24 @@ public final class TextTable {
       throw new IllegalArgumentException(
           "row has %d cells, the header %d".formatted(cells.length, header.size()));
     }
-    var row = new ArrayList<String>(cells.length);
-    for (var cell : cells) {
-      row.add(cell == null ? "" : cell.toString());
-    }
-    rows.add(List.copyOf(row));
+    rows.add(Stream.of(cells).map(cell -> Objects.toString(cell, "")).toList());
     return this;
   }
 
   /** The table, each line ended by a line feed. */
   public String render() {
-    var text = new StringBuilder();
-    appendLine(text, header);
-    for (var row : rows) {
-      appendLine(text, row);
-    }
-    return text.toString();
+    var format = IntStream.range(0, header.size()).mapToObj(this::format).collect(joining(GAP));
+    return Stream.concat(Stream.of(header), rows.stream())
+        .map(row -> TRAILING_BLANKS.matcher(format.formatted(row.toArray())).replaceFirst(""))
+        .collect(joining("\n", "", "\n"));
   }
 
-  private void appendLine(StringBuilder text, List<String> cells) {
-    int start = text.length();
-    for (int column = 0; column < cells.size(); column++) {
-      var cell = cells.get(column);
-      var blanks = " ".repeat(width(column) - cell.length());
-      text.append(column == 0 ? "" : GAP);
-      text.append(isNumeric(column) ? blanks + cell : cell + blanks);
-    }
-    int end = text.length();
-    while (end > start && text.charAt(end - 1) == ' ') {
-      end--;
-    }
-    text.setLength(end);
-    text.append('\n');
-  }
-
-  private int width(int column) {
-    int width = header.get(column).length();
-    for (var row : rows) {
-      width = Math.max(width, row.get(column).length());
-    }
-    return width;
-  }
-
-  private boolean isNumeric(int column) {
-    boolean any = false;
-    for (var row : rows) {
-      var cell = row.get(column);
-      if (!cell.isEmpty()) {
-        any = true;
-        if (!cell.matches("[+-]?[0-9][0-9.,]*%?")) {
-          return false;
-        }
-      }
-    }
-    return any;
+  private String format(int column) {
+    var cells = rows.stream().map(row -> row.get(column)).filter(cell -> !cell.isEmpty()).toList();
+    int width =
+        cells.stream().mapToInt(String::length).reduce(header.get(column).length(), Math::max);
+    boolean isNumeric = !cells.isEmpty() && cells.stream().allMatch(NUMBER.asMatchPredicate());
+    var toSide = isNumeric ? "%" : "%-";
+    return width == 0 ? "%s" : toSide + width + "s";
   }
 }

@@ -76,15 +76,12 @@ public record CellPlan(
    * @throws IllegalArgumentException when there is none of that name
    */
   JvmPlan jvm(String name) {
-    return jvms.stream()
-        .filter(jvm -> jvm.name().equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "no JVM '%s'; it takes one of %s"
-                        .formatted(
-                            name, String.join(", ", jvms.stream().map(JvmPlan::name).toList()))));
+    var names = jvms.stream().map(JvmPlan::name).toList();
+    if (!names.contains(name)) {
+      throw new IllegalArgumentException(
+          "no JVM '%s'; it takes one of %s".formatted(name, String.join(", ", names)));
+    }
+    return jvms.get(names.indexOf(name));
   }
 
   /** The environment that a service gets from the plan. */

@@ -1,11 +1,10 @@
 package dev.queencell.cell.plan;
 
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.output.Subcommand;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code plan}: prints the budget, whole or the part that one process reads. */
 @Command(
@@ -13,10 +12,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Divides a cell's CPUs and memory among its processes.",
       "Without an option for the format: where the memory goes."
-    },
-    mixinStandardHelpOptions = true)
-public final class PlanCommand implements Runnable {
-  @Spec private CommandSpec spec;
+    })
+public final class PlanCommand extends Subcommand implements Runnable {
 
   @Option(
       names = "--cpus",
@@ -67,23 +64,20 @@ public final class PlanCommand implements Runnable {
   public void run() {
     var plan = CellPlan.of(Budget.of(cpus, memoryGib, Budget.Host.here()));
     var printer = new PlanPrinter(plan);
-    String text;
     if (format.json) {
-      text = Json.text(printer.json()) + "\n";
+      print(Json.text(printer.json()) + "\n");
     } else if (format.explain) {
-      text = printer.explain();
+      print(printer.explain());
     } else if (format.postgres) {
-      text = PlanPrinter.postgres(plan.messages());
+      print(PlanPrinter.postgres(plan.messages()));
     } else if (format.tenantState) {
-      text = PlanPrinter.postgres(plan.tenantState());
+      print(PlanPrinter.postgres(plan.tenantState()));
     } else if (format.jvm != null) {
-      text = PlanPrinter.jvm(plan.jvm(format.jvm));
+      print(PlanPrinter.jvm(plan.jvm(format.jvm)));
     } else if (format.environment != null) {
-      text = printer.environment(format.environment);
+      print(printer.environment(format.environment));
     } else {
-      text = printer.summary();
+      print(printer.summary());
     }
-    spec.commandLine().getOut().print(text);
-    spec.commandLine().getOut().flush();
   }
 }

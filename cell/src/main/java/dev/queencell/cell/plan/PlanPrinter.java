@@ -13,22 +13,22 @@ record PlanPrinter(CellPlan plan) {
 
   /** Lines for {@code postgresql.conf}. */
   static String postgres(PostgresPlan server) {
-    return server.settings().stream()
-        .map(setting -> "%s = '%s'\n".formatted(setting.name(), setting.value()))
-        .collect(Collectors.joining());
+    return lines("%s = '%s'", server.settings());
   }
 
   /** One argument of {@code java} a line. */
   static String jvm(JvmPlan jvm) {
-    return jvm.flags().stream()
-        .map(flag -> flag.name() + flag.value() + "\n")
-        .collect(Collectors.joining());
+    return lines("%s%s", jvm.flags());
   }
 
   /** {@code KEY=VALUE} lines of one service. */
   String environment(String service) {
-    return plan.environment(service).stream()
-        .map(setting -> setting.name() + "=" + setting.value() + "\n")
+    return lines("%s=%s", plan.environment(service));
+  }
+
+  private static String lines(String format, List<Setting> settings) {
+    return settings.stream()
+        .map(setting -> format.formatted(setting.name(), setting.value()) + "\n")
         .collect(Collectors.joining());
   }
 
@@ -92,10 +92,8 @@ record PlanPrinter(CellPlan plan) {
   }
 
   private void row(TextTable table, String part, long bytes) {
-    table.row(
-        part,
-        bytes / MIB,
-        "%d%%".formatted(Math.round(100.0 * bytes / plan.budget().memoryBytes())));
+    long percent = Math.round(100.0 * bytes / plan.budget().memoryBytes());
+    table.row(part, bytes / MIB, percent + "%");
   }
 
   private static void section(StringBuilder text, String title, List<Setting> settings) {

@@ -1,14 +1,13 @@
 package dev.queencell.cell.postgres;
 
 import dev.queencell.cell.output.Resource;
-import java.sql.Connection;
+import dev.queencell.cell.output.Subcommand;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code pg empty}: drops the broker's schema, which the broker makes anew when it starts. Whatever
@@ -21,18 +20,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Drops the broker's schema with all messages and nothing else; prints the time. The broker",
       "must not run, and makes the schema anew when it starts."
-    },
-    mixinStandardHelpOptions = true)
-final class PgEmptyCommand implements Runnable {
-  /** What a look into the catalog found out; {@code usedBy} is null where nobody uses it. */
-  record Facts(
-      boolean isBrokers,
-      boolean mayDrop,
-      boolean mayCreate,
-      boolean mayCheckpoint,
-      String usedBy) {}
-
-  @Spec private CommandSpec spec;
+    })
+final class PgEmptyCommand extends Subcommand implements Runnable {
 
   @Mixin private ConnectionOptions connection;
 
@@ -44,64 +33,46 @@ final class PgEmptyCommand implements Runnable {
   @Override
   public void run() {
     long start = System.nanoTime();
-    try (var connected = connection.connect()) {
-      var facts = facts(connected);
+    try (var connected = connection.connect();
+        var statement = connected.createStatement()) {
+      var facts = statement.executeQuery(Resource.text(PgEmptyCommand.class, "schema-facts.sql"));
+      facts.next();
       requireAllowed(facts);
       if (checkOnly) {
         return;
       }
-      drop(connected);
-      if (facts.mayCheckpoint()) {
-        try (var statement = connected.createStatement()) {
-          statement.execute("CHECKPOINT");
-        }
+      boolean mayCheckpoint = facts.getBoolean("may_checkpoint");
+      // All of the schema goes, or nothing.
+      connected.setAutoCommit(false);
+      statement.execute(Resource.text(PgEmptyCommand.class, "drop-schema.sql"));
+      connected.commit();
+      connected.setAutoCommit(true);
+      if (mayCheckpoint) {
+        statement.execute("CHECKPOINT");
       }
     } catch (SQLException e) {
       throw new IllegalStateException("can't empty the broker's schema: " + e.getMessage(), e);
     }
     long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-    spec.commandLine().getOut().printf("emptied in %d ms%n", elapsedMs);
+    print("emptied in %d ms%n".formatted(elapsedMs));
   }
 
-  private static void requireAllowed(Facts facts) {
-    if (!facts.isBrokers()) {
+  private static void requireAllowed(ResultSet facts) throws SQLException {
+    if (!facts.getBoolean("is_brokers")) {
       throw new IllegalStateException(
           "the schema queen was not made by the broker; nothing in it is touched");
     }
-    if (!facts.mayDrop()) {
+    if (!facts.getBoolean("may_drop")) {
       throw new IllegalStateException("the role does not own the schema queen and may not drop it");
     }
-    if (!facts.mayCreate()) {
+    if (!facts.getBoolean("may_create")) {
       throw new IllegalStateException(
           "the role may not create the schema queen again; grant it CREATE on the database");
     }
-    if (facts.usedBy() != null) {
+    if (facts.getString("used_by") != null) {
       throw new IllegalStateException(
           "something outside of the schema queen is made of its tables and would go with them: "
-              + facts.usedBy());
+              + facts.getString("used_by"));
     }
-  }
-
-  private static Facts facts(Connection connected) throws SQLException {
-    try (var query = connected.createStatement();
-        var row = query.executeQuery(Resource.text(PgEmptyCommand.class, "schema-facts.sql"))) {
-      row.next();
-      return new Facts(
-          row.getBoolean("is_brokers"),
-          row.getBoolean("may_drop"),
-          row.getBoolean("may_create"),
-          row.getBoolean("may_checkpoint"),
-          row.getString("used_by"));
-    }
-  }
-
-  /** All of it or nothing. */
-  private static void drop(Connection connected) throws SQLException {
-    connected.setAutoCommit(false);
-    try (var statement = connected.createStatement()) {
-      statement.execute(Resource.text(PgEmptyCommand.class, "drop-schema.sql"));
-    }
-    connected.commit();
-    connected.setAutoCommit(true);
   }
 }

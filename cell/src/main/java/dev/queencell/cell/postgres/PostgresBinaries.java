@@ -1,11 +1,11 @@
 package dev.queencell.cell.postgres;
 
+import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Trees;
 import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,11 +15,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Properties;
-import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
@@ -40,7 +37,7 @@ public record PostgresBinaries(Path bin) {
   public static final String CACHE_VARIABLE = "QUEENCELL_CACHE";
 
   private static final Pattern MAJOR = Pattern.compile("\\(PostgreSQL\\) (\\d+)");
-  private static final Duration ASK_DEADLINE = Duration.ofSeconds(20);
+  static final Duration ASK_DEADLINE = Duration.ofSeconds(20);
   private static final String UNFINISHED = ".unpacking-";
   private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
 
@@ -80,23 +77,13 @@ public record PostgresBinaries(Path bin) {
     if (ServiceUser.isRoot()) {
       return Path.of("/var/cache/queencell");
     }
-    var xdg = System.getenv("XDG_CACHE_HOME");
-    var caches =
-        xdg == null || xdg.isBlank()
-            ? Path.of(System.getProperty("user.home"), ".cache")
-            : Path.of(xdg);
-    return caches.resolve("queencell");
+    var xdg = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
+    return Path.of(xdg.isBlank() ? System.getProperty("user.home") + "/.cache" : xdg, "queencell");
   }
 
   /** The packaged version, like {@code 18.6.0}. */
   public static String version() {
-    try (var in = PostgresBinaries.class.getResourceAsStream("binaries.properties")) {
-      var properties = new Properties();
-      properties.load(in);
-      return properties.getProperty("version");
-    } catch (IOException e) {
-      throw new IllegalStateException("the jar lacks binaries.properties", e);
-    }
+    return Resource.text(PostgresBinaries.class, "binaries.properties").split("=", 2)[1].strip();
   }
 
   /** The major version of the packaged programs. */
@@ -123,16 +110,6 @@ public record PostgresBinaries(Path bin) {
     return Integer.parseInt(matcher.group(1));
   }
 
-  /** The names of all settings that this version knows. */
-  Set<String> knownSettings(ServiceUser user) {
-    // Like everything else of PostgreSQL, it refuses to describe itself to root.
-    var command = user.wrap(List.of(program("postgres"), "--describe-config"));
-    return Command.run(command, "", ASK_DEADLINE)
-        .lines()
-        .map(line -> line.substring(0, Math.max(0, line.indexOf('\t'))))
-        .collect(Collectors.toUnmodifiableSet());
-  }
-
   static String machineKind(String system, String architecture) {
     if (system.toLowerCase(Locale.ROOT).contains("linux")) {
       if (architecture.equals("amd64") || architecture.equals("x86_64")) {
@@ -155,8 +132,6 @@ public record PostgresBinaries(Path bin) {
     try {
       unpack(resource, unfinished);
       Files.move(unfinished, folder, StandardCopyOption.ATOMIC_MOVE);
-    } catch (AtomicMoveNotSupportedException e) {
-      throw e;
     } catch (FileSystemException e) {
       if (!Files.isExecutable(folder.resolve("bin/postgres"))) {
         throw e;
@@ -180,13 +155,12 @@ public record PostgresBinaries(Path bin) {
         if (!place.startsWith(target)) {
           throw new IOException("archive entry leaves its folder: " + entry.getName());
         }
+        createOpen(place.getParent());
         if (entry.isDirectory()) {
           createOpen(place);
         } else if (entry.isSymbolicLink()) {
-          createOpen(place.getParent());
           Files.createSymbolicLink(place, Path.of(entry.getLinkName()));
         } else {
-          createOpen(place.getParent());
           Files.copy(tar, place);
           boolean isProgram = (entry.getMode() & 0100) != 0;
           Files.setPosixFilePermissions(

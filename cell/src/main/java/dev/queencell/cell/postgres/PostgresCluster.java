@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A data directory: made by {@code initdb}, set up by one file of settings of our own.
@@ -61,27 +61,17 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
           unfinished,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       user.own(unfinished);
-      var command =
-          new ArrayList<>(
-              List.of(
-                  binaries.program("initdb"),
-                  "--pgdata=" + unfinished,
-                  "--username=" + superuser,
-                  "--pwfile=" + passwordFile,
-                  "--auth=scram-sha-256",
-                  "--data-checksums",
-                  "--encoding=UTF8",
-                  "--no-instructions"));
-      if (binaries.major() >= FIRST_WITH_BUILTIN_LOCALE) {
-        command.addAll(
-            List.of("--locale=C", "--locale-provider=builtin", "--builtin-locale=C.UTF-8"));
-      } else {
-        command.add("--locale=C.UTF-8");
-      }
+      var initdb = command("initdb", "--pgdata=" + unfinished, "--no-instructions");
+      initdb.addAll(List.of("--username=" + superuser, "--pwfile=" + passwordFile));
+      initdb.addAll(List.of("--auth=scram-sha-256", "--data-checksums", "--encoding=UTF8"));
+      initdb.addAll(
+          binaries.major() >= FIRST_WITH_BUILTIN_LOCALE
+              ? List.of("--locale=C", "--locale-provider=builtin", "--builtin-locale=C.UTF-8")
+              : List.of("--locale=C.UTF-8"));
       if (!sync) {
-        command.add("--no-sync");
+        initdb.add("--no-sync");
       }
-      Command.run(user.wrap(command), "", INITDB_DEADLINE);
+      Command.run(initdb, "", INITDB_DEADLINE);
       Files.writeString(
           unfinished.resolve("postgresql.conf"),
           "include '" + SETTINGS_FILE + "'\n",
@@ -94,8 +84,8 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
     } catch (IOException e) {
       throw new IllegalStateException("can't initialise " + place + ": " + e, e);
     } finally {
-      deleteQuietly(passwordFile);
-      deleteQuietly(unfinished);
+      Trees.deleteQuietly(passwordFile);
+      Trees.deleteQuietly(unfinished);
     }
   }
 
@@ -105,20 +95,14 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
    */
   public void configure(Map<String, String> settings) {
     var text = new StringBuilder("# Written by Queen Cell as a whole; changes here are lost.\n");
-    new TreeMap<>(settings)
-        .forEach(
-            (name, value) -> {
-              requireName("setting", name);
-              text.append(name).append(" = ").append(quoted(value)).append('\n');
-            });
+    for (var name : new TreeSet<>(settings.keySet())) {
+      requireName("setting", name);
+      text.append(name).append(" = ").append(quoted(settings.get(name))).append('\n');
+    }
     try {
       var next = data.resolve(SETTINGS_FILE + ".next");
       writePrivately(next, text.toString());
-      Files.move(
-          next,
-          data.resolve(SETTINGS_FILE),
-          StandardCopyOption.ATOMIC_MOVE,
-          StandardCopyOption.REPLACE_EXISTING);
+      Files.move(next, data.resolve(SETTINGS_FILE), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new IllegalStateException("can't write the settings of " + data + ": " + e, e);
     }
@@ -126,25 +110,28 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
 
   /** Those of the settings that this version of PostgreSQL does not know; it would not start. */
   public List<String> unknownAmong(Collection<String> names) {
-    var known = binaries.knownSettings(user);
+    var described =
+        Command.run(command("postgres", "--describe-config"), "", PostgresBinaries.ASK_DEADLINE);
+    var known = described.lines().map(line -> line.split("\t", 2)[0]).toList();
     return names.stream()
-        .filter(name -> !known.contains(name) && name.indexOf('.') < 0)
+        .filter(name -> !known.contains(name) && !name.contains("."))
         .sorted()
         .toList();
   }
 
   /** With the server's single-user mode, which needs neither port nor password. */
   private void createDatabase(Path folder, String database) {
-    var command =
-        List.of(
-            binaries.program("postgres"),
-            "--single",
-            "-D",
-            folder.toString(),
-            "-c",
-            "exit_on_error=on",
-            "postgres");
-    Command.run(user.wrap(command), "CREATE DATABASE \"" + database + "\"\n", INITDB_DEADLINE);
+    var single =
+        command(
+            "postgres", "--single", "-D", folder.toString(), "-c", "exit_on_error=on", "postgres");
+    Command.run(single, "CREATE DATABASE \"" + database + "\"\n", INITDB_DEADLINE);
+  }
+
+  /** The command line of a PostgreSQL program as the data's user: each of them refuses root. */
+  List<String> command(String program, String... arguments) {
+    var command = new ArrayList<>(user.wrap(List.of(binaries.program(program))));
+    command.addAll(List.of(arguments));
+    return command;
   }
 
   /**
@@ -173,13 +160,5 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
         file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     user.own(file);
     Files.writeString(file, text);
-  }
-
-  private static void deleteQuietly(Path path) {
-    try {
-      Trees.delete(path);
-    } catch (IOException e) {
-      // The failure that led here is the one to tell; the next try deletes this again.
-    }
   }
 }

@@ -11,13 +11,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
@@ -37,11 +35,11 @@ public final class PostgresServer implements AutoCloseable {
   /** The name of the role that owns everything. */
   public static final String USER = "queencell";
 
+  private static final String LOG = "postgres.log";
   private static final String HOST = "127.0.0.1";
   private static final Duration START_DEADLINE = Duration.ofSeconds(60);
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(20);
   private static final long POLL_INTERVAL_MS = 10;
-  private static final int PASSWORD_BYTES = 16;
 
   private static final Map<String, String> BASE_SETTINGS =
       Map.of(
@@ -65,7 +63,7 @@ public final class PostgresServer implements AutoCloseable {
   private final String password;
   private final Map<String, String> settings;
   private final OrphanGuard guard;
-  private int port;
+  private final int port = Ports.free();
   private Process postmaster;
 
   /**
@@ -76,9 +74,11 @@ public final class PostgresServer implements AutoCloseable {
     var user = ServiceUser.resolve();
     this.settings = new TreeMap<>(BASE_SETTINGS);
     this.settings.putAll(settings);
+    this.settings.put("port", Integer.toString(port));
     this.folder = Files.createTempDirectory("queencell-pg-");
     user.own(folder);
-    this.password = primary == null ? randomPassword() : primary.password;
+    this.password =
+        primary == null ? UUID.randomUUID().toString().replace("-", "") : primary.password;
     this.cluster = new PostgresCluster(PostgresBinaries.install(), user, folder.resolve("data"));
     var cleanUp = Resource.text(PostgresServer.class, "clean-up.sh");
     this.guard = OrphanGuard.start(user, cleanUp, List.of(folder.toString()));
@@ -90,7 +90,8 @@ public final class PostgresServer implements AutoCloseable {
         Command.run(user.wrap(copy), "", START_DEADLINE);
         user.own(Files.createFile(cluster.data().resolve("standby.signal")));
       }
-      startOnFreePort();
+      cluster.configure(this.settings);
+      start();
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -186,7 +187,7 @@ public final class PostgresServer implements AutoCloseable {
   /** The end of the server's log. */
   public String logTail() {
     try {
-      return Command.lastLines(Files.readString(logFile()));
+      return Command.lastLines(Files.readString(folder.resolve(LOG)));
     } catch (IOException e) {
       return "(no log: " + e + ")";
     }
@@ -199,14 +200,6 @@ public final class PostgresServer implements AutoCloseable {
     Signal.KILL.send(postmaster.pid());
     Signal.KILL.send(children);
     awaitEnd(children);
-  }
-
-  /** Starts it again after {@link #kill9()} or {@link #stop()}, on the same port and data. */
-  public void start() {
-    if (isRunning()) {
-      throw new IllegalStateException("PostgreSQL is running already on port " + port);
-    }
-    launch();
   }
 
   /**
@@ -243,9 +236,8 @@ public final class PostgresServer implements AutoCloseable {
 
   /** Ends {@link #pause()}. */
   public void resume() {
-    var pids = new ArrayList<>(childPids());
-    pids.add(postmaster.pid());
-    Signal.CONT.send(pids);
+    Signal.CONT.send(childPids());
+    Signal.CONT.send(postmaster.pid());
   }
 
   /** Stops the server and deletes its data. */
@@ -260,24 +252,17 @@ public final class PostgresServer implements AutoCloseable {
     }
   }
 
-  private void startOnFreePort() throws IOException {
-    port = Ports.free();
-    settings.put("port", Integer.toString(port));
-    cluster.configure(settings);
-    launch();
-  }
-
-  private void launch() {
-    var command =
-        cluster
-            .user()
-            .wrap(List.of(cluster.binaries().program("postgres"), "-D", cluster.data().toString()));
+  /** Starts it again after {@link #kill9()} or {@link #stop()}, on the same port and data. */
+  public void start() {
+    if (isRunning()) {
+      throw new IllegalStateException("PostgreSQL is running already on port " + port);
+    }
     try {
       postmaster =
-          new ProcessBuilder(command)
+          new ProcessBuilder(cluster.command("postgres", "-D", cluster.data().toString()))
               .directory(folder.toFile())
               .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()))
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.resolve(LOG).toFile()))
               .start();
     } catch (IOException e) {
       throw new IllegalStateException("can't start PostgreSQL: " + e, e);
@@ -329,22 +314,10 @@ public final class PostgresServer implements AutoCloseable {
     }
     for (long child : children) {
       ProcessHandle.of(child)
+          .map(ProcessHandle::onExit)
           .ifPresent(
-              handle ->
-                  handle
-                      .onExit()
-                      .completeOnTimeout(handle, STOP_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
-                      .join());
+              exit ->
+                  exit.completeOnTimeout(null, STOP_DEADLINE.toSeconds(), TimeUnit.SECONDS).join());
     }
-  }
-
-  private Path logFile() {
-    return folder.resolve("postgres.log");
-  }
-
-  private static String randomPassword() {
-    var bytes = new byte[PASSWORD_BYTES];
-    new SecureRandom().nextBytes(bytes);
-    return HexFormat.of().formatHex(bytes);
   }
 }

@@ -6,7 +6,7 @@ import dev.queencell.cell.cgroup.Detection;
 import dev.queencell.cell.home.CellHome;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.stream.Collectors;
+import java.util.ArrayList;
 
 /**
  * Who carries a cell's cap.
@@ -49,14 +49,12 @@ record CellCap(String how, String why) {
   private static void create(CellHome home, Cgroups cgroups, Caps caps) {
     var cell = home.get("SLICE");
     cgroups.create(cell, CellHome.UNITS, caps);
-    var joinList =
-        CellHome.UNITS.stream()
-            .flatMap(
-                unit ->
-                    cgroups.joinFiles(cell + "/" + unit).stream().map(file -> unit + " " + file))
-            .collect(Collectors.joining("\n", "", "\n"));
+    var joinList = new ArrayList<String>();
+    for (var unit : CellHome.UNITS) {
+      cgroups.joinFiles(cell + "/" + unit).forEach(file -> joinList.add(unit + " " + file));
+    }
     try {
-      Files.writeString(home.folder().resolve("conf/cgroup.join"), joinList);
+      Files.write(home.folder().resolve("conf/cgroup.join"), joinList);
     } catch (IOException e) {
       throw new IllegalStateException("can't write the list of control groups: " + e, e);
     }

@@ -1,6 +1,7 @@
 package dev.queencell.cell.prepare;
 
 import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.output.Subcommand;
 import dev.queencell.cell.plan.Budget;
 import dev.queencell.cell.plan.CellPlan;
 import dev.queencell.cell.postgres.ConnectionOptions;
@@ -8,9 +9,7 @@ import dev.queencell.cell.postgres.ExistingServer;
 import dev.queencell.cell.postgres.PostgresBinaries;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code prepare}: all that a cell needs before its first process starts, in one JVM, since each
@@ -22,13 +21,10 @@ import picocli.CommandLine.Spec;
       "Makes a home ready for its processes, as its cell.env has them. Prints a line 'VALUE|NOTE'",
       "after each step: the folder of PostgreSQL's programs; nothing, once each existing server was",
       "checked and once the databases are prepared; who carries the cap."
-    },
-    mixinStandardHelpOptions = true)
-public final class PrepareCommand implements Runnable {
+    })
+public final class PrepareCommand extends Subcommand implements Runnable {
   /** After so long the driver leaves a frozen host for the next one. */
   private static final int SILENCE_S_MAX = 10;
-
-  @Spec private CommandSpec spec;
 
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   private Path folder;
@@ -75,8 +71,6 @@ public final class PrepareCommand implements Runnable {
   }
 
   private void answer(String value, String note) {
-    var out = spec.commandLine().getOut();
-    out.println(value + "|" + note.replace('\n', ' '));
-    out.flush();
+    print(value + "|" + note.replace('\n', ' ') + "\n");
   }
 }

@@ -1,14 +1,13 @@
 package dev.queencell.cell.prepare;
 
+import dev.queencell.cell.output.Subcommand;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.zip.ZipException;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code upgrade}: compares the jars that ran in a home last with those that are to run. */
 @Command(
@@ -16,10 +15,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Prints the migrations that other jars would apply to a home's data, and nothing when there",
       "are none. Fails when the jars are older than the data. Changes nothing."
-    },
-    mixinStandardHelpOptions = true)
-public final class UpgradeCommand implements Callable<Void> {
-  @Spec private CommandSpec spec;
+    })
+public final class UpgradeCommand extends Subcommand implements Callable<Void> {
 
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   private Path home;
@@ -32,11 +29,9 @@ public final class UpgradeCommand implements Callable<Void> {
 
   @Override
   public Void call() throws IOException {
-    var out = spec.commandLine().getOut();
-    out.print(
+    print(
         changes("messages", "broker.jar", Release.read(broker))
             + changes("tenant state", "state-db.jar", Release.read(state)));
-    out.flush();
     return null;
   }
 

@@ -54,7 +54,9 @@ public final class Command {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while running " + command.getFirst(), e);
     } finally {
-      deleteQuietly(out);
+      if (out != null) {
+        Trees.deleteQuietly(out);
+      }
     }
   }
 
@@ -63,16 +65,5 @@ public final class Command {
     var lines = text.lines().toList();
     return String.join(
         "\n", lines.subList(Math.max(0, lines.size() - SHOWN_LINES_MAX), lines.size()));
-  }
-
-  private static void deleteQuietly(Path file) {
-    if (file == null) {
-      return;
-    }
-    try {
-      Files.deleteIfExists(file);
-    } catch (IOException e) {
-      // A left-over file in the temporary folder hides nothing that matters.
-    }
   }
 }

@@ -1,7 +1,6 @@
 package dev.queencell.cell.process;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +18,9 @@ public final class OrphanGuard {
       "trap '' INT HUP TERM; if read -r dismissed; then exit 0; fi\n";
 
   private final Process shell;
-  private final OutputStream pipe;
 
   private OrphanGuard(Process shell) {
     this.shell = shell;
-    this.pipe = shell.getOutputStream();
   }
 
   /**
@@ -49,16 +46,10 @@ public final class OrphanGuard {
 
   /** Ends the guard without a clean-up. Calling it again changes nothing. */
   public void dismiss() {
-    try {
+    try (var pipe = shell.getOutputStream()) {
       pipe.write("dismissed\n".getBytes(StandardCharsets.US_ASCII));
-      pipe.close();
     } catch (IOException e) {
       // It has ended already: then there is nothing to dismiss.
     }
-  }
-
-  /** The guard's process, for tests. */
-  long pid() {
-    return shell.pid();
   }
 }

@@ -3,12 +3,10 @@ package dev.queencell.cell.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributeView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * As whom a process of the cell runs. Started by root, it runs as an unprivileged user with an
@@ -31,36 +29,25 @@ public record ServiceUser(Optional<String> name) {
    * @throws IllegalStateException when this is root and there is nobody to become
    */
   public static ServiceUser resolve() {
-    return named(Optional.ofNullable(System.getenv(VARIABLE)).filter(name -> !name.isBlank()));
-  }
-
-  /**
-   * The same with the wanted name given; it only counts when this process is root.
-   *
-   * @throws IllegalStateException when root would stay root or the user does not exist
-   */
-  public static ServiceUser named(Optional<String> wanted) {
     if (!isRoot()) {
       return new ServiceUser(Optional.empty());
     }
-    if (wanted.isPresent()) {
-      var id = idOf(wanted.get());
-      if (id.isEmpty() || id.get().equals("0")) {
+    var wanted = System.getenv().getOrDefault(VARIABLE, "");
+    if (!wanted.isBlank()) {
+      if (id("-u", wanted).orElse("0").equals("0")) {
         throw new IllegalStateException(
             "the service user is '%s'; it takes an existing user other than root (%s)"
-                .formatted(wanted.get(), VARIABLE));
+                .formatted(wanted, VARIABLE));
       }
-      return new ServiceUser(wanted);
+      return new ServiceUser(Optional.of(wanted));
     }
-    return USUAL_NAMES.stream()
-        .filter(name -> idOf(name).isPresent())
-        .findFirst()
-        .map(name -> new ServiceUser(Optional.of(name)))
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "started by root, and none of the users %s exists to run as; name one with %s"
-                        .formatted(String.join(", ", USUAL_NAMES), VARIABLE)));
+    var usual = USUAL_NAMES.stream().filter(name -> id("-u", name).isPresent()).findFirst();
+    if (usual.isEmpty()) {
+      throw new IllegalStateException(
+          "started by root, and none of the users %s exists to run as; name one with %s"
+              .formatted(String.join(", ", USUAL_NAMES), VARIABLE));
+    }
+    return new ServiceUser(usual);
   }
 
   /** The command line that runs {@code command} as this user, with no more rights than it has. */
@@ -68,16 +55,11 @@ public record ServiceUser(Optional<String> name) {
     if (name.isEmpty()) {
       return command;
     }
-    var wrapped =
-        new ArrayList<>(
-            List.of(
-                "setpriv",
-                "--reuid=" + name.get(),
-                "--regid=" + groupOf(name.get()),
-                "--clear-groups",
-                "--inh-caps=-all",
-                "--no-new-privs",
-                "--"));
+    var user = name.get();
+    var group =
+        id("-g", user).orElseThrow(() -> new IllegalStateException("no user '" + user + "'"));
+    var wrapped = new ArrayList<>(List.of("setpriv", "--reuid=" + user, "--regid=" + group));
+    wrapped.addAll(List.of("--clear-groups", "--inh-caps=-all", "--no-new-privs", "--"));
     wrapped.addAll(command);
     return wrapped;
   }
@@ -86,8 +68,7 @@ public record ServiceUser(Optional<String> name) {
   public void own(Path path) throws IOException {
     if (name.isPresent()) {
       var lookup = path.getFileSystem().getUserPrincipalLookupService();
-      var view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
-      view.setOwner(lookup.lookupPrincipalByName(name.get()));
+      Files.setOwner(path, lookup.lookupPrincipalByName(name.get()));
     }
   }
 
@@ -100,19 +81,10 @@ public record ServiceUser(Optional<String> name) {
     }
   }
 
-  private static Optional<String> idOf(String user) {
-    return ask("-u", user);
-  }
-
-  private static String groupOf(String user) {
-    return ask("-g", user).orElseThrow(() -> new IllegalStateException("no user '" + user + "'"));
-  }
-
-  private static Optional<String> ask(String option, String user) {
+  private static Optional<String> id(String option, String user) {
     try {
-      return Stream.of(Command.run(List.of("id", option, "--", user), "", LOOKUP_DEADLINE).strip())
-          .filter(text -> !text.isEmpty())
-          .findFirst();
+      return Optional.of(
+          Command.run(List.of("id", option, "--", user), "", LOOKUP_DEADLINE).strip());
     } catch (IllegalStateException e) {
       return Optional.empty();
     }

@@ -1,6 +1,6 @@
 package dev.queencell.cell.process;
 
-import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,28 +27,16 @@ public enum Signal {
    *     group
    */
   public void send(Collection<Long> pids) {
-    if (pids.isEmpty()) {
-      return;
-    }
-    var command = new ArrayList<>(List.of("/bin/sh", "-c", "kill -" + name() + " \"$@\"", "sh"));
+
+    var command =
+        new ArrayList<>(List.of("/bin/sh", "-c", "kill -" + name() + " \"$@\" || true", "sh"));
     for (long pid : pids) {
       if (pid < 2) {
         throw new IllegalArgumentException("pid is " + pid + "; it takes one above 1");
       }
       command.add(Long.toString(pid));
     }
-    try {
-      new ProcessBuilder(command)
-          .redirectErrorStream(true)
-          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-          .start()
-          .waitFor();
-    } catch (IOException e) {
-      throw new IllegalStateException("can't send " + name() + " to " + pids, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while sending " + name(), e);
-    }
+    Command.run(command, "", Duration.ofMinutes(1));
   }
 
   /** Sends the signal to one process. */

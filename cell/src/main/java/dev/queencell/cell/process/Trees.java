@@ -1,12 +1,10 @@
 package dev.queencell.cell.process;
 
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 
 /** Folders with all that is in them. */
 public final class Trees {
@@ -17,32 +15,24 @@ public final class Trees {
    * somebody else deleting at the same time. Links are deleted, never followed.
    */
   public static void delete(Path root) throws IOException {
-    Files.walkFileTree(
-        root,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.deleteIfExists(file);
-            return FileVisitResult.CONTINUE;
-          }
+    if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
+      try (var entries = Files.newDirectoryStream(root)) {
+        for (var entry : entries) {
+          delete(entry);
+        }
+      } catch (NoSuchFileException e) {
+        return;
+      }
+    }
+    Files.deleteIfExists(root);
+  }
 
-          @Override
-          public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            if (e instanceof NoSuchFileException) {
-              return FileVisitResult.CONTINUE;
-            }
-            throw e;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path folder, IOException e) throws IOException {
-            if (e != null && !(e instanceof NoSuchFileException)) {
-              throw e;
-            }
-            Files.deleteIfExists(folder);
-            return FileVisitResult.CONTINUE;
-          }
-        });
+  /** Deletes left-overs, whose failure must not hide the outcome of the work that made them. */
+  public static void deleteQuietly(Path root) {
+    try {
+      delete(root);
+    } catch (IOException e) {
+      // A left-over harms nobody.
+    }
   }
 }

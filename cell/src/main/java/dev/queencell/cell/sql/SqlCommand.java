@@ -1,30 +1,29 @@
 package dev.queencell.cell.sql;
 
+import dev.queencell.cell.output.Subcommand;
+import dev.queencell.cell.output.TextTable;
 import dev.queencell.cell.postgres.ConnectionOptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code sql}: runs statements from the command line or from standard input, each on its own. At a
  * terminal it prompts and goes on after an error; otherwise the first error ends it.
  */
-@Command(
-    name = "sql",
-    description = "Runs SQL and prints the result; a small stand-in for psql.",
-    mixinStandardHelpOptions = true)
-public final class SqlCommand implements Runnable {
-  @Spec private CommandSpec spec;
+@Command(name = "sql", description = "Runs SQL and prints the result; a small stand-in for psql.")
+public final class SqlCommand extends Subcommand implements Runnable {
+
+  /** A table is aligned, so it has to be held whole; nobody reads a longer one. */
+  private static final int TABLE_ROWS_MAX = 1000;
 
   @Mixin private ConnectionOptions connection;
 
@@ -40,11 +39,8 @@ public final class SqlCommand implements Runnable {
       if (statements.isEmpty()) {
         readStatements(connected);
       } else {
-        var splitter = new StatementSplitter();
-        for (var text : statements) {
-          for (var statement : splitter.add(text + ";")) {
-            execute(connected, statement);
-          }
+        for (var statement : new StatementSplitter().add(String.join(";", statements) + ";")) {
+          execute(connected, statement);
         }
       }
     } catch (SQLException e) {
@@ -81,8 +77,7 @@ public final class SqlCommand implements Runnable {
 
   private void prompt(boolean atTerminal, StatementSplitter splitter) {
     if (atTerminal) {
-      out().print(connection.database() + (splitter.isInside() ? "-> " : "=> "));
-      out().flush();
+      print(connection.database() + (splitter.isInside() ? "-> " : "=> "));
     }
   }
 
@@ -94,25 +89,35 @@ public final class SqlCommand implements Runnable {
       if (!goOn || !connected.isValid(1)) {
         throw e;
       }
-      out().println(e.getMessage());
+      print(e.getMessage() + "\n");
     }
   }
 
   private void execute(Connection connected, String text) throws SQLException {
     try (var statement = connected.createStatement()) {
-      boolean hasRows = statement.execute(text);
-      if (hasRows) {
-        try (var rows = statement.getResultSet()) {
-          ResultPrinter.print(rows, out());
-        }
+      if (statement.execute(text)) {
+        printTable(statement.getResultSet());
       } else {
-        out().printf("ok, %d rows%n", Math.max(0, statement.getUpdateCount()));
+        print("ok, %d rows%n".formatted(Math.max(0, statement.getUpdateCount())));
       }
-      out().flush();
     }
   }
 
-  private PrintWriter out() {
-    return spec.commandLine().getOut();
+  private void printTable(ResultSet rows) throws SQLException {
+    var names = new String[rows.getMetaData().getColumnCount()];
+    for (int i = 0; i < names.length; i++) {
+      names[i] = rows.getMetaData().getColumnLabel(i + 1);
+    }
+    var table = new TextTable(names);
+    int count = 0;
+    for (; count < TABLE_ROWS_MAX && rows.next(); count++) {
+      var cells = new Object[names.length];
+      for (int i = 0; i < cells.length; i++) {
+        cells[i] = rows.getString(i + 1);
+      }
+      table.row(cells);
+    }
+    var counted = count == 1 ? "1 row" : count + " rows";
+    print(table.render() + (rows.next() ? "(the first " : "(") + counted + ")\n");
   }
 }

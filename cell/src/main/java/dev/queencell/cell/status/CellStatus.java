@@ -1,7 +1,7 @@
 package dev.queencell.cell.status;
 
 import java.util.List;
-import java.util.Map;
+import java.util.StringJoiner;
 
 /**
  * A whole cell at one moment.
@@ -74,17 +74,14 @@ record CellStatus(
      * nothing to enforce it with.
      */
     String missing() {
-      var missing = new StringBuilder();
-      if (how.equals("none")) {
-        return "";
-      }
+      var missing = new StringJoiner(", ");
       if (askedCpus > 0 && group.caps().cpus() == 0) {
-        missing.append("the CPU cap is not in force");
+        missing.add("the CPU cap is not in force");
       }
       if (askedMemoryGib > 0 && group.caps().memoryBytes() == 0) {
-        missing.append(missing.isEmpty() ? "" : ", ").append("the memory cap is not in force");
+        missing.add("the memory cap is not in force");
       }
-      return missing.toString();
+      return how.equals("none") ? "" : missing.toString();
     }
   }
 
@@ -115,9 +112,6 @@ record CellStatus(
     }
   }
 
-  /**
-   * @param usedBytes by folder of the home: {@code pg}, {@code statepg}, {@code log}, {@code all}
-   * @param freeBytes left on the file system of the home
-   */
-  record Disk(Map<String, Long> usedBytes, long freeBytes) {}
+  /** The sizes of three folders and of the whole home, and the room on its file system. */
+  record Disk(long pgBytes, long statepgBytes, long logBytes, long usedBytes, long freeBytes) {}
 }

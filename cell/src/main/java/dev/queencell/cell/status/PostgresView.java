@@ -4,7 +4,6 @@ import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.cell.output.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
@@ -43,34 +42,21 @@ record PostgresView(
     } catch (IOException e) {
       return unwell("can't read " + passwordFile);
     }
-    try (var connection = new Driver().connect(jdbcUrl, options)) {
-      return read(connection, (int) answerDeadline.toSeconds());
+    try (var connection = new Driver().connect(jdbcUrl, options);
+        var query = connection.createStatement()) {
+      query.setQueryTimeout((int) answerDeadline.toSeconds());
+      var settings = new TreeMap<String, String>();
+      var changed = query.executeQuery(Resource.text(PostgresView.class, "changed-settings.sql"));
+      while (changed.next()) {
+        settings.put(changed.getString("name"), changed.getString("value"));
+      }
+      var size = query.executeQuery(Resource.text(PostgresView.class, "database-size.sql"));
+      size.next();
+      var version = connection.getMetaData().getDatabaseProductVersion().split(" ", 2)[0];
+      return new PostgresView(Health.well(""), version, settings, OptionalLong.of(size.getLong(1)));
     } catch (SQLException e) {
       return unwell(e.getMessage().lines().findFirst().orElse("no connection"));
     }
-  }
-
-  private static PostgresView read(Connection connection, int timeoutSeconds) throws SQLException {
-    var settings = new TreeMap<String, String>();
-    long databaseBytes;
-    try (var query = connection.createStatement()) {
-      query.setQueryTimeout(timeoutSeconds);
-      try (var rows =
-          query.executeQuery(Resource.text(PostgresView.class, "changed-settings.sql"))) {
-        while (rows.next()) {
-          settings.put(rows.getString("name"), rows.getString("value"));
-        }
-      }
-      try (var rows = query.executeQuery(Resource.text(PostgresView.class, "database-size.sql"))) {
-        rows.next();
-        databaseBytes = rows.getLong(1);
-      }
-    }
-    return new PostgresView(
-        Health.well(""),
-        connection.getMetaData().getDatabaseProductVersion().split(" ", 2)[0],
-        settings,
-        OptionalLong.of(databaseBytes));
   }
 
   private static PostgresView unwell(String why) {

@@ -3,7 +3,8 @@ package dev.queencell.cell.status;
 import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.kernel.ProcessStat;
 import java.nio.file.Path;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A process and all that it started, taken together: PostgreSQL is a process per session.
@@ -17,13 +18,8 @@ record ProcessTree(long cpuMicros, long residentBytes) {
     if (pid <= 0) {
       return new ProcessTree(0, 0);
     }
-    var pids =
-        Stream.concat(
-                Stream.of(pid),
-                ProcessHandle.of(pid).stream()
-                    .flatMap(ProcessHandle::descendants)
-                    .map(ProcessHandle::pid))
-            .toList();
+    var pids = new ArrayList<>(List.of(pid));
+    ProcessHandle.of(pid).ifPresent(top -> top.descendants().forEach(one -> pids.add(one.pid())));
     long cpuMicros = 0;
     long residentBytes = 0;
     for (long one : pids) {

@@ -3,14 +3,13 @@ package dev.queencell.cell.status;
 import dev.queencell.cell.cgroup.Detection;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.output.Subcommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code status}: prints a cell's status; the exit code says whether all is well. */
 @Command(
@@ -18,10 +17,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Prints the caps in force, every process and the settings of a cell.",
       "Exits 0 when all is well, 3 when something is not, 4 when nothing is up."
-    },
-    mixinStandardHelpOptions = true)
-public final class StatusCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
+    })
+public final class StatusCommand extends Subcommand implements Callable<Integer> {
 
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   private Path folder;
@@ -37,7 +34,7 @@ public final class StatusCommand implements Callable<Integer> {
   private int answerSeconds;
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     var home = CellHome.read(folder);
     if (answerSeconds < 1) {
       throw new ParameterException(
@@ -45,12 +42,8 @@ public final class StatusCommand implements Callable<Integer> {
           "--answer-seconds is %d; it takes at least 1".formatted(answerSeconds));
     }
     var status =
-        new StatusReader(
-                home, UnitRuns.of(home), Detection.present(), Duration.ofSeconds(answerSeconds))
-            .read();
-    var out = spec.commandLine().getOut();
-    out.print(json ? Json.text(StatusJson.of(status)) + "\n" : StatusText.of(status));
-    out.flush();
+        new StatusReader(home, Detection.present(), Duration.ofSeconds(answerSeconds)).read();
+    print(json ? Json.text(StatusJson.of(status)) + "\n" : StatusText.of(status));
     return status.exitCode();
   }
 }

@@ -33,14 +33,7 @@ final class StatusJson {
     var ports = json.putObject("ports");
     status.processes().forEach(one -> ports.put(one.name(), one.port()));
     ports.put("proxyAdmin", status.proxyAdminPort());
-    var disk = json.putObject("disk");
-    status
-        .disk()
-        .usedBytes()
-        .forEach(
-            (folder, bytes) ->
-                disk.put(folder.equals("all") ? "usedBytes" : folder + "Bytes", bytes));
-    disk.put("freeBytes", status.disk().freeBytes());
+    json.set("disk", Json.mapper().valueToTree(status.disk()));
     return json;
   }
 
@@ -65,22 +58,14 @@ final class StatusJson {
   }
 
   private static void put(ObjectNode json, String name, OptionalLong value) {
-    if (value.isPresent()) {
-      json.put(name, value.getAsLong());
-    } else {
-      json.putNull(name);
-    }
+    json.put(name, value.isPresent() ? value.getAsLong() : null);
   }
 
   private static ObjectNode process(UnitStatus one) {
     var json = Json.object();
     json.put("name", one.name());
     json.put("unit", "queencell-" + one.name());
-    if (one.run().pid() > 0) {
-      json.put("pid", one.run().pid());
-    } else {
-      json.putNull("pid");
-    }
+    json.put("pid", one.run().pid() > 0 ? one.run().pid() : null);
     json.put("port", one.port());
     json.put("state", one.run().state().name().toLowerCase(Locale.ROOT));
     json.put("healthy", one.health().isHealthy());

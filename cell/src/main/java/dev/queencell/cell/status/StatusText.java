@@ -35,14 +35,12 @@ final class StatusText {
 
   private static String caps(CellStatus.Caps caps) {
     var text = new StringBuilder();
+    var inForce = caps.group().caps();
     var usage = caps.group().usage();
     if (caps.isCapped()) {
       text.append(
           "capped by %s: %s and %s for everything together (read back from the kernel)%n"
-              .formatted(
-                  caps.how(),
-                  cpus(caps.group().caps().cpus()),
-                  memory(caps.group().caps().memoryBytes())));
+              .formatted(caps.how(), cpus(inForce.cpus()), memory(inForce.memoryBytes())));
     } else {
       text.append(
           "*** UNCAPPED (%s): no number measured here is a capped one ***%n".formatted(caps.how()));
@@ -112,10 +110,10 @@ final class StatusText {
   private static String disk(CellStatus.Disk disk) {
     return "%s used (pg %s, statepg %s, logs %s), %s free"
         .formatted(
-            bytes(disk.usedBytes().getOrDefault("all", 0L)),
-            bytes(disk.usedBytes().getOrDefault("pg", 0L)),
-            bytes(disk.usedBytes().getOrDefault("statepg", 0L)),
-            bytes(disk.usedBytes().getOrDefault("log", 0L)),
+            bytes(disk.usedBytes()),
+            bytes(disk.pgBytes()),
+            bytes(disk.statepgBytes()),
+            bytes(disk.logBytes()),
             bytes(disk.freeBytes()));
   }
 

@@ -50,7 +50,10 @@ class CgroupsV1Test {
     assertEquals("150000", KernelFile.firstLine(root.resolve("cpu/queencell/cpu.cfs_quota_us")));
     assertEquals(new Caps(1.5, 4 * GIB), cgroups.caps("queencell"));
     assertEquals(Caps.NONE, cgroups.caps("queencell/broker"));
-    assertEquals(CHILDREN, cgroups.children("queencell"));
+    try (var entries = Files.list(cgroups.processFolder("queencell"))) {
+      var children = entries.filter(Files::isDirectory).map(one -> one.getFileName().toString());
+      assertEquals(CHILDREN, children.sorted().toList());
+    }
   }
 
   @Test
@@ -62,7 +65,9 @@ class CgroupsV1Test {
   void aProcessIsPutIntoEveryHierarchy() throws IOException {
     var cgroups = separate(false);
     cgroups.create("queencell", CHILDREN, Caps.NONE);
-    cgroups.add("queencell/pg", 4711);
+    for (var file : cgroups.joinFiles("queencell/pg")) {
+      Files.writeString(file, "4711\n");
+    }
     for (var hierarchy : List.of("cpu", "cpuacct", "memory", "pids", "blkio")) {
       var file = root.resolve(hierarchy).resolve("queencell/pg/cgroup.procs");
       assertEquals(List.of("4711"), Files.readAllLines(file), hierarchy);
@@ -153,7 +158,9 @@ class CgroupsV1Test {
   void aCellWithProcessesIsNotRemovedAndTheyAreNamed() throws IOException {
     var cgroups = separate(false);
     cgroups.create("queencell", CHILDREN, Caps.NONE);
-    cgroups.add("queencell/pg", 4711);
+    for (var file : cgroups.joinFiles("queencell/pg")) {
+      Files.writeString(file, "4711\n");
+    }
     var refusal = assertThrows(IllegalStateException.class, () -> cgroups.remove("queencell"));
     assertTrue(refusal.getMessage().endsWith("processes in it: 4711"), refusal::getMessage);
     for (var top : cgroups.tops()) {

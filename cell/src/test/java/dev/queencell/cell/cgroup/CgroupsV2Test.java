@@ -66,7 +66,9 @@ class CgroupsV2Test {
   void aProcessIsPutIntoOneFile() throws IOException {
     var cgroups = cgroups();
     cgroups.create("queencell", List.of("pg"), Caps.NONE);
-    cgroups.add("queencell/pg", 4711);
+    for (var file : cgroups.joinFiles("queencell/pg")) {
+      Files.writeString(file, "4711\n");
+    }
     assertEquals(List.of(4711L), cgroups.processes("queencell/pg"));
     assertEquals(1, cgroups.joinFiles("queencell/pg").size());
   }

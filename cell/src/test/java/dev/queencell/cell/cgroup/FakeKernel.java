@@ -14,7 +14,7 @@ import java.util.TreeSet;
  * below memory, a version 2 group offers what its parent hands down and hands nothing down while it
  * holds processes, and a group with processes or children can't be removed.
  */
-final class FakeKernel implements Kernel {
+final class FakeKernel extends Kernel {
   static final String NO_LIMIT_V1 = "9223372036854771712";
 
   private final Path root;

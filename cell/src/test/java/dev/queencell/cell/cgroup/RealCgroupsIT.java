@@ -10,6 +10,7 @@ import dev.queencell.cell.process.OrphanGuard;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Signal;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +43,7 @@ class RealCgroupsIT {
       process.destroyForcibly().waitFor();
     }
     if (cgroups != null && cgroups.exists(CELL)) {
-      for (var child : cgroups.children(CELL)) {
+      for (var child : List.of("broker", "pg")) {
         // A shell that was killed leaves the rest of its pipeline behind.
         Signal.KILL.send(cgroups.processes(CELL + "/" + child));
         await(() -> cgroups.processes(CELL + "/" + child).isEmpty());
@@ -56,7 +57,9 @@ class RealCgroupsIT {
     cgroups.create(CELL, List.of("broker", "pg"), new Caps(0.2, 256 * MIB));
     assertEquals(new Caps(0.2, 256 * MIB), cgroups.caps(CELL));
     var loop = start("while :; do :; done");
-    cgroups.add(CELL + "/broker", loop.pid());
+    for (var file : cgroups.joinFiles(CELL + "/broker")) {
+      Files.writeString(file, loop.pid() + "\n");
+    }
     assertEquals(List.of(loop.pid()), cgroups.processes(CELL + "/broker"));
 
     await(() -> cgroups.usage(CELL).throttledPeriods().orElse(0) >= 5);
@@ -80,7 +83,9 @@ class RealCgroupsIT {
   void aProcessThatTakesMoreThanTheCellsMemoryIsEndedAndCounted() throws Exception {
     cgroups.create(CELL, List.of("broker"), new Caps(0, 32 * MIB));
     var hungry = start("read -r go; x=$(head -c 200000000 /dev/zero | tr '\\0' x); echo ${#x}");
-    cgroups.add(CELL + "/broker", hungry.pid());
+    for (var file : cgroups.joinFiles(CELL + "/broker")) {
+      Files.writeString(file, hungry.pid() + "\n");
+    }
     hungry.outputWriter().write("go\n");
     hungry.outputWriter().close();
 
@@ -94,7 +99,9 @@ class RealCgroupsIT {
   void aCellIsRemovedOnceItsProcessesAreGone() throws Exception {
     cgroups.create(CELL, List.of("broker"), Caps.NONE);
     var idle = start("read -r go");
-    cgroups.add(CELL + "/broker", idle.pid());
+    for (var file : cgroups.joinFiles(CELL + "/broker")) {
+      Files.writeString(file, idle.pid() + "\n");
+    }
     assertThrows(IllegalStateException.class, () -> cgroups.remove(CELL));
     idle.outputWriter().close();
     assertTrue(idle.waitFor(DEADLINE_MS, TimeUnit.MILLISECONDS));

@@ -85,6 +85,16 @@ class PgCommandsIT {
   }
 
   @Test
+  void sqlPrintsAThousandRowsAndSaysWhenThereAreMore() {
+    assertTrue(
+        sql("postgres", "SELECT generate_series(1, 1000)").out.endsWith(" 1000\n(1000 rows)\n"));
+    assertTrue(
+        sql("postgres", "SELECT generate_series(1, 1001)")
+            .out
+            .endsWith(" 1000\n(the first 1000 rows)\n"));
+  }
+
+  @Test
   void sqlStopsAtTheFirstErrorAndTellsIt() {
     var run = sql("postgres", "SELECT 1; SELECT wrong; SELECT 3");
     assertEquals(1, run.exitCode);

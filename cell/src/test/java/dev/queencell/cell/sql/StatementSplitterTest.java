@@ -49,4 +49,12 @@ class StatementSplitterTest {
     assertEquals(List.of(), splitter.add("SELECT 1\n"));
     assertEquals(List.of("SELECT 1"), splitter.end());
   }
+
+  @Test
+  void aCommentMayGoOverLinesAndAQuoteMayBeLong() {
+    assertEquals(List.of(), splitter.add("/* a; /* b;\n"));
+    assertEquals(List.of(), splitter.add("*/ c;\n"));
+    var rest = "*/ SELECT '" + "x;''".repeat(50_000) + "'";
+    assertEquals(List.of("/* a; /* b;\n*/ c;\n" + rest), splitter.add(rest + ";"));
+  }
 }

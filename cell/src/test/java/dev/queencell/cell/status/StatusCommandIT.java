@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -125,5 +126,22 @@ class StatusCommandIT {
       makeHome(pg, 1);
     }
     assertEquals(4, status().exitCode());
+  }
+
+  @Test
+  void aSlowAnswerDoesNotRaiseTheShareOfCpu() throws IOException {
+    var oneThread = new ProcessBuilder("/bin/sh", "-c", "while kill -0 $PPID; do :; done").start();
+    try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      Files.createDirectory(home.resolve("run"));
+      Files.writeString(
+          home.resolve("cell.env"),
+          "QUEENCELL_BROKER_URL=http://127.0.0.1:" + silent.getLocalPort());
+      recordRunning("broker", oneThread.pid());
+      var broker = status("--json", "--answer-seconds=2").json().at("/processes/3");
+      assertTrue(broker.path("detail").asString().startsWith("no answer"), broker::toString);
+      assertTrue(broker.path("cpuPercent").asDouble() < 120, broker::toString);
+    } finally {
+      oneThread.destroyForcibly();
+    }
   }
 }

@@ -59,8 +59,7 @@ class StatusOutputTest {
         pg,
         "embedded",
         pg,
-        new Disk(
-            Map.of("all", 3L << 20, "pg", 2L << 20, "statepg", 1L << 20, "log", 1L << 10), 7 * GIB),
+        new Disk(2L << 20, 1L << 20, 1L << 10, 3L << 20, 7 * GIB),
         new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 

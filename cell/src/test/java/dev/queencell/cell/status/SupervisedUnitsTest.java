@@ -26,7 +26,7 @@ class SupervisedUnitsTest {
   }
 
   private UnitRun read() {
-    return new SupervisedUnits(new CellHome(folder, Map.of()), proc.root()).read("broker");
+    return new UnitRuns(new CellHome(folder, Map.of())).fromSupervisor("broker", proc.root());
   }
 
   @Test

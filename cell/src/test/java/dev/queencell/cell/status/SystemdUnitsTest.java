@@ -22,13 +22,13 @@ class SystemdUnitsTest {
   private final List<String> asked = new ArrayList<>();
 
   private UnitRun read(String shown) {
-    return new SystemdUnits(
-            HOME,
+    return new UnitRuns(HOME)
+        .fromSystemd(
+            "broker",
             arguments -> {
               asked.addAll(arguments);
               return shown;
-            })
-        .read("broker");
+            });
   }
 
   @Test
@@ -94,7 +94,7 @@ class SystemdUnitsTest {
     var waiting = "SubState=start-pre\nDescription=Queen Cell broker in /srv/cell\nNRestarts=5\n";
     assertEquals(
         UnitRun.restarting(5, 3200, ""),
-        new SystemdUnits(home, arguments -> waiting).read("broker"));
+        new UnitRuns(home).fromSystemd("broker", arguments -> waiting));
   }
 
   @Test

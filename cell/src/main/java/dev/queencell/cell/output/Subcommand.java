@@ -1,0 +1,16 @@
+package dev.queencell.cell.output;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** A subcommand with {@code --help} that prints to the writer of its command line. */
+@Command(mixinStandardHelpOptions = true)
+public abstract class Subcommand {
+  @Spec protected CommandSpec spec;
+
+  /** Prints at once: a script or a person may wait for the text. */
+  protected final void print(String text) {
+    spec.commandLine().getOut().append(text).flush();
+  }
+}
