@@ -114,11 +114,9 @@ public final class DeadLetters {
   private static final long TURN_MS_MAX = 15_000;
 
   private final WriterCalls calls;
-  private final TransactionCalls transactions;
 
   public DeadLetters(WriterCalls calls) {
     this.calls = calls;
-    this.transactions = new TransactionCalls(calls);
   }
 
   /**
@@ -222,12 +220,13 @@ public final class DeadLetters {
     var item = new PushItem(queue, partition, Slice.utf8(transactionId), row.producer(), payload);
     var request = new Request(tenant, List.of(new Push(item, row.traceId())), List.of());
     var outcome =
-        transactions.execute(
+        TransactionCalls.execute(
             request,
-            new DeadLetterRemoval(
-                row.partitionId().queue(), row.partitionId().partition(), row.id()),
+            List.of(
+                new DeadLetterRemoval(
+                    row.partitionId().queue(), row.partitionId().partition(), row.id())),
             term);
-    if (outcome.reason() == Reason.GONE) {
+    if (outcome.reason() == Reason.RIDER) {
       return Optional.empty();
     }
     if (outcome.reason() == Reason.DB_ERROR) {

@@ -44,4 +44,8 @@ public record AckOutcome(
   public static AckOutcome refused(String error) {
     return new AckOutcome(false, error, false, false, false);
   }
+
+  public static String noUuid(String partitionId) {
+    return "invalid input syntax for type uuid: \"" + partitionId + "\"";
+  }
 }

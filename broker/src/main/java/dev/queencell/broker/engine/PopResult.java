@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.Segment;
 import java.util.List;
 import java.util.UUID;
 
@@ -53,5 +54,10 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * @param createdAtMicros since the epoch, shared by the segment's messages
    * @param frames unpacked, to be read with {@code Frames.Reader}; shared, never to be changed
    */
-  public record Run(long firstOffset, long createdAtMicros, byte[] frames, int skip, int count) {}
+  public record Run(long firstOffset, long createdAtMicros, byte[] frames, int skip, int count) {
+    public static Run of(Segment segment, int skip, int count) {
+      return new Run(
+          segment.base() + skip, segment.createdAtMicros(), segment.frames(), skip, count);
+    }
+  }
 }

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Messages and acknowledgements of any number of queues that happen together or not at all.
- * Thread-safe.
+ * The requests and outcomes of transactions: messages and acknowledgements of any number of queues
+ * that happen together or not at all.
  */
 public interface Transactions {
 
@@ -40,9 +40,7 @@ public interface Transactions {
     ACK_REJECTED,
     DB_ERROR,
     /** A rider has refused, and knows why. */
-    RIDER,
-    /** The dead letter that was to go with it is not there. */
-    GONE
+    RIDER
   }
 
   /**
@@ -80,12 +78,4 @@ public interface Transactions {
       return new Outcome(reason, error, -1, List.of());
     }
   }
-
-  /**
-   * Does it, durably, and returns; or leaves everything as it was.
-   *
-   * @throws EngineUnavailableException when this broker does not own the database, or nobody can
-   *     tell in time whether it happened
-   */
-  Outcome execute(Request request);
 }

@@ -165,7 +165,7 @@ public final class TransactionRoutes {
       case DUPLICATE -> "duplicate";
       case ACK_REJECTED -> "ack_rejected";
       case RIDER -> "kv_precondition";
-      case DB_ERROR, GONE -> "db_error";
+      case DB_ERROR -> "db_error";
     };
   }
 }

@@ -18,7 +18,7 @@ import dev.queencell.broker.writer.AckCalls;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.PopCalls;
-import dev.queencell.broker.writer.PushCalls;
+import dev.queencell.broker.writer.PushWork;
 import dev.queencell.broker.writer.QueueTasks;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Terms;
@@ -50,7 +50,6 @@ public final class OwnerEngine implements Engine {
   private final ReadSessions reads;
   private final WriterCalls calls;
   private final PopCalls pops;
-  private final PushCalls pushes = new PushCalls(counters);
   private final AckCalls acks;
   private final Metering metering;
 
@@ -137,7 +136,7 @@ public final class OwnerEngine implements Engine {
 
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
-    return pushes.start(terms.required(), tenant, items);
+    return PushWork.start(terms.required(), tenant, items);
   }
 
   @Override

@@ -68,7 +68,7 @@ final class Cycle implements Rider {
   }
 
   @Override
-  public boolean isReady(Writer writer, WriterWork waiter) {
+  public boolean isReady(Writer writer, WriterWork<?> waiter) {
     partition = address.partition(writer);
     return partition == null
         || (messages(writer).areKnown(body.pushes(), waiter)

@@ -133,7 +133,7 @@ public final class TimerFiring implements MeterBinder, AutoCloseable {
     }
 
     @Override
-    public boolean isReady(Writer writer, WriterWork waiter) {
+    public boolean isReady(Writer writer, WriterWork<?> waiter) {
       return new RiderMessages(writer, tenant)
           .areKnown(shots.stream().map(Shot::message).toList(), waiter);
     }

@@ -18,7 +18,7 @@ public record AckByCount(
   public record Done(int count, boolean leaseReleased) {}
 
   /** False when the lease's offsets must be read first, for which the work waits. */
-  public boolean isReady(Writer writer, Partition partition, WriterWork waiter) {
+  public boolean isReady(Writer writer, Partition partition, WriterWork<?> waiter) {
     var cursor = held(partition);
     if (cursor == null || cursor.lease.hasKeys()) {
       return true;

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Brings the acknowledgements of a call to the writer and joins the outcomes. Those of one
@@ -40,9 +39,13 @@ public final class AckCalls {
       for (int place : places) {
         own.add(items.get(place));
       }
-      var part = part(tenant, group, own, places, outcomes);
-      if (part != null) {
-        parts.add(part);
+      var text = own.getFirst().partitionId();
+      var id = PartitionId.parse(text);
+      if (id == null) {
+        places.forEach(i -> outcomes[i] = AckOutcome.refused(AckOutcome.noUuid(text)));
+      } else {
+        var decided = calls.start(tenant, term -> decided(term, tenant, group, own, id));
+        parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
       }
     }
     return parts.size() == 1
@@ -73,6 +76,8 @@ public final class AckCalls {
     for (int i = 0; i < outcomes.length; i++) {
       if (outcomes[i] == null) {
         outcomes[i] = AckOutcome.refused(AckOutcome.FLUSH_FAILED);
+      }
+      if (!outcomes[i].success()) {
         counters.ackFailed.increment();
       }
     }
@@ -101,60 +106,27 @@ public final class AckCalls {
     return places.values();
   }
 
-  /**
-   * Starts the items of one partition and lease; null when there is no place for them. Its value is
-   * why nothing was done of them, if so.
-   */
-  private CompletableFuture<EngineUnavailableException> part(
-      UUID tenant, String group, List<AckItem> items, List<Integer> places, AckOutcome[] outcomes) {
-    var partitionText = items.getFirst().partitionId();
-    var partitionId = PartitionId.parse(partitionText);
-    if (partitionId == null) {
-      refuse(places, "invalid input syntax for type uuid: \"" + partitionText + "\"", outcomes);
-      return null;
+  private static CompletableFuture<AckOutcome[]> decided(
+      Term term, UUID tenant, String group, List<AckItem> items, PartitionId named) {
+    var partitionId = term.moving.present(tenant, named);
+    if (term.queues.find(tenant, partitionId.queue()) == null) {
+      return CompletableFuture.completedFuture(AckWork.refused(items.size(), AckOutcome.NOT_OWNED));
     }
-    return calls
-        .start(
-            tenant,
-            term -> decided(term, tenant, group, items, term.moving.present(tenant, partitionId)))
-        .handle((known, failure) -> place(places, known, WriterCalls.cause(failure), outcomes));
+    return term.start(new AckWork(tenant, group, partitionId, items));
   }
 
-  private CompletableFuture<AckOutcome[]> decided(
-      Term term, UUID tenant, String group, List<AckItem> items, PartitionId partitionId) {
-    var queue = term.queues.find(partitionId.queue());
-    if (queue == null || !queue.key.tenant().equals(tenant)) {
-      counters.ackFailed.add(items.size());
-      var all = new AckOutcome[items.size()];
-      Arrays.fill(all, AckOutcome.refused(AckOutcome.NOT_OWNED));
-      return CompletableFuture.completedFuture(all);
-    }
-    var work = new AckWork(tenant, group, partitionId, items, counters);
-    term.post(work);
-    return work.future;
-  }
-
-  /** Says what became of the items of a part; the refusal when that is nothing. */
-  private EngineUnavailableException place(
+  /** Fills in the outcomes of a part, if known; returns the refusal when nothing of it was done. */
+  private static EngineUnavailableException place(
       List<Integer> places, AckOutcome[] known, Throwable failure, AckOutcome[] outcomes) {
-    switch (failure) {
-      case null -> {
-        for (int i = 0; i < places.size(); i++) {
-          outcomes[places.get(i)] = known[i];
-        }
-      }
-      case EngineUnavailableException refusal when !refusal.inDoubt() -> {
-        return refusal;
-      }
-      case EngineUnavailableException inDoubt -> refuse(places, AckOutcome.FLUSH_FAILED, outcomes);
-      case TimeoutException inDoubt -> refuse(places, AckOutcome.FLUSH_FAILED, outcomes);
-      default -> throw new IllegalStateException(failure);
+    if (WriterCalls.cause(failure) instanceof EngineUnavailableException refusal) {
+      return refusal.inDoubt() ? null : refusal;
+    }
+    if (failure != null) {
+      throw new IllegalStateException(failure);
+    }
+    for (int i = 0; i < known.length; i++) {
+      outcomes[places.get(i)] = known[i];
     }
     return null;
-  }
-
-  private void refuse(List<Integer> places, String why, AckOutcome[] outcomes) {
-    places.forEach(i -> outcomes[i] = AckOutcome.refused(why));
-    counters.ackFailed.add(places.size());
   }
 }

@@ -73,6 +73,7 @@ final class AckGroup {
   private final String groupName;
   private final LeaseRule rule;
   private final TransactionKey[] keys;
+  private final AckStatus[] statuses;
 
   // What the reads brought.
   private Map<TransactionKey, AckLookup.Found> lookedUp;
@@ -82,7 +83,7 @@ final class AckGroup {
   // What was decided last.
   private GroupCursor cursor;
   private boolean leased;
-  private long[] offsets;
+  private final long[] offsets;
   private AckRules.Decision decision;
   private String refusal;
 
@@ -94,13 +95,16 @@ final class AckGroup {
     this.rule = rule;
     this.items = items;
     this.keys = new TransactionKey[items.size()];
+    this.offsets = new long[keys.length];
+    this.statuses = new AckStatus[keys.length];
     for (int i = 0; i < keys.length; i++) {
+      statuses[i] = items.get(i).status();
       keys[i] = TransactionKey.of(items.get(i).transactionId());
     }
   }
 
   /** Decides and changes nothing. */
-  Step prepare(Writer writer, WriterWork waiter) {
+  Step prepare(Writer writer, WriterWork<?> waiter) {
     var partition = writer.directory.find(tenant, partitionId);
     if (partition == null) {
       return refused(AckOutcome.NOT_OWNED);
@@ -124,21 +128,11 @@ final class AckGroup {
       // The cursor was moved back: what was below it may be above now.
       lookedUp = null;
     }
-    offsets = resolve();
-    if (lookedUp == null && anyUnknown()) {
+    if (!resolve() && lookedUp == null) {
       lookUp(writer, waiter);
       return Step.READING;
     }
     return decide(writer, waiter);
-  }
-
-  private boolean anyUnknown() {
-    for (long offset : offsets) {
-      if (offset == AckRules.UNKNOWN) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private Step refused(String error) {
@@ -148,20 +142,21 @@ final class AckGroup {
 
   /** The queue that the partition's id names, if it is this tenant's; or null. */
   Queue queue(Writer writer) {
-    var queue = writer.queues.find(partitionId.queue());
-    return queue == null || !queue.key.tenant().equals(tenant) ? null : queue;
+    return writer.queues.find(tenant, partitionId.queue());
   }
 
-  private long[] resolve() {
-    var found = new long[keys.length];
+  /** Finds the offsets of the items; false when one is unknown. */
+  private boolean resolve() {
+    boolean all = true;
+    var lease = cursor.lease;
     for (int i = 0; i < keys.length; i++) {
-      found[i] =
-          cursor.lease == null ? AckRules.UNKNOWN : cursor.lease.find(keys[i], cursor.committed);
-      if (found[i] < 0 && lookedUp != null) {
-        found[i] = resolveFound(lookedUp.get(keys[i]));
+      offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
+      if (offsets[i] < 0 && lookedUp != null) {
+        offsets[i] = resolveFound(lookedUp.get(keys[i]));
       }
+      all &= offsets[i] != AckRules.UNKNOWN;
     }
-    return found;
+    return all;
   }
 
   private long resolveFound(AckLookup.Found found) {
@@ -179,7 +174,7 @@ final class AckGroup {
   }
 
   /** Reads the keys of a lease that was loaded without them. */
-  static void readKeys(Writer writer, GroupCursor cursor, WriterWork waiter) {
+  static void readKeys(Writer writer, GroupCursor cursor, WriterWork<?> waiter) {
     var lease = cursor.lease;
     var partition = cursor.partition;
     // A conflating lease was given for its last message alone.
@@ -200,15 +195,10 @@ final class AckGroup {
   private static Run run(Segment segment, long from, long last) {
     int skip = (int) Math.max(0, from - segment.base());
     int count = (int) Math.min(segment.count(), last + 1 - segment.base()) - skip;
-    return new Run(
-        segment.base() + skip,
-        segment.createdAtMicros(),
-        segment.frames(),
-        skip,
-        Math.max(0, count));
+    return Run.of(segment, skip, Math.max(0, count));
   }
 
-  private void lookUp(Writer writer, WriterWork waiter) {
+  private void lookUp(Writer writer, WriterWork<?> waiter) {
     var options = cursor.partition.queue.options;
     long seconds =
         Math.max(
@@ -228,7 +218,7 @@ final class AckGroup {
         });
   }
 
-  private Step decide(Writer writer, WriterWork waiter) {
+  private Step decide(Writer writer, WriterWork<?> waiter) {
     var options = cursor.partition.queue.options;
     var lease = cursor.lease;
     decision =
@@ -242,19 +232,11 @@ final class AckGroup {
                 options.deadLetters(),
                 options.countsDeliveries()),
             offsets,
-            statuses());
+            statuses);
     return decision.deadLetter() < 0 ? Step.READY : findPoison(writer, waiter);
   }
 
-  private AckStatus[] statuses() {
-    var statuses = new AckStatus[items.size()];
-    for (int i = 0; i < statuses.length; i++) {
-      statuses[i] = items.get(i).status();
-    }
-    return statuses;
-  }
-
-  private Step findPoison(Writer writer, WriterWork waiter) {
+  private Step findPoison(Writer writer, WriterWork<?> waiter) {
     if (poison.reads(writer.delivery, cursor, decision.deadLetter(), () -> writer.resume(waiter))) {
       writer.hold(waiter);
       return Step.READING;

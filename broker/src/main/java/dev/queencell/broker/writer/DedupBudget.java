@@ -81,10 +81,6 @@ final class DedupBudget {
     }
   }
 
-  void removeAll(Queue queue) {
-    queue.partitions.values().forEach(this::remove);
-  }
-
   private void uncount(Partition partition) {
     bytes -= partition.window.bytes();
     partition.window = null;

@@ -32,7 +32,7 @@ final class DedupWindows {
 
   private final OpenCommit commit;
   private final ColdReader reader;
-  private final DedupBudget budget;
+  final DedupBudget budget;
   private final DedupReadLine line;
   private final Map<Partition, List<Waiter>> waiting = new HashMap<>();
   private final Map<Work, Needs> needs = new HashMap<>();
@@ -111,12 +111,15 @@ final class DedupWindows {
     return partition.windowPins == 0 ? null : verdicts.get(new Asked(partition, key));
   }
 
-  /** Reads towards the verdicts for some keys, which a work needs; then something runs. */
+  /** Reads towards the verdicts for some keys, which stay until the work's {@link #release}. */
   void load(Partition partition, List<TransactionKey> keys, Work work, Runnable then) {
-    pin(partition, work);
+    var own = needs.computeIfAbsent(work, none -> new Needs(new HashSet<>(2), new HashSet<>()));
+    if (own.windows().add(partition)) {
+      partition.windowPins++;
+    }
     for (var key : keys) {
       var asked = new Asked(partition, key);
-      if (needs.get(work).verdicts().add(asked)) {
+      if (own.verdicts().add(asked)) {
         verdicts.computeIfAbsent(asked, none -> new Verdict()).works++;
       }
     }
@@ -225,14 +228,6 @@ final class DedupWindows {
         });
   }
 
-  /** Keeps what is known of a partition for a work, until its {@link #release}. */
-  void pin(Partition partition, Work work) {
-    var own = needs.computeIfAbsent(work, none -> new Needs(new HashSet<>(2), new HashSet<>()));
-    if (own.windows().add(partition)) {
-      partition.windowPins++;
-    }
-  }
-
   /** A work has what it needed, or needs it no more. */
   void release(Work work) {
     var own = needs.isEmpty() ? null : needs.remove(work);
@@ -242,21 +237,6 @@ final class DedupWindows {
         verdicts.compute(asked, (same, verdict) -> --verdict.works == 0 ? null : verdict);
       }
     }
-  }
-
-  /** A partition is gone. */
-  void forget(Partition partition) {
-    budget.remove(partition);
-  }
-
-  /** Forgets the windows of a queue that goes. */
-  void drop(Queue queue) {
-    budget.removeAll(queue);
-  }
-
-  /** Comes back under the budget; between commits. */
-  void trim() {
-    budget.trim();
   }
 
   private long since(Partition partition) {

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopTicket;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
@@ -56,26 +57,15 @@ public final class PopCalls implements PopWork.Calls {
     pop.stopWaitingForTerm();
     var term = terms.now();
     if (term != null) {
-      var _ = term.ask(pop.tenant, writer -> leave(writer, pop));
+      var _ = term.tell(pop.tenant, writer -> writer.delivery.pops.leave(pop));
     }
   }
 
   @Override
   public void giveBack(PopWork pop, UUID leaseId) {
     if (leaseId != null) {
-      var _ =
-          calls.start(
-              pop.tenant, term -> term.ask(pop.tenant, writer -> giveBack(writer, pop, leaseId)));
+      Consumer<Writer> giveBack = writer -> writer.delivery.leases.giveBack(pop, leaseId);
+      var _ = calls.start(pop.tenant, term -> term.tell(pop.tenant, giveBack));
     }
-  }
-
-  private static Void giveBack(Writer writer, PopWork pop, UUID leaseId) {
-    writer.delivery.leases.giveBack(pop, leaseId);
-    return null;
-  }
-
-  private static Void leave(Writer writer, PopWork pop) {
-    writer.delivery.pops.leave(pop);
-    return null;
   }
 }

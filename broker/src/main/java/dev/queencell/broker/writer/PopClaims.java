@@ -170,7 +170,7 @@ final class PopClaims {
           visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
       hidden = count < there;
       if (count > 0) {
-        runs.add(new Run(offset, segment.createdAtMicros(), segment.frames(), skip, count));
+        runs.add(Run.of(segment, skip, count));
         left -= count;
         bytes += (long) segment.frames().length * count / segment.count();
         offset += count;
@@ -243,7 +243,8 @@ final class PopClaims {
         break;
       }
       if (at >= 0) {
-        offer(cursor, segment, at);
+        bytes += segment.frames().length / segment.count();
+        offer(new Offer(cursor, List.of(Run.of(segment, at, 1)), 1, segment.base() + at));
         return;
       }
       soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
@@ -253,14 +254,6 @@ final class PopClaims {
     if (cursor.hasPending()) {
       rest(cursor, CursorRest.Why.DELAY, Math.min(soonest, NEWEST_REST_MICROS_MAX));
     }
-  }
-
-  private void offer(GroupCursor cursor, Segment segment, int index) {
-    long offset = segment.base() + index;
-    bytes += segment.frames().length / segment.count();
-
-    var run = new Run(offset, segment.createdAtMicros(), segment.frames(), index, 1);
-    offer(new Offer(cursor, List.of(run), 1, offset));
   }
 
   private void offer(Offer offer) {

@@ -1,13 +1,11 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
-import dev.queencell.broker.rule.DedupWindow;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,16 +19,15 @@ import java.util.concurrent.CompletableFuture;
  * request's own earlier items always, against the window when the queue has one. Where memory does
  * not know a key it is read first; the whole work waits for that and then starts anew, in order.
  */
-public final class PushWork extends WriterWork {
+public final class PushWork extends WriterWork<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
-  final List<PushItem> items;
-  final CompletableFuture<List<PushOutcome>> future = new CompletableFuture<>();
+  private final List<PushItem> items;
   private final PushOutcome[] outcomes;
   private final TransactionKey[] keys;
 
   /** Per item: the offset of the message that has its key, as the window says. */
-  private final long[] seen;
+  private long[] seen;
 
   private final long bytes;
   private int unreadOriginals;
@@ -39,12 +36,27 @@ public final class PushWork extends WriterWork {
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  PushWork(UUID tenant, List<PushItem> items) {
+  /** Starts a push. The items of one whose commit takes too long are answered as in doubt. */
+  public static CompletableFuture<List<PushOutcome>> start(
+      Term term, UUID tenant, List<PushItem> items) {
+    term.counters.pushRequests.increment();
+    var work = new PushWork(tenant, items);
+    term.post(work);
+    WriterCalls.whenLate(
+        work.future, WriterCalls.deadlineNanos(), () -> work.failAll(PushOutcome.IN_DOUBT));
+    return work.future.thenApply(
+        outcomes -> {
+          term.counters.pushMessages.add(items.size());
+          return outcomes;
+        });
+  }
+
+  private PushWork(UUID tenant, List<PushItem> items) {
     super(tenant);
     this.items = items;
     this.outcomes = new PushOutcome[items.size()];
     this.keys = new TransactionKey[items.size()];
-    this.seen = new long[items.size()];
+
     long sum = 0;
     for (int i = 0; i < keys.length; i++) {
       var item = items.get(i);
@@ -79,61 +91,34 @@ public final class PushWork extends WriterWork {
 
   @Override
   void process(Writer writer) {
-    if (!isDecided(writer)) {
+    seen = writer.originals(this, items, keys);
+    if (seen == null) {
       return;
     }
-    writer.dedup.release(this);
     Map<OwnKey, PushOutcome> own = new HashMap<>(0);
     Partition previous = null;
-    Map<Queue, Integer> others = null;
+    // A request counts once for each of its queues, which most often is one.
+    Map<Queue, Integer> earlier = new HashMap<>(0);
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
       var partition = writer.directory.partition(tenant, item.queue(), item.partition(), previous);
       outcomes[i] = append(writer, partition, item, own, i);
       if (previous != null && partition.queue != previous.queue) {
-        others = others == null ? new HashMap<>() : others;
-        others.merge(previous.queue, run, Integer::sum);
+        earlier.merge(previous.queue, run, Integer::sum);
         run = 0;
       }
       run++;
       previous = partition;
     }
-    count(writer, previous, run, others);
+    if (!earlier.isEmpty()) {
+      earlier.merge(previous.queue, run, Integer::sum);
+      earlier.forEach(writer.history::pushed);
+    } else if (previous != null) {
+      writer.history.pushed(previous.queue, run);
+    }
     writer.commit.messagesAppended += items.size();
-    writer.commit.answer(this);
-  }
-
-  /** Counts the request once for each of its queues, which most often is one. */
-  private static void count(Writer writer, Partition last, int run, Map<Queue, Integer> others) {
-    if (last == null) {
-      return;
-    }
-    if (others == null) {
-      writer.history.pushed(last.queue, run);
-    } else {
-      others.merge(last.queue, run, Integer::sum);
-      others.forEach(writer.history::pushed);
-    }
-  }
-
-  /** True when deduplication knows every key; else the work waits for what is being read. */
-  private boolean isDecided(Writer writer) {
-    Map<Partition, List<TransactionKey>> unread = new HashMap<>(0);
-    for (int i = 0; i < keys.length; i++) {
-      seen[i] = DedupWindow.ABSENT;
-      var partition = keys[i] == null ? null : writer.directory.deduplicating(tenant, items.get(i));
-      if (partition != null) {
-        seen[i] = writer.dedup.find(partition, keys[i]);
-        if (seen[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
-          unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
-        }
-      }
-    }
-    if (!unread.isEmpty()) {
-      writer.readKeys(unread, this);
-    }
-    return unread.isEmpty();
+    finish(writer, Arrays.asList(outcomes));
   }
 
   private PushOutcome append(
@@ -154,22 +139,10 @@ public final class PushWork extends WriterWork {
     if (seen[index] >= 0) {
       return duplicate(writer, partition, item, seen[index], index);
     }
-    int kept = partition.queue.retention.allSeconds();
-    if (item.id() == null && kept > 0 && item.delaySeconds() >= kept) {
-      return PushOutcome.failed(
-          item.transactionId(),
-          "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept));
-    }
     // What was promised before, with its id, is owed a place.
-    if (item.id() == null && partition.queue.options.paused().pushes()) {
-      return PushOutcome.failed(item.transactionId(), PushOutcome.QUEUE_PAUSED);
-    }
-    if (item.id() == null && !partition.queue.size.hasRoom()) {
-      return PushOutcome.failed(
-          item.transactionId(),
-          partition.queue.options.backPressure()
-              ? PushOutcome.BACK_PRESSURE
-              : PushOutcome.QUEUE_FULL);
+    refusal = item.id() == null ? obstacle(partition.queue, item) : null;
+    if (refusal != null) {
+      return PushOutcome.failed(item.transactionId(), refusal);
     }
     var id = item.id() == null ? writer.commit.mint() : item.id();
     if (item.delaySeconds() > 0) {
@@ -181,6 +154,19 @@ public final class PushWork extends WriterWork {
       own.put(ownKey, outcome);
     }
     return outcome;
+  }
+
+  /** Why a queue takes no such message now; null when it does. */
+  private static String obstacle(Queue queue, PushItem item) {
+    int kept = queue.retention.allSeconds();
+    if (kept > 0 && item.delaySeconds() >= kept) {
+      return "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept);
+    }
+    if (queue.options.paused().pushes()) {
+      return PushOutcome.QUEUE_PAUSED;
+    }
+    var full = queue.options.backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
+    return queue.size.hasRoom() ? null : full;
   }
 
   private PushOutcome duplicate(
@@ -209,7 +195,7 @@ public final class PushWork extends WriterWork {
 
   private void completeIfReady() {
     if (committed && unreadOriginals == 0) {
-      future.complete(List.of(outcomes));
+      super.answer();
     }
   }
 
@@ -221,14 +207,11 @@ public final class PushWork extends WriterWork {
 
   @Override
   public void fail() {
-    future.complete(
-        items.stream()
-            .map(item -> PushOutcome.failed(item.transactionId(), PushOutcome.REFUSED))
-            .toList());
+    failAll(PushOutcome.REFUSED);
   }
 
-  @Override
-  public void refuse(EngineUnavailableException why) {
-    future.completeExceptionally(why);
+  private void failAll(String why) {
+    future.complete(
+        items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList());
   }
 }

@@ -74,10 +74,8 @@ public final class QueueDirectory {
 
   /** A tenant's partition by its id; null when the tenant has no such partition. */
   public Partition find(UUID tenant, PartitionId id) {
-    var queue = all.find(id.queue());
-    return queue == null || !queue.key.tenant().equals(tenant)
-        ? null
-        : queue.partitionsById.get(id.partition());
+    var queue = all.find(tenant, id.queue());
+    return queue == null ? null : queue.partitionsById.get(id.partition());
   }
 
   /** The partition of an item, if it exists and has a deduplication window. */

@@ -1,22 +1,17 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.ReplayJob;
-import java.util.BitSet;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 
 /**
  * One step of a replay job. One commit appends the messages of some dead letters, removes the
  * letters and writes the job's row, so a crash loses and doubles nothing. The caller holds the
  * term's turn for dead letters, and so the work is never repeated in another term.
  */
-public final class ReplayWork extends WriterWork {
+public final class ReplayWork extends WriterWork<ReplayWork.Step> {
   /**
    * A dead letter on its way back.
    *
@@ -32,9 +27,8 @@ public final class ReplayWork extends WriterWork {
    */
   public record Step(ReplayJob job, String waitsFor) {}
 
-  private final CompletableFuture<Step> future = new CompletableFuture<>();
   private final List<Letter> letters;
-  private final List<TransactionKey> keys;
+  private final TransactionKey[] keys;
   private ReplayJob job;
   private String waitsFor;
 
@@ -43,16 +37,14 @@ public final class ReplayWork extends WriterWork {
     this.job = job;
     this.letters = letters;
     this.keys =
-        letters.stream().map(letter -> TransactionKey.of(letter.item().transactionId())).toList();
+        letters.stream().map(Letter::item).map(RiderMessages::key).toArray(TransactionKey[]::new);
   }
 
   /**
    * Moves letters in their order, as far as the destination takes them; returns after the commit.
    */
   public static Step move(Term term, ReplayJob job, List<Letter> letters) {
-    var work = new ReplayWork(job, letters);
-    term.post(work);
-    return WriterCalls.joined(work.future);
+    return WriterCalls.joined(term.start(new ReplayWork(job, letters)));
   }
 
   /** Writes a job that begins or ends. A job that begins creates its destination. */
@@ -68,8 +60,7 @@ public final class ReplayWork extends WriterWork {
   @Override
   void process(Writer writer) {
     var destination = writer.directory.find(tenant, job.order().destination());
-    var source = writer.queues.find(job.queueId());
-    if (source == null || !source.key.tenant().equals(tenant)) {
+    if (writer.queues.find(tenant, job.queueId()) == null) {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning()) {
@@ -80,42 +71,16 @@ public final class ReplayWork extends WriterWork {
       job = job.ended(ReplayJob.State.FAILED, "the destination queue was deleted");
       writer.commit.rows().replayJob(job);
     } else {
-      var duplicates = duplicates(writer, destination);
-      if (duplicates == null) {
+      var originals = writer.originals(this, letters.stream().map(Letter::item).toList(), keys);
+      if (originals == null) {
         return;
       }
-      append(writer, destination, duplicates);
+      append(writer, destination, originals);
     }
-    writer.dedup.release(this);
-    writer.commit.answer(this);
+    finish(writer, new Step(job, waitsFor));
   }
 
-  /** The letters whose id the destination has already; null while a window is being read. */
-  private BitSet duplicates(Writer writer, Queue destination) {
-    var duplicates = new BitSet();
-    for (int i = 0; i < letters.size() && destination.options.dedupWindowSeconds() > 0; i++) {
-      var partition = destination.partitions.get(letters.get(i).item().partition());
-      if (partition != null) {
-        writer.dedup.pin(partition, this);
-        long seen = writer.dedup.find(partition, keys.get(i));
-        if (seen == DedupWindow.UNREAD) {
-          writer.readKeys(partition, keysFor(partition), this);
-          return null;
-        }
-        duplicates.set(i, seen >= 0);
-      }
-    }
-    return duplicates;
-  }
-
-  private List<TransactionKey> keysFor(Partition partition) {
-    return IntStream.range(0, keys.size())
-        .filter(i -> letters.get(i).item().partition().equals(partition.name))
-        .mapToObj(keys::get)
-        .toList();
-  }
-
-  private void append(Writer writer, Queue destination, BitSet duplicates) {
+  private void append(Writer writer, Queue destination, long[] originals) {
     int passed = 0;
     int moved = 0;
     for (; passed < letters.size(); passed++) {
@@ -124,15 +89,15 @@ public final class ReplayWork extends WriterWork {
         break;
       }
       var letter = letters.get(passed);
-      if (!duplicates.get(passed)) {
+      if (originals[passed] < 0) {
         var item = letter.item();
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
-        writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys.get(passed));
+        writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys[passed]);
         new DeadLetterRemoval(job.queueId(), letter.partitionId(), letter.mark().id())
             .apply(writer);
         moved++;
       }
-      job = job.past(letter.mark(), !duplicates.get(passed));
+      job = job.past(letter.mark(), originals[passed] < 0);
     }
     if (passed > 0) {
       writer.history.pushed(destination, moved);
@@ -151,17 +116,12 @@ public final class ReplayWork extends WriterWork {
   }
 
   @Override
-  public void answer() {
-    future.complete(new Step(job, waitsFor));
-  }
-
-  @Override
   public void fail() {
     future.completeExceptionally(new IllegalStateException("the database has refused the commit"));
   }
 
   @Override
-  public void refuse(EngineUnavailableException why) {
-    future.completeExceptionally(why);
+  public boolean again() {
+    return false;
   }
 }

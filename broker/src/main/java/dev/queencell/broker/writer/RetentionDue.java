@@ -396,7 +396,7 @@ public final class RetentionDue {
       cursor.committed = partition.nextOffset - 1;
     }
     directory.remove(partition);
-    dedup.forget(partition);
+    dedup.budget.remove(partition);
     commit.drop(partition);
     history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);
     commit.rows().deletePartition(partition.id);

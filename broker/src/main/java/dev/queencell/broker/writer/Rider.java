@@ -18,7 +18,7 @@ public interface Rider {
   }
 
   /** False when the rider has asked for another read, for which the work waits. */
-  default boolean isReady(Writer writer, WriterWork waiter) {
+  default boolean isReady(Writer writer, WriterWork<?> waiter) {
     return true;
   }
 

@@ -16,24 +16,9 @@ public record RiderMessages(Writer writer, UUID tenant) {
   public static final String TIMER_GROUP = "__timer__";
 
   /** Whether deduplication knows all keys; if not, the work waits for a read. */
-  public boolean areKnown(List<PushItem> items, WriterWork waiter) {
-    for (var item : items) {
-      var partition = deduplicating(item);
-      if (partition == null) {
-        continue;
-      }
-      writer.dedup.pin(partition, waiter);
-      if (originalOffset(item) == DedupWindow.UNREAD) {
-        var keys =
-            items.stream()
-                .filter(other -> deduplicating(other) == partition)
-                .map(RiderMessages::key)
-                .toList();
-        writer.readKeys(partition, keys, waiter);
-        return false;
-      }
-    }
-    return true;
+  public boolean areKnown(List<PushItem> items, WriterWork<?> waiter) {
+    var keys = items.stream().map(RiderMessages::key).toArray(TransactionKey[]::new);
+    return writer.originals(waiter, items, keys) != null;
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
@@ -46,8 +31,8 @@ public record RiderMessages(Writer writer, UUID tenant) {
     return item.transactionId() == null ? null : writer.directory.deduplicating(tenant, item);
   }
 
-  private static TransactionKey key(PushItem item) {
-    return TransactionKey.of(item.transactionId());
+  static TransactionKey key(PushItem item) {
+    return item.transactionId() == null ? null : TransactionKey.of(item.transactionId());
   }
 
   /** Why a queue takes no message; null when it does. */
@@ -67,12 +52,8 @@ public record RiderMessages(Writer writer, UUID tenant) {
     var partition = partition(item);
     long offset = partition.nextOffset;
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
-    writer.append(
-        partition,
-        item.id() == null ? writer.commit.mint() : item.id(),
-        item,
-        null,
-        newKey ? key(item) : null);
+    var id = item.id() == null ? writer.commit.mint() : item.id();
+    writer.append(partition, id, item, null, newKey ? key(item) : null);
     writer.history.pushed(partition.queue, 1);
     writer.commit.messagesAppended++;
     return offset;

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,15 +77,28 @@ public final class Term {
     }
   }
 
+  <T> CompletableFuture<T> start(WriterWork<T> work) {
+    post(work);
+    return work.future;
+  }
+
   /**
    * Runs a function on the writer's thread; the value comes once what it changed is durable.
    *
    * @param tenant whose turn it takes; null: the broker's own
    */
   public <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
-    var task = new WriterTask<>(tenant, body);
-    post(task);
-    return task.future;
+    return start(new WriterTask<>(tenant, body));
+  }
+
+  /** The same without a value. */
+  public CompletableFuture<Void> tell(UUID tenant, Consumer<Writer> action) {
+    return ask(
+        tenant,
+        writer -> {
+          action.accept(writer);
+          return null;
+        });
   }
 
   /** A session that may write for as long as this term owns the database. */

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.store.StateLoader.HighestIds;
 import java.util.Collection;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -28,6 +29,12 @@ public final class TermQueues {
   /** A queue by number, or null. */
   public Queue find(long id) {
     return byId.get(id);
+  }
+
+  /** A tenant's queue by number; null also for another tenant's. */
+  public Queue find(UUID tenant, long id) {
+    var queue = byId.get(id);
+    return queue != null && queue.key.tenant().equals(tenant) ? queue : null;
   }
 
   public Collection<Queue> all() {

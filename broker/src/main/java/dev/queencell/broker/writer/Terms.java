@@ -57,19 +57,8 @@ public final class Terms {
 
   private record State(Role role, Term term, String ownerUrl) {}
 
-  /** Who waits; each is only equal to itself. */
-  private static final class Waiter {
-    final CompletableFuture<Term> next = new CompletableFuture<>();
-    final UUID tenant;
-
-    /** A pop that ends its wait itself: it takes none of the places. */
-    final boolean parked;
-
-    Waiter(UUID tenant, boolean parked) {
-      this.tenant = tenant;
-      this.parked = parked;
-    }
-  }
+  /** A waiting request. A parked pop ends its wait itself, and takes none of the places. */
+  private record Waiter(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
 
   private static EngineUnavailableException refusal(String why) {
     return new EngineUnavailableException(why, null);
@@ -120,14 +109,14 @@ public final class Terms {
    * @param deadlineNanos when the request has waited for long enough
    */
   public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
-    var next = enter(new Waiter(tenant, false));
-    WriterCalls.TIMEOUTS.limit(next, deadlineNanos, () -> refusal(WAITED));
+    var next = enter(new Waiter(tenant, false, new CompletableFuture<>()));
+    WriterCalls.whenLate(next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
     return next;
   }
 
   /** The same for a pop that ends its wait itself, by completing this. */
   public CompletableFuture<Term> servingParked(UUID tenant) {
-    return enter(new Waiter(tenant, true));
+    return enter(new Waiter(tenant, true, new CompletableFuture<>()));
   }
 
   private CompletableFuture<Term> enter(Waiter waiter) {

@@ -4,10 +4,12 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.engine.Transactions.Ack;
+import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Reason;
+import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.writer.AckGroup.LeaseRule;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,14 +17,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Brings transactions to the writer, each as one {@link TransactionWork}, and decides which lease
  * each of their acknowledgements is held to. Thread-safe.
  */
-public final class TransactionCalls implements Transactions {
-
-  private static final Outcome NOTHING_TO_DO = Outcome.done(List.of());
+public final class TransactionCalls {
 
   private final WriterCalls calls;
 
@@ -32,38 +33,29 @@ public final class TransactionCalls implements Transactions {
 
   private record AckKey(String partitionId, String group) {}
 
-  @Override
-  public Outcome execute(Request request) {
-    return execute(request, List.of());
-  }
-
-  /** The same, with riders. */
-  public Outcome execute(Request request, List<Rider> riders) {
-    return calls.inOneTerm(term -> execute(request, null, riders, term));
-  }
-
   /**
-   * The same, in a term.
+   * Does a transaction, durably, and returns; or leaves everything as it was.
    *
-   * @param removal of a dead letter, to happen with it; null for none
+   * @throws EngineUnavailableException when this broker does not own the database, or nobody can
+   *     tell in time whether it happened
    */
-  public Outcome execute(Request request, DeadLetterRemoval removal, Term term) {
-    return execute(request, removal, List.of(), term);
+  public Outcome execute(Request request, List<Rider> riders) {
+    return calls.inOneTerm(term -> execute(request, riders, term));
   }
 
-  private static Outcome execute(
-      Request request, DeadLetterRemoval removal, List<Rider> riders, Term term) {
+  /** The same, in a term. */
+  public static Outcome execute(Request request, List<Rider> riders, Term term) {
     if (request.operations().isEmpty() && riders.isEmpty()) {
-      return NOTHING_TO_DO;
+      return Outcome.done(List.of());
     }
-    var work = new TransactionWork(request, removal, riders);
-    var refusal = addOperations(request, term, work);
-    if (refusal != null) {
-      return refusal;
+    var work = new TransactionWork(request, riders);
+    var refusal = addAcks(request, term, work);
+    var outcome = refusal != null ? refusal : WriterCalls.joined(term.start(work));
+    if (outcome.reason() == null) {
+      long acks = request.operations().stream().filter(Ack.class::isInstance).count();
+      term.counters.ackMessages.add(acks);
+      term.counters.pushMessages.add(request.operations().size() - acks);
     }
-    term.post(work);
-    var outcome = WriterCalls.joined(work.future);
-    count(request, outcome, term.counters);
     return outcome;
   }
 
@@ -79,9 +71,8 @@ public final class TransactionCalls implements Transactions {
    */
   public static CompletableFuture<Boolean> start(Term term, UUID tenant, Rider rider) {
     var request = new Request(tenant == null ? WriterTask.HOUSE : tenant, List.of(), List.of());
-    var work = new TransactionWork(request, null, List.of(rider));
-    term.post(work);
-    return work.future.thenApply(
+    var decided = term.start(new TransactionWork(request, List.of(rider)));
+    return decided.thenApply(
         outcome -> {
           if (outcome.reason() == Reason.DB_ERROR) {
             throw new EngineUnavailableException(outcome.error(), null);
@@ -90,82 +81,47 @@ public final class TransactionCalls implements Transactions {
         });
   }
 
-  private static void count(Request request, Outcome outcome, EngineCounters counters) {
-    if (outcome.reason() == null) {
-      long pushes = request.operations().stream().filter(Push.class::isInstance).count();
-      counters.pushMessages.add(pushes);
-      counters.ackMessages.add(request.operations().size() - pushes);
-    }
-  }
-
-  /** Adds every operation to the work; the refusal of one that can't be done, else null. */
-  private static Outcome addOperations(Request request, Term term, TransactionWork work) {
-    Map<AckKey, List<Integer>> acks = new LinkedHashMap<>();
+  /** Adds the acknowledgements to the work; the refusal of one that can't be done, else null. */
+  private static Outcome addAcks(Request request, Term term, TransactionWork work) {
+    Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
-      switch (request.operations().get(i)) {
-        case Push push -> work.add(i, push);
-        case Ack(var group, var item) ->
-            acks.computeIfAbsent(new AckKey(item.partitionId(), group), key -> new ArrayList<>())
-                .add(i);
+      if (request.operations().get(i) instanceof Ack(var group, var item)) {
+        var key = new AckKey(item.partitionId(), group);
+        acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
     }
-    boolean anyLease = !request.requiredLeases().isEmpty();
-    for (var operation : request.operations()) {
-      anyLease |= operation instanceof Ack(_, var item) && names(item);
-    }
-    var accepted = accepted(request);
+    // With required leases, an acknowledgement that names none may use any lease of the request.
+    var named = new HashSet<>(request.requiredLeases());
+    acks.values().forEach(items -> named.addAll(leasesOf(items.values())));
+    var accepted = named.stream().map(AckGroup::leaseId).collect(Collectors.toSet());
+    var unnamed =
+        new LeaseRule(
+            null, request.requiredLeases().isEmpty() ? Set.of() : accepted, !named.isEmpty());
     for (var entry : acks.entrySet()) {
+      var indices = List.copyOf(entry.getValue().keySet());
+      var items = List.copyOf(entry.getValue().values());
       var text = entry.getKey().partitionId();
-      var partitionId = term.moving.present(request.tenant(), PartitionId.parse(text));
-      var queue = partitionId == null ? null : term.queues.find(partitionId.queue());
-      if (queue == null || !queue.key.tenant().equals(request.tenant())) {
+      var id = term.moving.present(work.tenant, PartitionId.parse(text));
+      if (id == null || term.queues.find(work.tenant, id.queue()) == null) {
         return TransactionWork.rejected(
-            entry.getValue().getFirst(),
-            partitionId == null
-                ? "invalid input syntax for type uuid: \"" + text + "\""
-                : AckOutcome.NOT_OWNED);
+            indices.getFirst(), id == null ? AckOutcome.noUuid(text) : AckOutcome.NOT_OWNED);
       }
-      var own = ownLeases(request, entry.getValue());
+      var own = leasesOf(items);
       if (own.size() > 1) {
         // A span has one holder.
-        return TransactionWork.rejected(entry.getValue().getFirst(), AckOutcome.LEASE_INVALID);
+        return TransactionWork.rejected(indices.getFirst(), AckOutcome.LEASE_INVALID);
       }
-      var rule =
-          own.isEmpty()
-              ? new LeaseRule(null, accepted, anyLease)
-              : LeaseRule.of(own.iterator().next());
-      work.add(entry.getValue(), partitionId, rule, request);
+      var rule = own.isEmpty() ? unnamed : LeaseRule.of(own.getFirst());
+      work.acks.put(new AckGroup(work.tenant, id, entry.getKey().group(), rule, items), indices);
     }
     return null;
   }
 
-  private static Set<String> ownLeases(Request request, List<Integer> indices) {
-    var own = new HashSet<String>();
-    for (int index : indices) {
-      if (request.operations().get(index) instanceof Ack(_, var item) && names(item)) {
-        own.add(item.leaseId());
-      }
-    }
-    return own;
-  }
-
-  /** The lease ids that a request's acknowledgements may use without naming one themselves. */
-  private static Set<UUID> accepted(Request request) {
-    var accepted = new HashSet<UUID>();
-    for (var text : request.requiredLeases()) {
-      accepted.add(AckGroup.leaseId(text));
-    }
-    if (!accepted.isEmpty()) {
-      for (var operation : request.operations()) {
-        if (operation instanceof Ack(_, var item) && names(item)) {
-          accepted.add(AckGroup.leaseId(item.leaseId()));
-        }
-      }
-    }
-    return accepted;
-  }
-
-  private static boolean names(AckItem item) {
-    return item.leaseId() != null && !item.leaseId().isEmpty();
+  private static List<String> leasesOf(Collection<AckItem> items) {
+    return items.stream()
+        .map(AckItem::leaseId)
+        .filter(id -> id != null && !id.isEmpty())
+        .distinct()
+        .toList();
   }
 }

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
@@ -13,11 +14,13 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
@@ -86,11 +89,15 @@ public final class Writer {
     this.moving = term.moving;
     this.answering = config.answering();
     this.inbox = new Inbox(counters.works);
-    this.commit = new OpenCommit(new Sealing(config.cipher()), this::later);
+    Executor later =
+        task -> {
+          var _ = term.tell(null, writer -> task.run());
+        };
+    this.commit = new OpenCommit(new Sealing(config.cipher()), later);
     this.history = new QueueMinutes(commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
-    this.reader = new ColdReader(term::openReader, term::readFailed, this::later, cache, counters);
+    this.reader = new ColdReader(term::openReader, term::readFailed, later, cache, counters);
     this.delivery =
         new Deliveries(
             commit, alarms, reader, directory, history, counters, config.pace().pollHoldMs());
@@ -99,16 +106,6 @@ public final class Writer {
     this.entries = new Entries(term.epoch, commit, clock, entryCache);
     this.retention =
         new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
-  }
-
-  private void later(Runnable task) {
-    inbox.put(
-        new WriterTask<>(
-            null,
-            writer -> {
-              task.run();
-              return null;
-            }));
   }
 
   /** Works until it is stopped. What it throws ends the term; see {@link #unfinished()}. */
@@ -166,7 +163,7 @@ public final class Writer {
     if (refusal != null) {
       dedup.release(work);
       work.refuse(refusal);
-    } else if (work instanceof WriterWork own) {
+    } else if (work instanceof WriterWork<?> own) {
       own.process(this);
     } else {
       delivery.pops.arrive((PopWork) work);
@@ -192,7 +189,7 @@ public final class Writer {
     }
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
-    dedup.trim();
+    dedup.budget.trim();
     entries.committed();
     reader.start();
     inbox.hurry(commit.behind, System.nanoTime());
@@ -300,7 +297,7 @@ public final class Writer {
     delivery.leases.drop(queue);
     history.drop(queue);
     commit.drop(queue);
-    dedup.drop(queue);
+    queue.partitions.values().forEach(dedup.budget::remove);
     cache.drop(queue);
     appends.drop(queue);
     retention.drop(queue);
@@ -329,22 +326,40 @@ public final class Writer {
   }
 
   /** Processes work anew whose read has come back. */
-  void resume(WriterWork work) {
+  void resume(WriterWork<?> work) {
     held.remove(work);
     try {
       process(work);
     } catch (SQLException e) {
-      throw new ReadFailedException(e);
+      throw new IllegalStateException("a work that waited for a read has flushed", e);
     }
   }
 
-  /** Processes work anew once deduplication knows some keys of a partition. */
-  void readKeys(Partition partition, List<TransactionKey> keys, WriterWork work) {
-    readKeys(Map.of(partition, keys), work);
+  /**
+   * For each item the offset of the message that has its key in the deduplication window, or {@link
+   * DedupWindow#ABSENT}. Null when some keys must be read first; the work is processed anew after
+   * the last read.
+   *
+   * @param keys null for an item that is not looked at
+   */
+  long[] originals(WriterWork<?> work, List<PushItem> items, TransactionKey[] keys) {
+    var offsets = new long[keys.length];
+    Map<Partition, List<TransactionKey>> unread = new HashMap<>(0);
+    for (int i = 0; i < keys.length; i++) {
+      var partition = keys[i] == null ? null : directory.deduplicating(work.tenant, items.get(i));
+      offsets[i] = partition == null ? DedupWindow.ABSENT : dedup.find(partition, keys[i]);
+      if (offsets[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
+        unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
+      }
+    }
+    if (unread.isEmpty()) {
+      return offsets;
+    }
+    readKeys(unread, work);
+    return null;
   }
 
-  /** The same for several partitions at once; the work goes on after the last read. */
-  void readKeys(Map<Partition, List<TransactionKey>> wanted, WriterWork work) {
+  private void readKeys(Map<Partition, List<TransactionKey>> wanted, WriterWork<?> work) {
     hold(work);
     var unread = new AtomicInteger(wanted.size());
     Runnable then =

@@ -1,17 +1,19 @@
 package dev.queencell.broker.writer;
 
+import static dev.queencell.broker.engine.EngineUnavailableException.inDoubt;
+
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.http.Waits;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
@@ -21,7 +23,7 @@ import java.util.function.Function;
  * built on this. Thread-safe.
  */
 public final class WriterCalls {
-  static final AnswerTimeouts TIMEOUTS = new AnswerTimeouts();
+  private static final Waits TIMEOUTS = new Waits("answer-timeouts");
 
   /**
    * An answer that takes longer is given as not done, or as in doubt: a little before published
@@ -103,7 +105,7 @@ public final class WriterCalls {
    * Starts something in the term that serves now, or in the next one; and once more whenever a term
    * ends before anything of it was done. Does not block.
    *
-   * @return ends with a {@link TimeoutException} when it is in doubt for too long
+   * @return ends in doubt when it takes too long
    */
   public <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
     return start(tenant, body, deadlineNanos());
@@ -111,12 +113,7 @@ public final class WriterCalls {
 
   private <T> CompletableFuture<T> start(
       UUID tenant, Function<Term, CompletableFuture<T>> body, long deadlineNanos) {
-    Function<Term, CompletableFuture<T>> limited =
-        term -> {
-          var answer = body.apply(term);
-          TIMEOUTS.limit(answer, deadlineNanos, TimeoutException::new);
-          return answer;
-        };
+    Function<Term, CompletableFuture<T>> limited = term -> limit(body.apply(term), deadlineNanos);
     var now = terms.now();
     var answer =
         now == null
@@ -153,37 +150,26 @@ public final class WriterCalls {
 
   /** The value, which may be null; when it does not come in time, what was asked is in doubt. */
   public static <T> T joined(CompletableFuture<T> future) {
-    TIMEOUTS.limit(future, deadlineNanos(), TimeoutException::new);
-    try {
-      return future.get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw EngineUnavailableException.inDoubt("interrupted");
-    } catch (ExecutionException e) {
-      throw switch (e.getCause()) {
-        case TimeoutException late ->
-            EngineUnavailableException.inDoubt("the database does not answer in time");
-        case RuntimeException cause -> cause;
-        default -> new IllegalStateException(e.getCause());
-      };
-    }
+    return Answers.await(limit(future, deadlineNanos()));
   }
 
-  /**
-   * The value when it comes, on the thread that brings it; null when it does not come in time. A
-   * refusal stays one.
-   */
-  static <T> CompletableFuture<T> later(CompletableFuture<T> future) {
-    TIMEOUTS.limit(future, deadlineNanos(), TimeoutException::new);
-    return future.exceptionally(
-        failure -> {
-          if (cause(failure) instanceof TimeoutException) {
-            return null;
-          }
-          throw cause(failure) instanceof RuntimeException cause
-              ? cause
-              : new IllegalStateException(failure);
-        });
+  private static <T> CompletableFuture<T> limit(CompletableFuture<T> answer, long deadlineNanos) {
+    var why = "the database does not answer in time";
+    whenLate(answer, deadlineNanos, () -> answer.completeExceptionally(inDoubt(why)));
+    return answer;
+  }
+
+  /** Has {@code end} complete an answer that is still missing at a deadline. */
+  static void whenLate(CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
+    if (!answer.isDone()) {
+      TIMEOUTS.add(
+          now -> {
+            if (!answer.isDone() && now - deadlineNanos >= 0) {
+              end.run();
+            }
+            return answer.isDone();
+          });
+    }
   }
 
   /** What went wrong, out of what a future wraps it in; null for null. */

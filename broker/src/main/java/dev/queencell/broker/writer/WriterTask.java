@@ -1,17 +1,11 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.OptionRefusedException;
 import java.sql.SQLException;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 
-/**
- * Runs a function on the writer's thread and gives its value once what it changed is durable.
- *
- * @param <T> of the value
- */
-public final class WriterTask<T> extends WriterWork {
+/** Runs a function on the writer's thread and gives its value once what it changed is durable. */
+public final class WriterTask<T> extends WriterWork<T> {
   /** What runs on the writer. */
   public interface Body<T> {
     T run(Writer writer) throws SQLException;
@@ -20,9 +14,7 @@ public final class WriterTask<T> extends WriterWork {
   /** The writer's own tasks take turns as a tenant of their own. */
   static final UUID HOUSE = new UUID(0, 0);
 
-  final CompletableFuture<T> future = new CompletableFuture<>();
   private final Body<T> body;
-  private T value;
 
   WriterTask(UUID tenant, Body<T> body) {
     super(tenant == null ? HOUSE : tenant);
@@ -32,18 +24,11 @@ public final class WriterTask<T> extends WriterWork {
   @Override
   void process(Writer writer) throws SQLException {
     try {
-      value = body.run(writer);
+      finish(writer, body.run(writer));
     } catch (OptionRefusedException e) {
       // A refusal by the contract: nothing was changed, everybody else goes on.
       future.completeExceptionally(e);
-      return;
     }
-    writer.commit.answer(this);
-  }
-
-  @Override
-  public void answer() {
-    future.complete(value);
   }
 
   /** What the writer does for itself, like taking up what was read, belongs to its term. */
@@ -56,10 +41,5 @@ public final class WriterTask<T> extends WriterWork {
   public void fail() {
     future.completeExceptionally(
         new IllegalStateException("the database has refused the commit of a change"));
-  }
-
-  @Override
-  public void refuse(EngineUnavailableException why) {
-    future.completeExceptionally(why);
   }
 }

@@ -129,7 +129,8 @@ class RefusedCommitIT {
   private static Transactions.Outcome transact(String queue) {
     var item = new PushItem(queue, "p", null, null, Slice.utf8("\"t\""));
     return new TransactionCalls(cell.engine.calls())
-        .execute(new Transactions.Request(TENANT, List.of(new Push(item, null)), List.of()));
+        .execute(
+            new Transactions.Request(TENANT, List.of(new Push(item, null)), List.of()), List.of());
   }
 
   private static <T> Future<T> submit(Callable<T> call) {
