@@ -40,14 +40,13 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   public static CompletableFuture<List<PushOutcome>> start(
       Term term, UUID tenant, List<PushItem> items) {
     term.counters.pushRequests.increment();
-    var work = new PushWork(tenant, items);
-    term.post(work);
-    WriterCalls.whenLate(
-        work.future, WriterCalls.deadlineNanos(), () -> work.failAll(PushOutcome.IN_DOUBT));
-    return work.future.thenApply(
+    var answer = term.start(new PushWork(tenant, items));
+    // The watch outlives the answer by a moment, and so must not hold the payloads.
+    WriterCalls.whenLate(answer, WriterCalls.deadlineNanos(), () -> answer.complete(null));
+    return answer.thenApply(
         outcomes -> {
           term.counters.pushMessages.add(items.size());
-          return outcomes;
+          return outcomes == null ? failed(items, PushOutcome.IN_DOUBT) : outcomes;
         });
   }
 
@@ -207,11 +206,10 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
 
   @Override
   public void fail() {
-    failAll(PushOutcome.REFUSED);
+    future.complete(failed(items, PushOutcome.REFUSED));
   }
 
-  private void failAll(String why) {
-    future.complete(
-        items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList());
+  private static List<PushOutcome> failed(List<PushItem> items, String why) {
+    return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
   }
 }
