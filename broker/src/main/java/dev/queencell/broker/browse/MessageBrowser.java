@@ -11,7 +11,6 @@ import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.ColdReader;
 import dev.queencell.broker.writer.WriterCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -275,7 +274,7 @@ final class MessageBrowser {
   }
 
   private static Message message(Segment segment, Wanted wanted) {
-    var frame = ColdReader.frameAt(segment, wanted.offset());
+    var frame = segment.frameAt(wanted.offset());
     return message(
         frame, segment, wanted.offset(), wanted.step().candidate(), wanted.state(), wanted.dead());
   }

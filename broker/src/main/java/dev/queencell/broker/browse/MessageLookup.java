@@ -11,7 +11,6 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.ColdReader;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import java.sql.Connection;
@@ -120,7 +119,7 @@ final class MessageLookup {
 
   private static Detail detail(Connection session, Known known, Segment segment, long offset)
       throws SQLException {
-    var frame = ColdReader.frameAt(segment, offset);
+    var frame = segment.frameAt(offset);
     var dead = new BrowseReader(session).deadLetter(known.candidate().partitionId(), offset);
     var state = known.state();
     var groups = new ArrayList<GroupView>();

@@ -3,7 +3,7 @@ package dev.queencell.broker.fetch;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Times;
-import dev.queencell.broker.writer.Partition;
+import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Json;
@@ -14,9 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
-import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  * every later owner starts its clock above the stored time, whatever its wall clock says. The lists
  * are made afterwards, so they hold every write up to the safe time. Thread-safe.
  */
-final class ChangedPartitions {
+record ChangedPartitions(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(ChangedPartitions.class);
   private static final int ENTRIES_MAX = 64;
   private static final int PAGE_MAX = 1_000;
@@ -37,12 +35,6 @@ final class ChangedPartitions {
 
   /** In place of a time: all partitions, by name. */
   private static final long BY_NAME = -1;
-
-  private final WriterCalls calls;
-
-  ChangedPartitions(WriterCalls calls) {
-    this.calls = calls;
-  }
 
   private record Entry(String queue, long sinceMicros, String after, int limit) {
     static Entry read(Fields entry) {
@@ -129,14 +121,7 @@ final class ChangedPartitions {
       return page.put("error", "BAD_CURSOR");
     }
     var found =
-        calls.onWriter(
-            tenant,
-            writer ->
-                Optional.ofNullable(writer.directory.find(tenant, entry.queue()))
-                    .map(
-                        queue ->
-                            first(
-                                queue.partitions.values(), entry.sinceMicros(), after, limit + 1)));
+        calls.onQueue(tenant, entry.queue(), queue -> first(queue, entry, after, limit + 1));
     if (found.isEmpty()) {
       return page.put("error", LogView.UNKNOWN);
     }
@@ -154,23 +139,17 @@ final class ChangedPartitions {
   }
 
   /** One pass over the partitions: an index by time would cost every push. */
-  private static List<Row> first(
-      Collection<Partition> partitions, long sinceMicros, Place after, int count) {
+  private static List<Row> first(Queue queue, Entry entry, Place after, int count) {
+    long sinceMicros = entry.sinceMicros();
     var rows = new TreeMap<Place, Row>();
-    for (var partition : partitions) {
+    for (var partition : queue.partitions.values()) {
       long written = Math.max(partition.createdAtMicros, partition.newestAtMicros);
       var place = new Place(sinceMicros == BY_NAME ? BY_NAME : written, partition.name);
       if (written >= sinceMicros
           && place.compareTo(after) > 0
           && (rows.size() < count || place.compareTo(rows.lastKey()) < 0)) {
-        rows.put(
-            place,
-            new Row(
-                place,
-                partition.uuid(),
-                partition.sealedEnd() - 1,
-                partition.firstOffset,
-                written));
+        long last = partition.sealedEnd() - 1;
+        rows.put(place, new Row(place, partition.uuid(), last, partition.firstOffset, written));
         if (rows.size() > count) {
           rows.pollLastEntry();
         }

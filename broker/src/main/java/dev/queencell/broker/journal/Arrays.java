@@ -42,8 +42,8 @@ final class Arrays {
   int bindHashes(PreparedStatement statement, List<HashRow> rows, int at) throws SQLException {
     longs(statement, at, rows, HashRow::partitionId);
     longs(statement, at + 1, rows, HashRow::base);
-    var buckets = rows.stream().map(HashRow::bucket).toArray(Short[]::new);
-    statement.setArray(at + 2, connection.createArrayOf("int2", buckets));
+    var slots = rows.stream().map(HashRow::slot).toArray(Short[]::new);
+    statement.setArray(at + 2, connection.createArrayOf("int2", slots));
     longs(statement, at + 3, rows, HashRow::createdAtMicros);
     var hashes = rows.stream().map(HashRow::hashes).toArray(byte[][]::new);
     statement.setArray(at + 4, connection.createArrayOf("bytea", hashes));

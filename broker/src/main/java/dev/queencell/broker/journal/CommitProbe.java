@@ -31,7 +31,7 @@ public final class CommitProbe {
           row ->
               row.getShort(1) == segment.codec()
                   && Arrays.equals(row.getBytes(2), segment.frames());
-      return tx.one("probe_segment", same, segment.partitionId(), segment.base(), segment.bucket())
+      return tx.one("probe_segment", same, segment.partitionId(), segment.base(), segment.slot())
           .orElse(false);
     }
     var cursor = commit.anyCursor();

@@ -167,7 +167,7 @@ public final class Journal implements AutoCloseable {
       statement.setLong(at + 1, row.base());
       statement.setInt(at + 2, row.count());
       statement.setShort(at + 3, row.codec());
-      statement.setShort(at + 4, row.bucket());
+      statement.setShort(at + 4, row.slot());
       statement.setLong(at + 5, row.createdAtMicros());
       statement.setBytes(at + 6, row.frames());
       at += 7;

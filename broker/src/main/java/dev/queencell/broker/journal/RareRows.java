@@ -56,8 +56,8 @@ final class RareRows {
         row.namespace(),
         row.task(),
         row.optionsJson(),
-        row.bucketMax(),
-        row.hashBucketMax(),
+        row.slotMax(),
+        row.hashSlotMax(),
         row.createdAtMicros(),
         row.awaited());
   }

@@ -49,7 +49,7 @@ final class SegmentCopy {
       out.putInt(8).putLong(row.base());
       out.putInt(4).putInt(row.count());
       out.putInt(2).putShort(row.codec());
-      out.putInt(2).putShort(row.bucket());
+      out.putInt(2).putShort(row.slot());
       out.putInt(8).putLong(row.createdAtMicros());
       out.putInt(row.frames().length).put(row.frames());
     }

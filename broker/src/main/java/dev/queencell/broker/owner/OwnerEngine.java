@@ -19,12 +19,14 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.PopCalls;
 import dev.queencell.broker.writer.PushWork;
+import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.QueueTasks;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.PrimaryStatus;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +63,7 @@ public final class OwnerEngine implements Engine {
     acks = new AckCalls(calls, counters);
 
     loop = new OwnerLoop(terms, counters, config);
-    metering = new OwnerMetering(terms::now, counters, calls, reads);
+    metering = new OwnerMetering(counters, calls, reads);
     loopThread = Thread.ofPlatform().name("owner").unstarted(loop);
   }
 
@@ -177,19 +179,23 @@ public final class OwnerEngine implements Engine {
 
   @Override
   public List<QueueView> queues(UUID tenant) {
-    return calls.onWriter(tenant, writer -> QueueTasks.views(writer, tenant)).stream()
+    return calls.onWriter(tenant, writer -> views(writer.directory.queuesOf(tenant))).stream()
         .sorted(Comparator.comparing(QueueView::name))
         .toList();
   }
 
+  private static List<QueueView> views(Collection<Queue> queues) {
+    return queues.stream().map(queue -> QueueTasks.view(queue, null, false)).toList();
+  }
+
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onWriter(tenant, writer -> QueueTasks.detail(writer, tenant, queue, group));
+    return calls.onQueue(tenant, queue, found -> QueueTasks.view(found, group, true));
   }
 
   @Override
   public boolean isUsed(UUID tenant, String queue) {
-    return calls.onWriter(tenant, writer -> QueueTasks.isUsed(writer, tenant, queue));
+    return calls.onQueue(tenant, queue, found -> !found.partitions.isEmpty()).orElse(false);
   }
 
   @Override
@@ -205,10 +211,7 @@ public final class OwnerEngine implements Engine {
   @Override
   public EngineStats stats() {
     var now = terms.now();
-    return now == null
-        ? counters.snapshot(0, 0, 0, 0)
-        : counters.snapshot(
-            now.queues.all().size(), now.partitionCount(), now.cacheBytes(), now.inboxBytes());
+    return now == null ? counters.snapshot(0, 0, 0, 0) : now.stats(counters);
   }
 
   @Override

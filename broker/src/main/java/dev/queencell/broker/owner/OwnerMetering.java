@@ -6,32 +6,22 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.PostgresReader;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 
 /** Reads what the writer publishes, of the term that lives now. */
 final class OwnerMetering implements Metering {
   /** Settings change with a restart, or by hand: they need not be read for every page. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;
 
-  private final Supplier<Term> living;
   private final EngineCounters counters;
   private final WriterCalls calls;
   private final ReadSessions reads;
   private Server server;
   private long serverReadNanos;
 
-  /**
-   * Meters a cell.
-   *
-   * @param living the term that lives now, or null
-   */
-  OwnerMetering(
-      Supplier<Term> living, EngineCounters counters, WriterCalls calls, ReadSessions reads) {
-    this.living = living;
+  OwnerMetering(EngineCounters counters, WriterCalls calls, ReadSessions reads) {
     this.counters = counters;
     this.calls = calls;
     this.reads = reads;
@@ -44,7 +34,7 @@ final class OwnerMetering implements Metering {
 
   @Override
   public List<QueueDepth> deadLetters() {
-    var term = living.get();
+    var term = calls.termNow();
     return term == null
         ? List.of()
         : term.queues.all().stream()
@@ -65,22 +55,13 @@ final class OwnerMetering implements Metering {
 
   @Override
   public LastMinute lastMinute() {
-    var term = living.get();
-    var last = term == null ? null : term.writer.history.lastMinute();
-    if (last == null || last.minute() == 0) {
-      return new LastMinute(-1, List.of());
-    }
-    var queues =
-        last.queues().stream()
-            .map(queue -> new QueueMinute(queue.key().tenant(), queue.key().name(), queue.counts()))
-            .toList();
-    long endSeconds = (last.minute() + 1L) * 60;
-    return new LastMinute(Math.max(0, System.currentTimeMillis() / 1_000 - endSeconds), queues);
+    var term = calls.termNow();
+    return term == null ? new LastMinute(-1, List.of()) : term.writer.history.lastMinute();
   }
 
   @Override
   public Sessions sessions() {
-    var term = living.get();
+    var term = calls.termNow();
     int open = reads.sessions() + (term == null ? 0 : term.sessions());
     return new Sessions(open, reads.idle());
   }

@@ -2,12 +2,10 @@ package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.retention.Retention;
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.QueueRow;
-import dev.queencell.broker.store.StateLoader;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.Group;
@@ -17,20 +15,25 @@ import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.http.sql.Primary;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 
 /**
- * Builds a term's memory from PostgreSQL, after the fence has been cleared and before anybody is
- * served. Leases that are still alive stay with their holders, for what is left of them.
+ * Builds a term's memory from one snapshot of PostgreSQL, after the fence has been cleared and
+ * before anybody is served. Leases that are still alive stay with their holders, for what is left
+ * of them.
  */
 final class TermLoader {
-  private final Database database;
+  private static final Statements SQL = Statements.beside(TermLoader.class);
+
   private final EngineConfig config;
   private final RepeatedWorks repeated;
-  private final Map<Long, Queue> queues = new HashMap<>();
   private final Map<Long, Group> groups = new HashMap<>();
   private final Map<Long, Partition> partitions = new HashMap<>();
   private Term term;
@@ -38,41 +41,26 @@ final class TermLoader {
 
   TermLoader(EngineConfig config, RepeatedWorks repeated) {
     this.repeated = repeated;
-    this.database = config.database();
+
     this.config = config;
   }
 
   /** Loads; the writer's thread is not started yet. */
   Ownership load(long epoch, EngineCounters counters) throws SQLException {
-    try (var connection = database.open("loader", Primary.NO_TIMEOUT)) {
-      var loader = new StateLoader(connection);
-      var ids = loader.highestIds();
+    try (var connection = config.database().open("loader", Primary.NO_TIMEOUT)) {
+      connection.setAutoCommit(false);
+      connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+      var tx = new Tx(connection, SQL);
+      var ids = tx.one("load/ids", HighestIds.class).orElseThrow();
       term = new Term(epoch, counters, ids, config);
-      retention =
-          Retention.open(
-              term, database, config.retention(), MessageClock.behind(ids.createdAtMicros()));
-      loader.queues(this::add);
-      loader.groups(
-          row -> {
-            var queue = queues.get(row.queueId());
-            if (queue != null) {
-              var group = new Group(queue, row);
-              queue.groups.put(row.name(), group);
-              groups.put(row.id(), group);
-            }
-          });
-      loader.partitions(this::add);
-      loader.cursors(Limits.LEASE_SECONDS_MAX * 1_000L, this::add);
-      loader.deadLetters(
-          row -> {
-            var partition = partitions.get(row.partitionId());
-            if (partition != null) {
-              partition.addDeadLetters(row.count());
-            }
-          });
+      retention = Retention.open(term, config, MessageClock.behind(ids.createdAtMicros()));
+      loadQueuesAndGroups(tx);
+      tx.visit("load/partitions", this::addPartition, tx.number("load/checkpoint"));
+      tx.visit("load/cursors", this::addCursor, Limits.LEASE_SECONDS_MAX * 1_000L);
+      tx.visit("load/dead_letters", this::addDeadLetters);
       term.writer.entries.load(connection);
       term.moving.load(connection);
-      loader.end();
+      connection.rollback();
       placeMissingCursors();
       return new Ownership(term, retention, repeated);
     } catch (SQLException | RuntimeException e) {
@@ -86,59 +74,66 @@ final class TermLoader {
     }
   }
 
-  private void add(QueueRow row) {
-
-    var queue =
-        new Queue(
-            row.id(),
-            new Queue.Key(row.tenant(), row.name()),
-            row.namespace(),
-            row.task(),
-            OptionsJson.read(row.optionsJson()),
-            row.createdAtMicros(),
-            term.counters.tenants.of(row.tenant()));
-    queue.mayBeIn(row.bucketMax(), row.hashBucketMax());
-    queue.awaited = row.awaited();
-    if (queue.awaited) {
-      term.writer.directory.awaited.add(queue);
-    } else {
-      term.writer.directory.add(queue);
+  private void loadQueuesAndGroups(Tx tx) throws SQLException {
+    var queues = new HashMap<Long, Queue>();
+    for (var row : tx.list("load/queues", QueueRow.class)) {
+      queues.put(row.id(), term.writer.directory.load(row));
     }
-    queues.put(row.id(), queue);
-  }
-
-  private void add(PartitionRow row) {
-    var queue = term.queues.find(row.queueId());
-    if (queue != null) {
-      var partition =
-          new Partition(queue, row.id(), row.name(), row.createdAtMicros(), row.contents());
-      term.writer.directory.add(queue, partition);
-      term.writer.retention.watch(partition);
-      partitions.put(row.id(), partition);
-      if (row.rolledForward()) {
-        // Its next offset came from segments that the next checkpoint's mark will cover.
-        term.writer.commit.checkpointDue(partition);
+    for (var row : tx.list("load/groups", GroupRow.class)) {
+      if (queues.containsKey(row.queueId())) {
+        groups.put(row.id(), queues.get(row.queueId()).add(row));
       }
     }
   }
 
-  private void add(CursorRow row) {
-    var group = groups.get(row.groupId());
-    var partition = partitions.get(row.partitionId());
+  private void addPartition(ResultSet row) throws SQLException {
+    var queue = term.queues.find(row.getLong("queue_id"));
+    if (queue == null) {
+      return;
+    }
+    var contents =
+        new Contents(
+            row.getLong("first_offset"),
+            row.getLong("next_offset"),
+            row.getInt("segment_count"),
+            row.getLong("retained_bytes"),
+            row.getLong("oldest_at_micros"),
+            row.getLong("newest_at_micros"),
+            row.getBoolean("sweep_due"));
+    long createdAt = row.getLong("created_at_micros");
+    var partition =
+        new Partition(queue, row.getLong("id"), row.getString("name"), createdAt, contents);
+    term.writer.directory.add(partition);
+    term.writer.retention.watch(partition);
+    partitions.put(partition.id, partition);
+    if (row.getBoolean("rolled_forward")) {
+      // Its next offset came from segments that the next checkpoint's mark will cover.
+      term.writer.commit.checkpointDue(partition);
+    }
+  }
+
+  private void addDeadLetters(ResultSet row) throws SQLException {
+    var partition = partitions.get(row.getLong("partition_id"));
+    if (partition != null) {
+      partition.addDeadLetters(row.getLong("count"));
+    }
+  }
+
+  private void addCursor(ResultSet row) throws SQLException {
+    var group = groups.get(row.getLong("group_id"));
+    var partition = partitions.get(row.getLong("partition_id"));
     if (group == null || partition == null) {
       return;
     }
-    var cursor = partition.addCursor(group, row.committed());
-    cursor.revision = row.revision();
-    cursor.attempts = row.attempts();
-    cursor.attemptBase = row.attemptBase();
-    cursor.retries = row.retries();
-    if (row.leaseMs() > 0) {
-      cursor.lease =
-          new Lease(
-              new UUID(row.leaseHigh(), row.leaseLow()),
-              row.leaseEnd(),
-              System.nanoTime() + row.leaseMs() * 1_000_000);
+    var cursor = partition.addCursor(group, row.getLong("committed"));
+    cursor.revision = row.getInt("revision");
+    cursor.attempts = row.getInt("attempts");
+    cursor.attemptBase = row.getLong("attempt_base");
+    cursor.retries = row.getInt("retries");
+    if (row.getLong("lease_ms") > 0) {
+      var id = new UUID(row.getLong("lease_high"), row.getLong("lease_low"));
+      long deadlineNanos = System.nanoTime() + row.getLong("lease_ms") * 1_000_000;
+      cursor.lease = new Lease(id, row.getLong("lease_end"), deadlineNanos);
       term.writer.delivery.leases.watch(cursor);
     }
   }

@@ -4,14 +4,13 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Deletes history that is older than it is kept, beside the writer and in small batches: at most
  * once an hour, when the writer has just written some, so that an idle cell does nothing. What it
- * deletes nobody writes any more, so that it needs no fence. Thread-safe.
+ * deletes nobody writes any more, so that it needs no fence. Used by retention's thread.
  */
 final class HistoryPruner {
   private static final Statements SQL = Statements.beside(HistoryPruner.class);
@@ -22,7 +21,7 @@ final class HistoryPruner {
   private static final int BATCH_ROWS = 5_000;
 
   private final Database database;
-  private final AtomicInteger lastMinute = new AtomicInteger();
+  private int lastMinute;
 
   HistoryPruner(Database database) {
     this.database = database;
@@ -30,8 +29,8 @@ final class HistoryPruner {
 
   /** History was last written in this minute, 0 for never; prunes if it is time to. */
   void tick(int minute) {
-    int last = lastMinute.get();
-    if (minute - last >= INTERVAL_MINUTES && lastMinute.compareAndSet(last, minute)) {
+    if (minute - lastMinute >= INTERVAL_MINUTES) {
+      lastMinute = minute;
       Thread.ofVirtual().name("history-pruner").start(() -> prune(minute - KEPT_MINUTES));
     }
   }

@@ -1,7 +1,10 @@
 package dev.queencell.broker.retention;
 
+import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.writer.EntryRemoval;
 import dev.queencell.broker.writer.RetentionDue;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -14,6 +17,12 @@ import java.util.function.Consumer;
  * retention's thread.
  */
 public final class Reclaimer {
+  private static final Statements SQL = Statements.beside(Reclaimer.class);
+
+  /** Tables of which rows go with their queue, each with an index by queue. */
+  private static final List<String> UNDER_QUEUE =
+      List.of("groups", "dead_letters", "replay_jobs", "queue_minutes", "trace_names");
+
   /** Partitions that one step looks at. */
   private static final int PARTITIONS_MAX = 1_000;
 
@@ -26,24 +35,24 @@ public final class Reclaimer {
   private final Walk groupWalk = new Walk();
   private long partitionsDoneTo;
 
+  private record GoneGroup(long groupId, long queueId) {}
+
+  private record Named(long id, String name) {}
+
   /** How far the partitions of a queue have been walked for one that is gone. */
   private static final class Walk {
     private long id;
     private String name = "";
 
-    /**
-     * Where it goes on; at the beginning when it was for another, whose turn it is not any more.
-     */
-    String from(long goneId) {
-      if (id != goneId) {
-        id = goneId;
-        name = "";
-      }
-      return name;
+    /** The next partitions; the first ones when the walk was for another until now. */
+    List<Named> next(Tx tx, long goneId, long queueId) throws SQLException {
+      name = id == goneId ? name : "";
+      id = goneId;
+      return tx.list("reclaim_walk", Named.class, queueId, name, PARTITIONS_MAX);
     }
 
     /** Goes on behind some partitions; false when these were the last. */
-    boolean goesOn(List<ReclaimStore.Named> partitions) {
+    boolean goesOn(List<Named> partitions) {
       boolean more = partitions.size() == PARTITIONS_MAX;
       name = more ? partitions.getLast().name() : "";
       return more;
@@ -57,57 +66,70 @@ public final class Reclaimer {
 
   /** Takes one step; false when nothing is left. */
   public boolean step(Connection session) throws SQLException {
-    var store = new ReclaimStore(session);
-    var queue = store.queue();
+    var tx = new Tx(session, SQL);
+    var queue = tx.one("reclaim_queue", Long.class);
     if (queue.isPresent()) {
-      stepOfQueue(store, queue.get());
+      stepOfQueue(tx, queue.get());
       return true;
     }
-    var group = store.group();
+    var group = tx.one("reclaim_group", GoneGroup.class);
     if (group.isPresent()) {
-      stepOfGroup(store, group.get());
+      stepOfGroup(tx, group.get());
       return true;
     }
-    return stepOfPartitions(store, new RetentionStore(session));
+    return stepOfPartitions(tx, new RetentionStore(session));
   }
 
-  private void stepOfQueue(ReclaimStore store, long queueId) throws SQLException {
-    if (store.deleteUnder(queueId, batchSize) == batchSize) {
+  private void stepOfQueue(Tx tx, long queueId) throws SQLException {
+    int rowsLeft = batchSize;
+    for (var table : UNDER_QUEUE) {
+      rowsLeft -= tx.onTables(table).change("reclaim_queue_rows", queueId, rowsLeft);
+    }
+    if (rowsLeft == 0) {
       return;
     }
-    var partitions = store.partitions(queueId, queueWalk.from(queueId), PARTITIONS_MAX);
-    store.deletePartitions(partitions);
+    var partitions = queueWalk.next(tx, queueId, queueId);
+    tx.change("reclaim_partitions", ids(partitions));
     if (!queueWalk.goesOn(partitions)) {
-      store.queueDone(queueId);
+      tx.change("reclaim_queue_done", queueId);
     }
   }
 
-  private void stepOfGroup(ReclaimStore store, ReclaimStore.GoneGroup group) throws SQLException {
-    var partitions = store.partitions(group.queueId(), groupWalk.from(group.id()), PARTITIONS_MAX);
-    store.deleteCursors(group, partitions);
+  private void stepOfGroup(Tx tx, GoneGroup group) throws SQLException {
+    var partitions = groupWalk.next(tx, group.groupId(), group.queueId());
+    tx.change("reclaim_group_cursors", group.groupId(), ids(partitions));
     if (!groupWalk.goesOn(partitions)) {
-      store.groupDone(group);
+      tx.change("reclaim_group_done", group.groupId());
     }
   }
 
-  private boolean stepOfPartitions(ReclaimStore store, RetentionStore segments)
-      throws SQLException {
-    var ids = store.gonePartitions(partitionsDoneTo, PARTITIONS_MAX);
+  private boolean stepOfPartitions(Tx tx, RetentionStore segments) throws SQLException {
+    var ids = tx.list("reclaim_next", Long.class, partitionsDoneTo, PARTITIONS_MAX);
     if (ids.isEmpty()) {
       partitionsDoneTo = 0;
       return false;
     }
-    var state = store.streamState(ids);
+    var state = tx.list("reclaim_stream_state", Entry::of, ids, EntryRemoval.ENTRIES_MAX);
     if (!state.isEmpty()) {
       writer.accept(new EntryRemoval(state));
       return true;
     }
     var starts =
         ids.stream().map(id -> new RetentionDue.Start(id, Long.MAX_VALUE, (short) 0)).toList();
-    if (segments.sweep(starts, batchSize) < batchSize && store.deleteOf(ids, batchSize)) {
-      store.partitionsDone(ids);
+    var array = ids.stream().mapToLong(Long::longValue).toArray();
+    boolean all = segments.sweep(starts, batchSize) < batchSize;
+    for (var statement : List.of("reclaim_cursors", "reclaim_hashes", "reclaim_keys")) {
+      all = all && tx.change(statement, array, batchSize, batchSize) < batchSize;
+    }
+    if (all) {
+      tx.change("reclaim_marks", array);
+      tx.change("reclaim_done", array);
       partitionsDoneTo = ids.getLast();
     }
     return true;
+  }
+
+  private static long[] ids(List<Named> partitions) {
+    return partitions.stream().mapToLong(Named::id).toArray();
   }
 }

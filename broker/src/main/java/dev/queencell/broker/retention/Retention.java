@@ -2,9 +2,10 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.MessageClock;
+import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.RetentionDue;
 import dev.queencell.broker.writer.RetentionDue.Dead;
@@ -14,6 +15,7 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +52,6 @@ public final class Retention implements Runnable {
           + " SET synchronous_commit = off";
 
   private final Term term;
-  private final Database database;
   private final RetentionConfig config;
   private final Slots slots;
   private final Reclaimer reclaimer;
@@ -63,23 +64,21 @@ public final class Retention implements Runnable {
 
   private long nextCleanupNanos = System.nanoTime();
 
-  private Retention(Term term, Database database, RetentionConfig config, MessageClock clock) {
+  private Retention(Term term, EngineConfig engine, MessageClock clock) {
     this.term = term;
-    this.database = database;
-    this.config = config;
+    this.config = engine.retention();
     this.slots = new Slots(term, clock, config.batchSize());
     this.reclaimer =
         new Reclaimer(
             config.batchSize(),
             removal -> WriterCalls.joined(TransactionCalls.start(term, null, removal)));
-    this.pruner = new HistoryPruner(database);
+    this.pruner = new HistoryPruner(engine.database());
   }
 
   /** Opens the session of a term that is being loaded, and tells the writer where to write. */
-  public static Retention open(
-      Term term, Database database, RetentionConfig config, MessageClock clock)
+  public static Retention open(Term term, EngineConfig engine, MessageClock clock)
       throws SQLException {
-    var retention = new Retention(term, database, config, clock);
+    var retention = new Retention(term, engine, clock);
     retention.connection = retention.enter();
     try {
       retention.slots.load(retention.connection);
@@ -91,14 +90,7 @@ public final class Retention implements Runnable {
   }
 
   private Connection enter() throws SQLException {
-    var entered = FencedSession.enter(database, "retention", term.epoch);
-    try (var statement = entered.createStatement()) {
-      statement.execute(SESSION_SETTINGS);
-      return entered;
-    } catch (SQLException e) {
-      entered.close();
-      throw e;
-    }
+    return Database.withSettings(term.openFenced("retention"), SESSION_SETTINGS);
   }
 
   public void start() {
@@ -172,10 +164,10 @@ public final class Retention implements Runnable {
       var heads = store.heads(due.stream().map(RetentionDue::start).toList(), headsMax);
       var dead = onWriter(writer -> writer.retention.expire(due, heads));
       sweep(store, dead.stream().map(Dead::start).toList());
-      onWriter(writer -> writer.retention.swept(dead));
+      WriterCalls.joined(term.tell(null, writer -> writer.retention.swept(dead)));
       return true;
     } catch (SQLException e) {
-      onWriter(writer -> writer.retention.putBack(due));
+      putBack(due);
       throw e;
     }
   }
@@ -190,15 +182,15 @@ public final class Retention implements Runnable {
   }
 
   private void cleanUp(RetentionStore store) throws SQLException {
-    if (term.writer.retention.unusedWaits()) {
-      var unused = onWriter(writer -> writer.retention.takeUnused(config.batchSize()));
-      var ids = unused.stream().map(partition -> partition.id).toList();
+    var unused = new ArrayList<Partition>();
+    if (term.writer.retention.unused.drainTo(unused, config.batchSize()) > 0) {
+      var ids = unused.stream().mapToLong(partition -> partition.id).toArray();
       try {
         var kept = store.stillNeeded(ids);
         int removed = onWriter(writer -> writer.retention.removeUnused(unused, kept));
         LOG.info("removed {} partitions that were empty and unused", removed);
       } catch (SQLException e) {
-        onWriter(writer -> writer.retention.putBack(unused));
+        putBack(unused);
         throw e;
       }
     }
@@ -211,14 +203,16 @@ public final class Retention implements Runnable {
   private boolean reclaim(Connection session) throws SQLException, InterruptedException {
     long begin = System.nanoTime();
     for (long start = begin; start - begin < RECLAIM_NANOS; start = System.nanoTime()) {
-      if (!reclaimer.step(session)) {
-        return false;
-      }
-      if (isClosing((System.nanoTime() - start) / 1_000_000)) {
+      if (!reclaimer.step(session) || isClosing((System.nanoTime() - start) / 1_000_000)) {
         return false;
       }
     }
     return true;
+  }
+
+  /** Gives partitions back that could not be looked at. */
+  private void putBack(List<Partition> partitions) {
+    WriterCalls.joined(term.tell(null, writer -> partitions.forEach(writer.retention::leave)));
   }
 
   /** Runs on the writer; returns after what it changed is durable. */

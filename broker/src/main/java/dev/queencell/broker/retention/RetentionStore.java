@@ -27,29 +27,27 @@ public final class RetentionStore {
 
   /** For each partition the oldest segments that it keeps, in order, up to a number for each. */
   public Map<Long, List<Head>> heads(List<Start> starts, int headsMax) throws SQLException {
-    var bucketsMax = starts.stream().map(Start::bucketMax).toArray(Short[]::new);
+    var slotsMax = starts.stream().map(Start::slotMax).toArray(Short[]::new);
     Map<Long, List<Head>> found = new HashMap<>();
-    tx.each(
-        "retention_heads",
-        row -> Map.entry(row.getLong(1), new Head(row.getLong(2), row.getLong(3), row.getInt(4))),
-        head -> found.computeIfAbsent(head.getKey(), id -> new ArrayList<>()).add(head.getValue()),
-        partitionIds(starts),
-        firstOffsets(starts),
-        bucketsMax,
-        headsMax);
+    Tx.Visitor add =
+        row ->
+            found
+                .computeIfAbsent(row.getLong(1), id -> new ArrayList<>())
+                .add(new Head(row.getLong(2), row.getLong(3), row.getInt(4)));
+    tx.visit(
+        "retention_heads", add, partitionIds(starts), firstOffsets(starts), slotsMax, headsMax);
     return found;
   }
 
-  /** Deletes dead rows of bucket 0; returns how many, {@code rowsMax} when there may be more. */
+  /** Deletes dead rows of slot 0; returns how many, {@code rowsMax} when there may be more. */
   public int sweep(List<Start> starts, int rowsMax) throws SQLException {
     return tx.change(
         "retention_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
   }
 
   /** Which of the partitions have dead letters or a stream's state. */
-  public Set<Long> stillNeeded(List<Long> partitionIds) throws SQLException {
-    var ids = partitionIds.stream().mapToLong(Long::longValue).toArray();
-    return Set.copyOf(tx.list("retention_kept", row -> row.getLong(1), ids));
+  Set<Long> stillNeeded(long[] partitionIds) throws SQLException {
+    return Set.copyOf(tx.list("retention_kept", Long.class, partitionIds));
   }
 
   private static long[] partitionIds(List<Start> starts) {

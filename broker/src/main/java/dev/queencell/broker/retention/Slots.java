@@ -1,18 +1,19 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.retention.SlotStore.Holding;
-import dev.queencell.broker.retention.SlotStore.Slot;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Ring.Kind;
 import dev.queencell.broker.writer.MessageClock;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Slots {
   private static final Logger LOG = LoggerFactory.getLogger(Slots.class);
+  private static final Statements SQL = Statements.beside(Slots.class);
   private static final long MICROS = 1_000_000L;
   private static final int SCAN_PARTITIONS_MAX = 1_000;
   private static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -37,14 +39,24 @@ final class Slots {
   private final Map<Ring, Slot> open = new EnumMap<>(Ring.class);
   private final Map<Ring, List<Closed>> closed = new EnumMap<>(Ring.class);
 
+  /** A slot in use. Nothing in it is newer than its closing, which is null while it is written. */
+  private record Slot(short number, long openedAtMicros, Long closedAtMicros) {}
+
+  /** A partition with rows in a slot, the last from {@code lastBase}; no first offset once gone. */
+  private record Holding(long partitionId, long lastBase, Long firstOffset) {
+    boolean isWanted() {
+      return firstOffset != null && lastBase >= firstOffset;
+    }
+  }
+
   /** A slot that waits for its end; what is wanted of it begins at a partition, not before. */
   private static final class Closed {
-    final short bucket;
-    final long newestMicros;
+    final short number;
+    long newestMicros;
     long wantedFrom = Long.MIN_VALUE;
 
-    Closed(short bucket, long newestMicros) {
-      this.bucket = bucket;
+    Closed(short number, long newestMicros) {
+      this.number = number;
       this.newestMicros = newestMicros;
     }
   }
@@ -62,88 +74,80 @@ final class Slots {
 
   /** Finds out which slots are in use, and tells the writer, which does not run yet. */
   void load(Connection connection) throws SQLException {
-    var store = new SlotStore(connection);
-    for (var kind : Kind.values()) {
-      var stored = store.load(kind);
-      for (var ring : Ring.values()) {
-        if (ring.kind() == kind) {
-          load(store, ring, stored);
-        }
-      }
+    for (var ring : Ring.values()) {
+      load(new Tx(connection, SQL), ring);
     }
   }
 
-  private void load(SlotStore store, Ring ring, List<Slot> stored) throws SQLException {
+  private void load(Tx tx, Ring ring) throws SQLException {
     var waiting = new ArrayList<Closed>();
     closed.put(ring, waiting);
-    for (var slot : stored) {
-      if (slot.bucket() < ring.firstBucket() || slot.bucket() > ring.lastBucket()) {
-        continue;
-      }
+    var table = ring.kind().table;
+    for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot(), ring.lastSlot())) {
       if (slot.closedAtMicros() != null) {
         // Of one whose turn was cut short it is only known that nobody writes to it any more.
         long newest = Math.min(slot.closedAtMicros(), nowMicros());
         if (newest != slot.closedAtMicros()) {
-          store.close(ring.kind(), slot.bucket(), newest);
+          tx.change("slots/close", newest, ring.kind().table, slot.number());
         }
-        waiting.add(new Closed(slot.bucket(), newest));
+        waiting.add(new Closed(slot.number(), newest));
       } else if (open.put(ring, slot) != null) {
         throw new IllegalStateException("two open slots in ring " + ring);
       }
     }
     if (!open.containsKey(ring)) {
-      open(store, ring);
+      open(tx, ring);
     }
-    short current = open.get(ring).bucket();
+    short current = open.get(ring).number();
     term.writer.slots.moveOn(ring, current);
-    if (store.isUsed(ring.kind(), current)) {
-      term.writer.slots.bucket(ring);
+    if (tx.onTables(table, current).one("slots/used", Boolean.class).orElseThrow()) {
+      term.writer.slots.slot(ring);
     }
   }
 
   private short free(Ring ring) {
-    for (short bucket = ring.firstBucket(); bucket <= ring.lastBucket(); bucket++) {
-      short candidate = bucket;
+    for (short number = ring.firstSlot(); number <= ring.lastSlot(); number++) {
+      short candidate = number;
       boolean inUse =
-          (open.containsKey(ring) && open.get(ring).bucket() == candidate)
-              || closed.get(ring).stream().anyMatch(slot -> slot.bucket == candidate);
+          (open.containsKey(ring) && open.get(ring).number() == candidate)
+              || closed.get(ring).stream().anyMatch(slot -> slot.number == candidate);
       if (!inUse) {
-        return bucket;
+        return number;
       }
     }
     return 0;
   }
 
-  private void open(SlotStore store, Ring ring) throws SQLException {
-    short bucket = free(ring);
+  private void open(Tx tx, Ring ring) throws SQLException {
+    short number = free(ring);
     long now = nowMicros();
-    store.open(ring.kind(), bucket, now);
-    open.put(ring, new Slot(bucket, now, null));
+    tx.change("slots/open", ring.kind().table, number, now);
+    open.put(ring, new Slot(number, now, null));
   }
 
   /** Does what is due; most often nothing. */
   void tend(Connection connection) throws SQLException {
-    var store = new SlotStore(connection);
+    var tx = new Tx(connection, SQL);
     long now = nowMicros();
     for (var ring : Ring.values()) {
-      empty(store, ring, now);
+      empty(tx, ring, now);
       if (now - open.get(ring).openedAtMicros() >= ring.periodSeconds() * MICROS) {
-        turn(store, ring);
+        turn(tx, ring);
       }
     }
   }
 
-  private void turn(SlotStore store, Ring ring) throws SQLException {
+  private void turn(Tx tx, Ring ring) throws SQLException {
     if (free(ring) == 0 || !isWritten(ring)) {
       return;
     }
     var before = open.get(ring);
     // Until the writer has moved on, nobody knows how new what is in it may be.
-    var waiting = new Closed(before.bucket(), Long.MAX_VALUE);
+    var waiting = new Closed(before.number(), Long.MAX_VALUE);
     closed.get(ring).add(waiting);
-    store.close(ring.kind(), before.bucket(), Long.MAX_VALUE);
-    open(store, ring);
-    short next = open.get(ring).bucket();
+    tx.change("slots/close", Long.MAX_VALUE, ring.kind().table, before.number());
+    open(tx, ring);
+    short next = open.get(ring).number();
     // What went to the slot before is durable when this returns, and older than what it returns.
     long newest =
         WriterCalls.joined(
@@ -153,40 +157,39 @@ final class Slots {
                   writer.slots.moveOn(ring, next);
                   return writer.commit.createdAtMicros();
                 }));
-    store.close(ring.kind(), before.bucket(), newest);
-    closed.get(ring).remove(waiting);
-    closed.get(ring).add(new Closed(before.bucket(), newest));
+    tx.change("slots/close", newest, ring.kind().table, before.number());
+    waiting.newestMicros = newest;
   }
 
   private boolean isWritten(Ring ring) {
     return WriterCalls.joined(term.ask(null, writer -> writer.slots.isWritten(ring)));
   }
 
-  private void empty(SlotStore store, Ring ring, long now) throws SQLException {
+  private void empty(Tx tx, Ring ring, long now) throws SQLException {
     for (var slot : List.copyOf(closed.get(ring))) {
       long age = now - slot.newestMicros;
       boolean dead =
           ring.kind() == Kind.HASHES
               ? age > ring.longestLifeSeconds() * MICROS
-              : age > ring.periodSeconds() * MICROS / 2 && isDead(store, ring, slot, age);
-      if (dead && truncate(store, ring, slot)) {
+              : age > ring.periodSeconds() * MICROS / 2 && isDead(tx, ring, slot, age);
+      if (dead && truncate(tx, ring, slot)) {
         closed.get(ring).remove(slot);
       }
     }
   }
 
   /** Whether nothing in a slot is wanted; moves on what has outlived it. */
-  private boolean isDead(SlotStore store, Ring ring, Closed slot, long age) throws SQLException {
+  private boolean isDead(Tx tx, Ring ring, Closed slot, long age) throws SQLException {
     boolean overdue = age > (ring.longestLifeSeconds() + ring.periodSeconds()) * MICROS;
     int moved = 0;
     while (true) {
-      var holdings = store.scan(slot.bucket, slot.wantedFrom, SCAN_PARTITIONS_MAX);
+      var holdings = scan(tx, slot.number, slot.wantedFrom, SCAN_PARTITIONS_MAX);
       for (var holding : holdings) {
         if (holding.isWanted()) {
           // What is before it stays dead.
           slot.wantedFrom = holding.partitionId();
-          moved += overdue ? store.move(slot.bucket, holding, batchSize - moved) : 0;
-          if (!overdue || moved >= batchSize || stays(store, slot, holding)) {
+          moved += overdue ? move(tx, slot.number, holding, batchSize - moved) : 0;
+          if (!overdue || moved >= batchSize || stays(tx, slot, holding)) {
             return false;
           }
         }
@@ -198,15 +201,30 @@ final class Slots {
     }
   }
 
-  private static boolean stays(SlotStore store, Closed slot, Holding holding) throws SQLException {
-    return store.scan(slot.bucket, holding.partitionId(), 1).stream()
+  private static boolean stays(Tx tx, Closed slot, Holding holding) throws SQLException {
+    return scan(tx, slot.number, holding.partitionId(), 1).stream()
         .anyMatch(now -> now.partitionId() == holding.partitionId() && now.isWanted());
   }
 
-  private static boolean truncate(SlotStore store, Ring ring, Closed slot) throws SQLException {
+  /** Partitions that have rows in a slot of segments, in order from one on, up to a number. */
+  private static List<Holding> scan(Tx tx, short slot, long from, int max) throws SQLException {
+    return tx.list("slots/scan", Holding.class, slot, from, slot, max, slot);
+  }
+
+  /** Moves rows that are to be kept to slot 0, up to a number; returns how many. */
+  private static int move(Tx tx, short slot, Holding kept, int rowsMax) throws SQLException {
+    return tx.change("slots/move", slot, kept.partitionId(), kept.firstOffset(), rowsMax, slot);
+  }
+
+  /** Empties a slot and frees it; false when readers hold it for too long. */
+  private static boolean truncate(Tx tx, Ring ring, Closed slot) throws SQLException {
     try {
-      store.truncate(ring.kind(), slot.bucket);
-      LOG.debug("emptied slot {} of ring {}", slot.bucket, ring);
+      var tables =
+          ring.kind().tables().stream()
+              .map(table -> "queen." + table + "_" + slot.number)
+              .collect(Collectors.joining(", "));
+      tx.onTables(tables).change("slots/truncate", ring.kind().table, slot.number);
+      LOG.debug("emptied slot {} of ring {}", slot.number, ring);
       return true;
     } catch (SQLException e) {
       if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {

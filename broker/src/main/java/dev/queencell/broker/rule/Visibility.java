@@ -33,13 +33,8 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
 
   /** When a message may be delivered: from then on its age counts. */
   public static long dueMicros(long createdAtMicros, byte[] frames, int index, long delayMicros) {
-    if (!Frames.someDelayed(frames)) {
-      return createdAtMicros + delayMicros;
-    }
-    var frame = new Frames.Reader(frames);
-    frame.skip(index);
-    frame.next();
-    return createdAtMicros + Math.max(delayMicros, frame.delaySeconds() * MICROS_PER_SECOND);
+    int own = Frames.someDelayed(frames) ? Frames.at(frames, index).delaySeconds() : 0;
+    return createdAtMicros + Math.max(delayMicros, own * MICROS_PER_SECOND);
   }
 
   /** What was written before, without a delay of its own, is never delivered. */
@@ -94,10 +89,7 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
 
   /** How long until one message of a segment is due. */
   public long untilDueMicros(Segment segment, int index) {
-    var frame = new Frames.Reader(segment.frames());
-    frame.skip(index);
-    frame.next();
-    return untilDueMicros(segment, frame);
+    return untilDueMicros(segment, Frames.at(segment.frames(), index));
   }
 
   private long untilDueMicros(Segment segment, Frames.Reader frame) {

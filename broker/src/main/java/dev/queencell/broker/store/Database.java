@@ -5,6 +5,7 @@ import dev.queencell.http.sql.NewerSchemaException;
 import dev.queencell.http.sql.Primary;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.MigrationState;
@@ -31,6 +32,9 @@ public final class Database {
           Integer.toString(PREPARED_STATEMENTS_MAX),
           "preparedStatementCacheSizeMiB",
           "32");
+
+  /** Classes of SQLSTATE. */
+  private static final List<String> ROWS_REFUSED = List.of("22", "23", "40", "44", "54", "P0");
 
   private final DatabaseAddress address;
   private final Primary primary;
@@ -114,12 +118,28 @@ public final class Database {
    */
   public static boolean rowsRefused(SQLException e) {
     var state = e.getSQLState();
-    return state != null
-        && (state.startsWith("22")
-            || state.startsWith("23")
-            || state.startsWith("40")
-            || state.startsWith("44")
-            || state.startsWith("54")
-            || state.startsWith("P0"));
+    return state != null && ROWS_REFUSED.stream().anyMatch(state::startsWith);
+  }
+
+  /** Runs {@code SET} statements on a new session, which is closed when they fail. */
+  public static Connection withSettings(Connection session, String settings) throws SQLException {
+    try (var statement = session.createStatement()) {
+      statement.execute(settings);
+      return session;
+    } catch (SQLException e) {
+      session.close();
+      throw e;
+    }
+  }
+
+  /** Closes a session, which may be null or lost. */
+  public static void close(Connection session) {
+    try {
+      if (session != null) {
+        session.close();
+      }
+    } catch (SQLException e) {
+      // It is gone, which is what was wanted.
+    }
   }
 }

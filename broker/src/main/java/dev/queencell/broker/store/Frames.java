@@ -46,6 +46,14 @@ public final class Frames {
 
   private Frames() {}
 
+  /** A reader that stands on one of the frames. */
+  public static Reader at(byte[] frames, int index) {
+    var frame = new Reader(frames);
+    frame.skip(index);
+    frame.next();
+    return frame;
+  }
+
   /** Whether a message of a segment is to be delivered later than its segment. */
   public static boolean someDelayed(byte[] frames) {
     return frames.length > FLAGS_AT && (frames[FLAGS_AT] & FLAG_SOME_DELAY) != 0;
@@ -73,28 +81,12 @@ public final class Frames {
   public static final class Writer {
     private byte[] buffer;
     private int size;
-    private int count;
 
     public Writer(int capacityBytes) {
       buffer = new byte[capacityBytes];
     }
 
-    /**
-     * Adds a frame.
-     *
-     * @param transactionId null when it is the message id's own text
-     * @param traceId null for none
-     * @param producer null for none
-     */
-    public void add(UUID id, Slice transactionId, UUID traceId, Slice producer, Slice payload) {
-      add(id, transactionId, traceId, producer, payload, 0);
-    }
-
-    /**
-     * Adds a frame.
-     *
-     * @param delaySeconds how long after the segment's time it may be delivered; 0 for at once
-     */
+    /** Adds a frame; {@link Frames#sizeBytes} says which parts may be missing. */
     public void add(
         UUID id,
         Slice transactionId,
@@ -133,15 +125,6 @@ public final class Frames {
       }
       System.arraycopy(payload.array(), payload.offset(), buffer, at, payload.length());
       size += length;
-      count++;
-    }
-
-    public int sizeBytes() {
-      return size;
-    }
-
-    public int count() {
-      return count;
     }
 
     /** The frames so far, in an array of their exact size. */

@@ -3,7 +3,6 @@ package dev.queencell.broker.store;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.UUID;
@@ -17,15 +16,7 @@ public record OwnerRow(long epoch, UUID holder, String url, boolean live) {
   private static final Statements SQL = Statements.beside(OwnerRow.class);
 
   public static OwnerRow read(Connection connection) throws SQLException {
-    return new Tx(connection, SQL).one("owner_read", OwnerRow::of).orElseThrow();
-  }
-
-  private static OwnerRow of(ResultSet row) throws SQLException {
-    return new OwnerRow(
-        row.getLong("epoch"),
-        row.getObject("holder", UUID.class),
-        row.getString("url"),
-        row.getBoolean("live"));
+    return new Tx(connection, SQL).one("owner_read", OwnerRow.class).orElseThrow();
   }
 
   /**
@@ -42,15 +33,8 @@ public record OwnerRow(long epoch, UUID holder, String url, boolean live) {
       var tx = new Tx(connection, SQL);
       tx.change("owner_lock");
       var predecessor = url.endsWith(":0") ? null : url;
-      var epoch =
-          tx.one(
-              "owner_take",
-              row -> row.getLong(1),
-              holder,
-              url,
-              holder,
-              predecessor,
-              FencedSession.FENCE_KEY);
+      long fence = FencedSession.FENCE_KEY;
+      var epoch = tx.one("owner_take", Long.class, holder, url, holder, predecessor, fence);
       if (epoch.isPresent()) {
         renew(connection, holder, epoch.get(), termMs);
       }

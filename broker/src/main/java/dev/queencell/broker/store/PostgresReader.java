@@ -7,11 +7,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Reads what PostgreSQL tells of itself. Not thread-safe: one per session. */
 public final class PostgresReader {
   private static final Statements SQL = Statements.beside(PostgresReader.class);
+  private static final Pattern WORD_START = Pattern.compile("_(.)");
 
   private final Tx tx;
 
@@ -54,13 +57,6 @@ public final class PostgresReader {
   }
 
   private static String camelCase(String column) {
-    var text = new StringBuilder(column.length());
-    for (int at = 0; at < column.length(); at++) {
-      boolean raised = at > 0 && column.charAt(at - 1) == '_';
-      if (column.charAt(at) != '_') {
-        text.append(raised ? Character.toUpperCase(column.charAt(at)) : column.charAt(at));
-      }
-    }
-    return text.toString();
+    return WORD_START.matcher(column).replaceAll(start -> start.group(1).toUpperCase(Locale.ROOT));
   }
 }

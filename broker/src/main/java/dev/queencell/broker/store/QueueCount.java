@@ -26,27 +26,17 @@ public enum QueueCount {
   RETENTION_EVENTS,
   /** Age of the oldest message of each such span, summed; in milliseconds. */
   LAG_MILLIS,
-  LAG_MILLIS_MAX(true),
-  PARTITION_COUNT(true),
+  LAG_MILLIS_MAX,
+  PARTITION_COUNT,
   /** Consumers waiting when the minute ended. */
-  PARKED(true);
+  PARKED;
 
   /** How many there are. */
   public static final int SIZE = values().length;
 
-  private final boolean maximum;
-
-  QueueCount() {
-    this(false);
-  }
-
-  QueueCount(boolean maximum) {
-    this.maximum = maximum;
-  }
-
   /** Whether spans are folded by their larger value, not by their sum. */
   boolean isMaximum() {
-    return maximum;
+    return this == LAG_MILLIS_MAX || this == PARTITION_COUNT || this == PARKED;
   }
 
   /** Its place among the columns. */

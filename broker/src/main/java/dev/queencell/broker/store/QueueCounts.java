@@ -2,15 +2,7 @@ package dev.queencell.broker.store;
 
 /** One number for each {@link QueueCount}. Not thread-safe. */
 public final class QueueCounts {
-  private final long[] values;
-
-  public QueueCounts() {
-    this(new long[QueueCount.SIZE]);
-  }
-
-  private QueueCounts(long[] values) {
-    this.values = values;
-  }
+  private final long[] values = new long[QueueCount.SIZE];
 
   public long get(QueueCount count) {
     return values[count.column()];
@@ -41,7 +33,9 @@ public final class QueueCounts {
   }
 
   public QueueCounts copy() {
-    return new QueueCounts(values.clone());
+    var copy = new QueueCounts();
+    write(copy.values, 0);
+    return copy;
   }
 
   /** Writes all of them into an array, in the order of the columns. */

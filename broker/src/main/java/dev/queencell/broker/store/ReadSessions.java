@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.Interrupts;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -32,11 +33,7 @@ public final class ReadSessions implements AutoCloseable {
   private final Deque<Connection> idle = new ArrayDeque<>();
   private boolean closed;
 
-  /**
-   * A read.
-   *
-   * @param <T> what it finds
-   */
+  /** A read on a session. */
   @FunctionalInterface
   public interface Reading<T> {
     T read(Connection session) throws SQLException;
@@ -52,14 +49,7 @@ public final class ReadSessions implements AutoCloseable {
    * @throws SQLException also when no session becomes free in time
    */
   public <T> T read(Reading<T> reading) throws SQLException {
-    boolean turn;
-    try {
-      turn = turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      turn = false;
-    }
-    if (!turn) {
+    if (!Interrupts.await(() -> turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS))) {
       throw new SQLException("no session for a read became free in time", "53300");
     }
     try {
@@ -74,7 +64,8 @@ public final class ReadSessions implements AutoCloseable {
           // It was lost while it was idle, or PostgreSQL is away: a new one will tell.
         }
       }
-      return read(open(), reading);
+      var session = database.open("read", SILENCE_SECONDS_MAX);
+      return read(Database.withSettings(session, SESSION_SETTINGS), reading);
     } finally {
       turns.release();
     }
@@ -90,42 +81,23 @@ public final class ReadSessions implements AutoCloseable {
       sound = !Database.sessionLost(e);
       throw e;
     } finally {
-      giveBack(session, sound);
-    }
-  }
-
-  private Connection kept() {
-    synchronized (idle) {
-      return idle.poll();
-    }
-  }
-
-  private Connection open() throws SQLException {
-    var session = database.open("read", SILENCE_SECONDS_MAX);
-    try (var statement = session.createStatement()) {
-      statement.execute(SESSION_SETTINGS);
-    } catch (SQLException e) {
-      session.close();
-      throw e;
-    }
-    return session;
-  }
-
-  private void giveBack(Connection session, boolean sound) throws SQLException {
-    synchronized (idle) {
-      if (sound && !closed) {
-        idle.push(session);
-        return;
+      if (!sound || !keep(session)) {
+        session.close();
       }
     }
-    session.close();
+  }
+
+  private synchronized Connection kept() {
+    return idle.poll();
+  }
+
+  private synchronized boolean keep(Connection session) {
+    return !closed && idle.offerFirst(session);
   }
 
   /** Sessions that wait for a reader. */
-  public int idle() {
-    synchronized (idle) {
-      return idle.size();
-    }
+  public synchronized int idle() {
+    return idle.size();
   }
 
   /** Sessions that are open. */
@@ -134,17 +106,9 @@ public final class ReadSessions implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    synchronized (idle) {
-      closed = true;
-      for (var session : idle) {
-        try {
-          session.close();
-        } catch (SQLException e) {
-          // It is gone, which is what was wanted.
-        }
-      }
-      idle.clear();
-    }
+  public synchronized void close() {
+    closed = true;
+    idle.forEach(Database::close);
+    idle.clear();
   }
 }

@@ -3,13 +3,13 @@ package dev.queencell.broker.store;
 import java.util.List;
 
 /**
- * Buckets of a table that are written in turn, one for a period each, and truncated when nothing in
+ * Slots of a table that are written in turn, one for a period each, and truncated when nothing in
  * them is wanted any more: rows that live about equally long share a ring, so that they go together
  * and for nothing, where deleting them would write each to the log once more. The number of slots
  * is fixed: without a free one the current slot is written for longer.
  *
- * <p>Bucket 0 belongs to no ring. It keeps what stays, and what lives too short or too unequally to
- * wait for its slot; single rows are deleted from it.
+ * <p>The column {@code bucket} holds a row's slot. Slot 0 belongs to no ring. It keeps what stays,
+ * and what lives too short or too unequally to wait for its slot; single rows are deleted from it.
  */
 public enum Ring {
   SEGMENTS_HOUR(Kind.SEGMENTS, 1, 6, 900),
@@ -19,7 +19,7 @@ public enum Ring {
   HASHES_DAY(Kind.HASHES, 5, 4, 43_200),
   HASHES_WEEK(Kind.HASHES, 9, 4, 302_400);
 
-  /** The bucket of rows that belong to no ring. */
+  /** The slot of rows that belong to no ring. */
   public static final short KEPT = 0;
 
   /** Dead segments may wait for their slot for this many times of their life, not longer. */
@@ -54,7 +54,7 @@ public enum Ring {
     this.periodSeconds = periodSeconds;
   }
 
-  /** The ring for rows of a table that live this long, or null for bucket 0. */
+  /** The ring for rows of a table that live this long, or null for slot 0. */
   public static Ring of(Kind kind, long lifeSeconds) {
     for (var ring : values()) {
       if (ring.kind == kind && lifeSeconds <= ring.longestLifeSeconds()) {
@@ -69,11 +69,11 @@ public enum Ring {
     return kind;
   }
 
-  public short firstBucket() {
+  public short firstSlot() {
     return first;
   }
 
-  public short lastBucket() {
+  public short lastSlot() {
     return (short) (first + slots - 1);
   }
 

@@ -11,8 +11,8 @@ public final class Rows {
    * A queue.
    *
    * @param optionsJson the options as the schema keeps them
-   * @param bucketMax the highest bucket that segments of it may be in, see {@link Ring}
-   * @param hashBucketMax the same for its transaction keys
+   * @param slotMax the highest slot that segments of it may be in, see {@link Ring}
+   * @param hashSlotMax the same for its transaction keys
    * @param awaited it is only popped from: there is no such queue yet
    */
   public record QueueRow(
@@ -23,22 +23,15 @@ public final class Rows {
       String task,
       String optionsJson,
       long createdAtMicros,
-      short bucketMax,
-      short hashBucketMax,
+      short slotMax,
+      short hashSlotMax,
       boolean awaited) {}
 
-  /**
-   * A partition, and what it holds.
-   *
-   * @param rolledForward it holds more than its row says
-   */
-  public record PartitionRow(
-      long id,
-      long queueId,
-      String name,
-      long createdAtMicros,
-      Contents contents,
-      boolean rolledForward) {}
+  /** A new partition. */
+  public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
+
+  /** The highest ids in use and the newest message time; the owner counts on from here. */
+  public record HighestIds(long queueId, long partitionId, long groupId, long createdAtMicros) {}
 
   /**
    * What a partition holds, as of {@code nextOffset}.
@@ -106,13 +99,13 @@ public final class Rows {
       long base,
       int count,
       short codec,
-      short bucket,
+      short slot,
       long createdAtMicros,
       byte[] frames) {}
 
   /** The transaction keys of a segment. */
   public record HashRow(
-      long partitionId, long base, short bucket, long createdAtMicros, byte[] hashes) {}
+      long partitionId, long base, short slot, long createdAtMicros, byte[] hashes) {}
 
   /**
    * What happened to a queue in a minute.

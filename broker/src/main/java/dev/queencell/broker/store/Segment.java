@@ -12,4 +12,9 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
   public long end() {
     return base + count;
   }
+
+  /** A reader that stands on the message at an offset. */
+  public Frames.Reader frameAt(long offset) {
+    return Frames.at(frames, (int) (offset - base));
+  }
 }

@@ -5,9 +5,9 @@ import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -27,9 +27,9 @@ public final class SegmentReader {
   /**
    * Where rows of a partition may be.
    *
-   * @param bucketMax the highest bucket that its queue has ever written
+   * @param slotMax the highest slot that its queue has ever written
    */
-  public record Source(long partitionId, short bucketMax) {
+  public record Source(long partitionId, short slotMax) {
     /** Anywhere: for reads that are rare. */
     public static Source of(long partitionId) {
       return new Source(partitionId, Short.MAX_VALUE);
@@ -42,41 +42,31 @@ public final class SegmentReader {
    */
   public List<Segment> forward(
       Source source, long from, long to, int segmentsMax, long packedBytesMax) throws SQLException {
-    return forward(source, from, to, segmentsMax, packedBytesMax, SegmentReader::segment);
+    return read(source, from, to, segmentsMax, packedBytesMax, Long.MAX_VALUE);
   }
 
   /** The same, up to the segment whose unpacked frames reach {@code bytesMax} in all. */
   public List<Segment> forwardUnpacked(
       Source source, long from, long to, int segmentsMax, long bytesMax) throws SQLException {
-    var bytes = new AtomicLong();
-    Tx.Row<Segment> wanted =
-        row -> {
-          if (bytes.get() >= bytesMax) {
-            return null;
-          }
-          var segment = segment(row);
-          bytes.addAndGet(segment.frames().length);
-          return segment;
-        };
-    return forward(source, from, to, segmentsMax, bytesMax, wanted).stream()
-        .filter(Objects::nonNull)
-        .toList();
+    return read(source, from, to, segmentsMax, bytesMax, bytesMax);
   }
 
-  private List<Segment> forward(
-      Source source, long from, long to, int segmentsMax, long packedBytesMax, Tx.Row<Segment> row)
+  private List<Segment> read(
+      Source source, long from, long to, int segmentsMax, long packedMax, long unpackedMax)
       throws SQLException {
-    return tx.list(
-        "read_segments",
-        row,
-        source.partitionId(),
-        source.bucketMax(),
-        source.partitionId(),
-        source.bucketMax(),
-        from,
-        to,
-        segmentsMax,
-        packedBytesMax);
+    var segments = new ArrayList<Segment>();
+    var unpacked = new AtomicLong();
+    Tx.Visitor add =
+        row -> {
+          if (unpacked.get() < unpackedMax) {
+            segments.add(segment(row));
+            unpacked.addAndGet(segments.getLast().frames().length);
+          }
+        };
+    long id = source.partitionId();
+    short slotMax = source.slotMax();
+    tx.visit("read_segments", add, id, slotMax, id, slotMax, from, to, segmentsMax, packedMax);
+    return segments;
   }
 
   /**
@@ -90,7 +80,7 @@ public final class SegmentReader {
         "read_segments_back",
         SegmentReader::segment,
         source.partitionId(),
-        source.bucketMax(),
+        source.slotMax(),
         first,
         before,
         notBeforeMicros,
@@ -128,7 +118,7 @@ public final class SegmentReader {
     while (low < high) {
       long middle = (low + high) >>> 1;
       var span =
-          tx.one(statement, spans, source.partitionId(), source.bucketMax(), low, middle)
+          tx.one(statement, spans, source.partitionId(), source.slotMax(), low, middle)
               .orElse(null);
       if (span == null) {
         low = middle + 1;

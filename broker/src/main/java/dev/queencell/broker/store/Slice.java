@@ -1,6 +1,7 @@
 package dev.queencell.broker.store;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * A part of a byte array that nobody changes any more. Payloads and ids travel as slices of the
@@ -16,9 +17,7 @@ public record Slice(byte[] array, int offset, int length) {
   }
 
   public byte[] toBytes() {
-    var copy = new byte[length];
-    System.arraycopy(array, offset, copy, 0, length);
-    return copy;
+    return Arrays.copyOfRange(array, offset, offset + length);
   }
 
   /** The slice read as UTF-8. */

@@ -13,7 +13,6 @@ import dev.queencell.broker.store.Segment;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
@@ -30,7 +29,6 @@ import java.util.UUID;
  */
 final class AckGroup {
   private static final String RETRIES_EXHAUSTED = "Retries exhausted";
-  private static final long LOOKUP_SECONDS_MIN = 900;
 
   /** How far {@link #prepare} has come. */
   enum Step {
@@ -76,8 +74,7 @@ final class AckGroup {
   private final AckStatus[] statuses;
 
   // What the reads brought.
-  private Map<TransactionKey, AckLookup.Found> lookedUp;
-  private long lookedUpAt;
+  private AckLookup lookedUp;
   private final DeadLetterFiling poison = new DeadLetterFiling();
 
   // What was decided last.
@@ -124,7 +121,7 @@ final class AckGroup {
       readKeys(writer, cursor, waiter);
       return Step.READING;
     }
-    if (lookedUp != null && cursor.committed < lookedUpAt) {
+    if (lookedUp != null && cursor.committed < lookedUp.committed) {
       // The cursor was moved back: what was below it may be above now.
       lookedUp = null;
     }
@@ -152,25 +149,11 @@ final class AckGroup {
     for (int i = 0; i < keys.length; i++) {
       offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
       if (offsets[i] < 0 && lookedUp != null) {
-        offsets[i] = resolveFound(lookedUp.get(keys[i]));
+        offsets[i] = lookedUp.resolve(keys[i], cursor.committed, leased);
       }
       all &= offsets[i] != AckRules.UNKNOWN;
     }
     return all;
-  }
-
-  private long resolveFound(AckLookup.Found found) {
-    if (found == null) {
-      return AckRules.UNKNOWN;
-    }
-    // The cursor may have moved since the look-up.
-    if (found.above() > cursor.committed && !leased) {
-      return found.above();
-    }
-    if (found.atOrBelow() || (found.above() >= 0 && found.above() <= cursor.committed)) {
-      return AckRules.BELOW_CURSOR;
-    }
-    return AckRules.BEYOND_LEASE;
   }
 
   /** Reads the keys of a lease that was loaded without them. */
@@ -199,21 +182,14 @@ final class AckGroup {
   }
 
   private void lookUp(Writer writer, WriterWork<?> waiter) {
-    var options = cursor.partition.queue.options;
-    long seconds =
-        Math.max(
-            LOOKUP_SECONDS_MIN,
-            Math.max(options.dedupWindowSeconds(), options.completedRetentionSeconds()));
-    long committed = cursor.committed;
+    var lookup = new AckLookup(cursor, new HashSet<>(Arrays.asList(keys)));
+    long keptMicros = cursor.partition.queue.retention.hashSeconds() * 1_000_000L;
+    long sinceMicros = writer.commit.createdAtMicros() - keptMicros;
     writer.hold(waiter);
-    writer.reader.lookup(
-        cursor.partition,
-        new HashSet<>(Arrays.asList(keys)),
-        committed,
-        writer.commit.createdAtMicros() - seconds * 1_000_000L,
+    writer.reader.read(
+        reader -> lookup.read(reader, sinceMicros),
         found -> {
           lookedUp = found;
-          lookedUpAt = committed;
           writer.resume(waiter);
         });
   }

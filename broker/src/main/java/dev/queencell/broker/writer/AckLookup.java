@@ -1,57 +1,83 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SegmentReader.Source;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * Where the messages of some transaction keys are, relative to a cursor, gathered from segments
- * that are scanned newest first.
+ * The search for acknowledged messages that no lease covers. It reads segments, newest first, until
+ * it has passed the cursor and seen every key, or nothing is left that is young enough. Made by the
+ * writer's thread, and read by the reader's.
  */
 final class AckLookup {
+  private static final int SEGMENTS_MAX = 5_000;
+  private static final int STEP_SEGMENTS = 100;
+
+  /** The cursor when the search began. */
+  final long committed;
+
   private final Set<TransactionKey> keys;
-  private final long committed;
-  private final Map<TransactionKey, Found> found = new HashMap<>();
+  private final Source source;
+  private final long firstOffset;
+  private final long nextOffset;
 
-  /**
-   * What is known of a key.
-   *
-   * @param above the smallest offset above the cursor; -1 when there is none
-   * @param atOrBelow it occurs at or below the cursor
-   */
-  record Found(long above, boolean atOrBelow) {}
+  /** For each key that was seen: its smallest offset, and its smallest above the cursor. */
+  private final Map<TransactionKey, Long> first = new HashMap<>();
 
-  AckLookup(Set<TransactionKey> keys, long committed) {
+  private final Map<TransactionKey, Long> firstAbove = new HashMap<>();
+
+  AckLookup(GroupCursor cursor, Set<TransactionKey> keys) {
+    this.committed = cursor.committed;
     this.keys = keys;
-    this.committed = committed;
+    this.source = cursor.partition.source();
+    this.firstOffset = cursor.partition.firstOffset;
+    this.nextOffset = cursor.partition.nextOffset;
   }
 
-  void scan(Segment segment) {
+  AckLookup read(SegmentReader reader, long sinceMicros) throws SQLException {
+    long below = nextOffset;
+    int seen = 0;
+    while (seen < SEGMENTS_MAX && (below > committed + 1 || first.size() < keys.size())) {
+      var step = reader.backward(source, firstOffset, below, sinceMicros, STEP_SEGMENTS);
+      if (step.isEmpty()) {
+        break;
+      }
+      step.forEach(this::scan);
+      seen += step.size();
+      below = step.getLast().base();
+    }
+    return this;
+  }
+
+  private void scan(Segment segment) {
     var frame = new Frames.Reader(segment.frames());
     for (long offset = segment.base(); frame.next(); offset++) {
       var key = TransactionKey.of(frame);
       if (keys.contains(key)) {
-        var before = found.getOrDefault(key, new Found(-1, false));
-        found.put(
-            key,
-            offset <= committed
-                ? new Found(before.above(), true)
-                : new Found(
-                    before.above() < 0 ? offset : Math.min(before.above(), offset),
-                    before.atOrBelow()));
+        first.merge(key, offset, Math::min);
+        if (offset > committed) {
+          firstAbove.merge(key, offset, Math::min);
+        }
       }
     }
   }
 
-  /** Nothing below {@code below} could change the answer. */
-  boolean isDone(long below) {
-    return below <= committed + 1 && found.size() == keys.size();
-  }
-
-  Map<TransactionKey, Found> found() {
-    return found;
+  /** A key's offset, or why it has none; the cursor may have moved on since the search. */
+  long resolve(TransactionKey key, long committedNow, boolean leased) {
+    if (!first.containsKey(key)) {
+      return AckRules.UNKNOWN;
+    }
+    long above = firstAbove.getOrDefault(key, -1L);
+    if (above > committedNow && !leased) {
+      return above;
+    }
+    return first.get(key) <= committedNow ? AckRules.BELOW_CURSOR : AckRules.BEYOND_LEASE;
   }
 }

@@ -2,8 +2,9 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import java.sql.Connection;
@@ -12,9 +13,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -32,19 +33,15 @@ public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
 
-  /** An acknowledgement's message is looked for in no more segments than this. */
-  private static final int LOOKUP_SEGMENTS_MAX = 5_000;
-
-  private static final int LOOKUP_STEP_SEGMENTS = 100;
-
-  private final Opener opener;
+  private final Callable<Connection> opener;
   private final Consumer<Exception> failed;
   private final Executor later;
   private final TailCache cache;
   private final EngineCounters counters;
   private final List<Runnable> afterCommit = new ArrayList<>();
   private final Map<Partition, List<WantedId>> wantedIds = new HashMap<>();
-  private final ExecutorService executor;
+  private final ExecutorService executor =
+      Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("reader").factory());
   private volatile Connection connection;
 
   /**
@@ -55,7 +52,7 @@ public final class ColdReader {
    * @param later runs something on the writer's thread
    */
   ColdReader(
-      Opener opener,
+      Callable<Connection> opener,
       Consumer<Exception> failed,
       Executor later,
       TailCache cache,
@@ -65,23 +62,11 @@ public final class ColdReader {
     this.later = later;
     this.cache = cache;
     this.counters = counters;
-    this.executor =
-        Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("reader").factory());
-  }
-
-  /** Opens a session inside the fence. */
-  interface Opener {
-    Connection open() throws SQLException;
-  }
-
-  /** A read; runs on the reader's thread. */
-  interface Question<T> {
-    T ask(Connection connection) throws SQLException;
   }
 
   private record WantedId(long offset, Consumer<UUID> then) {}
 
-  private interface Reading<T> {
+  interface Reading<T> {
     T read(SegmentReader reader) throws SQLException;
   }
 
@@ -131,8 +116,8 @@ public final class ColdReader {
   }
 
   /** Reads whatever a part of the writer wants to know, on this reader's session. */
-  <T> void ask(Question<T> question, Consumer<T> then) {
-    afterCommit.add(() -> executor.execute(() -> run(question, then)));
+  <T> void ask(ReadSessions.Reading<T> question, Consumer<T> then) {
+    afterCommit.add(() -> run(question, then));
   }
 
   /** Finds the id of one message; the zero id when it is gone. A pass reads each segment once. */
@@ -176,37 +161,6 @@ public final class ColdReader {
         then);
   }
 
-  /**
-   * Looks for transaction keys in a partition's segments, newest first, until all have been seen at
-   * or below {@code committed}, or nothing is left that is young enough.
-   */
-  void lookup(
-      Partition partition,
-      Set<TransactionKey> keys,
-      long committed,
-      long sinceMicros,
-      Consumer<Map<TransactionKey, AckLookup.Found>> then) {
-    var source = partition.source();
-    long first = partition.firstOffset;
-    long before = partition.nextOffset;
-    read(
-        reader -> {
-          var lookup = new AckLookup(keys, committed);
-          long below = before;
-          for (int seen = 0; seen < LOOKUP_SEGMENTS_MAX && !lookup.isDone(below); ) {
-            var step = reader.backward(source, first, below, sinceMicros, LOOKUP_STEP_SEGMENTS);
-            if (step.isEmpty()) {
-              break;
-            }
-            step.forEach(lookup::scan);
-            seen += step.size();
-            below = step.getLast().base();
-          }
-          return new HashMap<>(lookup.found());
-        },
-        then::accept);
-  }
-
   /** Finds for each partition of a queue the first offset written since an instant, if any. */
   void startsSince(Queue queue, long sinceMicros, Consumer<Map<Long, Long>> then) {
     read(reader -> reader.firstOffsetsSince(queue.id, sinceMicros), then);
@@ -219,14 +173,7 @@ public final class ColdReader {
     read(reader -> reader.firstSince(source, from, to, sinceMicros), then);
   }
 
-  public static Frames.Reader frameAt(Segment segment, long offset) {
-    var frame = new Frames.Reader(segment.frames());
-    frame.skip((int) (offset - segment.base()));
-    frame.next();
-    return frame;
-  }
-
-  private <T> void read(Reading<T> reading, Consumer<T> then) {
+  <T> void read(Reading<T> reading, Consumer<T> then) {
     ask(connection -> reading.read(new SegmentReader(connection)), then);
   }
 
@@ -236,21 +183,19 @@ public final class ColdReader {
       wantedIds.forEach(this::readIds);
       wantedIds.clear();
     }
-    if (!afterCommit.isEmpty()) {
-      afterCommit.forEach(Runnable::run);
-      afterCommit.clear();
-    }
+    afterCommit.forEach(executor::execute);
+    afterCommit.clear();
   }
 
-  private <T> void run(Question<T> question, Consumer<T> then) {
+  private <T> void run(ReadSessions.Reading<T> question, Consumer<T> then) {
     try {
       if (connection == null) {
-        connection = opener.open();
+        connection = opener.call();
       }
       counters.coldReads.increment();
-      var value = question.ask(connection);
+      var value = question.read(connection);
       later.execute(() -> then.accept(value));
-    } catch (SQLException | RuntimeException e) {
+    } catch (Exception e) {
       failed.accept(e);
     }
   }
@@ -261,16 +206,7 @@ public final class ColdReader {
   }
 
   public void close() {
-    executor.execute(
-        () -> {
-          try {
-            if (connection != null) {
-              connection.close();
-            }
-          } catch (SQLException e) {
-            // It is gone, which is what was wanted.
-          }
-        });
+    executor.execute(() -> Database.close(connection));
     executor.shutdown();
   }
 }

@@ -43,7 +43,7 @@ final class DeadLetterFiling {
   void file(Deliveries delivery, GroupCursor cursor, long offset, String cause, int failures) {
     var commit = delivery.commit;
     var partition = cursor.partition;
-    var frame = ColdReader.frameAt(segment, offset);
+    var frame = segment.frameAt(offset);
     var producer = frame.producer();
     commit
         .rows()

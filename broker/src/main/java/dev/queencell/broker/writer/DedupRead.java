@@ -110,7 +110,7 @@ final class DedupRead {
 
   /** Takes a few steps; true when none is left. */
   boolean takeTurn(Connection connection) throws SQLException {
-    keys = new KeyReader(connection);
+    keys = new KeyReader(connection, keySource);
     segments = new SegmentReader(connection);
     for (int i = 0; i < STEPS_PER_TURN && !steps.isEmpty(); i++) {
       steps.remove().take();
@@ -133,7 +133,7 @@ final class DedupRead {
       return;
     }
     var ranges = storedRanges();
-    long from = keys.firstSince(keySource, 0, nextOffset, sinceMicros);
+    long from = keys.firstSince(0, nextOffset, sinceMicros);
     // A window with ranges has outgrown memory before.
     if (!ranges.isEmpty() || nextOffset - from > keysMax) {
       survey(ranges);
@@ -149,31 +149,30 @@ final class DedupRead {
     window = new DedupWindow(sinceMicros);
     KeyReader.Visitor add =
         (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
-    planPages(first, nextOffset, (from, to) -> keys.each(keySource, from, to, add));
+    planPages(first, nextOffset, (from, to) -> keys.each(from, to, add));
   }
 
   private KeyRanges storedRanges() throws SQLException {
-    return new KeyRanges(keys.ranges(keySource), sinceMicros);
+    return new KeyRanges(keys.ranges(), sinceMicros);
   }
 
   private void survey(KeyRanges ranges) throws SQLException {
-    long first =
-        ranges.isEmpty() ? keys.firstSince(keySource, 0, nextOffset, sinceMicros) : ranges.end();
+    long first = ranges.isEmpty() ? keys.firstSince(0, nextOffset, sinceMicros) : ranges.end();
     planPages(
         first,
         nextOffset,
         (from, to) -> {
           var summary = new KeySummary();
-          keys.each(keySource, from, to, (high, low, offset, at) -> summary.add(high, at));
+          keys.each(from, to, (high, low, offset, at) -> summary.add(high, at));
           ranges.add(from, to, summary);
           if (to == nextOffset || (to - first) % SURVEY_STORE_OFFSETS == 0) {
-            keys.writeRanges(keySource, ranges.toBytes());
+            keys.writeRanges(ranges.toBytes());
           }
         });
   }
 
   private void search(Set<TransactionKey> asked, long below, boolean indexes) throws SQLException {
-    var mark = indexes ? indexStep(below) : keys.mark(keySource);
+    var mark = indexes ? indexStep(below) : keys.mark();
     KeyReader.Visitor match =
         (high, low, offset, at) -> {
           var key = new TransactionKey(high, low);
@@ -182,7 +181,7 @@ final class DedupRead {
           }
         };
     if (mark.newestAtMicros() >= sinceMicros) {
-      keys.probe(keySource, sinceMicros, asked.stream().map(DedupRead::bytes).toList(), match);
+      keys.probe(sinceMicros, asked.stream().map(DedupRead::bytes).toList(), match);
     }
     if (mark.nextOffset() >= below) {
       return;
@@ -197,7 +196,7 @@ final class DedupRead {
             planPages(
                 Math.max(range.from(), mark.nextOffset()),
                 Math.min(range.to(), below),
-                (from, to) -> keys.each(keySource, from, to, match));
+                (from, to) -> keys.each(from, to, match));
           }
           for (int i = indexes ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
             steps.add(() -> indexStep(below));
@@ -207,13 +206,13 @@ final class DedupRead {
 
   /** Puts some more keys into the index, unless it has all below an offset; returns its mark. */
   private KeyReader.Mark indexStep(long below) throws SQLException {
-    var mark = keys.mark(keySource);
-    long from = keys.firstSince(keySource, mark.nextOffset(), below, sinceMicros);
+    var mark = keys.mark();
+    long from = keys.firstSince(mark.nextOffset(), below, sinceMicros);
     if (from >= below) {
       return mark;
     }
-    keys.index(keySource, from);
-    return keys.mark(keySource);
+    keys.index(from);
+    return keys.mark();
   }
 
   private void planPages(long first, long end, Page page) {

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.UUID;
@@ -27,18 +28,14 @@ public final class MovingTenants {
   /** Reads both, before the term serves. */
   public void load(Connection connection) throws SQLException {
     var tx = new Tx(connection, SQL);
-    tx.each(
-        "moving/shut",
-        row -> Map.entry(row.getObject(1, UUID.class), row.getBoolean(2)),
-        row -> shut(row.getKey(), row.getValue()));
-    tx.each(
-        "moving/former_partitions",
-        row ->
-            Map.entry(
-                new Former(
-                    row.getObject(1, UUID.class), PartitionId.of(row.getObject(2, UUID.class))),
-                PartitionId.of(row.getObject(3, UUID.class))),
-        row -> partitions.put(row.getKey(), row.getValue()));
+    tx.visit("moving/shut", row -> shut(row.getObject(1, UUID.class), row.getBoolean(2)));
+    tx.visit("moving/former_partitions", this::addFormer);
+  }
+
+  private void addFormer(ResultSet row) throws SQLException {
+    partitions.put(
+        new Former(row.getObject(1, UUID.class), PartitionId.of(row.getObject(2, UUID.class))),
+        PartitionId.of(row.getObject(3, UUID.class)));
   }
 
   void shut(UUID tenant, boolean gone) {

@@ -145,12 +145,12 @@ public final class Partition {
 
   /** Where its segments are. */
   public Source source() {
-    return new Source(id, queue.bucketMax);
+    return new Source(id, queue.slotMax);
   }
 
   /** Where its transaction keys are. */
   Source keySource() {
-    return new Source(id, queue.hashBucketMax);
+    return new Source(id, queue.hashSlotMax);
   }
 
   /** There is nothing in it, and nobody is at it. */

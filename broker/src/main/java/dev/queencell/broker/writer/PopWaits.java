@@ -106,9 +106,9 @@ public final class PopWaits {
     }
   }
 
-  /** Answers everybody who waits; for the end of a term in order. */
-  void endAllParked() {
-    for (var pop : allParked()) {
+  /** Answers waiting pops without messages. */
+  public void endEmpty(List<PopWork> pops) {
+    for (var pop : pops) {
       leave(pop);
       pop.endEmpty();
     }

@@ -1,10 +1,13 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.QueueRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,9 +30,7 @@ public final class Queue {
   public final Map<Long, Partition> partitionsById = new HashMap<>();
   public final Map<String, Group> groups = new HashMap<>();
 
-  /**
-   * It is only popped from: for all others there is no such queue yet. See {@link AwaitedQueues}.
-   */
+  /** It is only popped from, see {@link QueueDirectory#awaited}. */
   public boolean awaited;
 
   long createdAtMicros;
@@ -45,15 +46,15 @@ public final class Queue {
   /** What the options say about how long messages stay. */
   RetentionPolicy retention;
 
-  /** Where new segments and transaction keys go; null: to the bucket that keeps. */
+  /** Where new segments and transaction keys go; null: to the slot that keeps. */
   Ring segmentRing;
 
   Ring hashRing;
 
-  /** The highest buckets that rows of this queue may be in. */
-  short bucketMax;
+  /** The highest slots that rows of this queue may be in. */
+  short slotMax;
 
-  short hashBucketMax;
+  short hashSlotMax;
 
   /** Dead letters of all its partitions; counted with every change, read by the metrics. */
   public final AtomicLong deadLetters = new AtomicLong();
@@ -64,52 +65,50 @@ public final class Queue {
   /** What its tenant did, over all its queues. */
   final TenantMeters.Counters meters;
 
-  public Queue(
-      long id,
-      Key key,
-      String namespace,
-      String task,
-      QueueOptions options,
-      long createdAtMicros,
-      TenantMeters.Counters meters) {
+  /** A queue that is of use after its first {@link #change}. */
+  Queue(long id, Key key, TenantMeters.Counters meters) {
     this.id = id;
     this.key = key;
-    this.namespace = namespace;
-    this.task = task;
-    change(options);
-    this.createdAtMicros = createdAtMicros;
-
     this.meters = meters;
   }
 
-  /** Gives it other options; rows go to other buckets from here on. */
-  void change(QueueOptions changed) {
+  /** Gives it other options; rows go to other slots from here on. */
+  void change(String namespace, String task, QueueOptions changed) {
+    this.namespace = namespace;
+    this.task = task;
     options = changed;
     retention = RetentionPolicy.of(changed);
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
     mayBeIn(
-        segmentRing == null ? Ring.KEPT : segmentRing.lastBucket(),
-        hashRing == null ? Ring.KEPT : hashRing.lastBucket());
+        segmentRing == null ? Ring.KEPT : segmentRing.lastSlot(),
+        hashRing == null ? Ring.KEPT : hashRing.lastSlot());
   }
 
-  /** Rows of this queue may be in buckets up to these. */
-  public void mayBeIn(short segments, short hashes) {
-    bucketMax = (short) Math.max(bucketMax, segments);
-    hashBucketMax = (short) Math.max(hashBucketMax, hashes);
+  /** Rows of this queue may be in slots up to these. */
+  void mayBeIn(short segments, short hashes) {
+    slotMax = (short) Math.max(slotMax, segments);
+    hashSlotMax = (short) Math.max(hashSlotMax, hashes);
   }
 
-  void remove(Partition partition) {
-    for (var cursor : partition.cursors()) {
-      cursor.gone = true;
-    }
-    partitions.remove(partition.name);
-    partitionsById.remove(partition.id);
+  QueueRow toRow() {
+    return new QueueRow(
+        id,
+        key.tenant(),
+        key.name(),
+        namespace,
+        task,
+        OptionsJson.write(options),
+        createdAtMicros,
+        slotMax,
+        hashSlotMax,
+        awaited);
   }
 
-  void add(Partition partition) {
-    partitions.put(partition.name, partition);
-    partitionsById.put(partition.id, partition);
+  public Group add(GroupRow row) {
+    var group = new Group(this, row);
+    groups.put(row.name(), group);
+    return group;
   }
 
   /** Everybody who waits for messages of it. */

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.rule.OptionsJson;
@@ -10,11 +11,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -23,15 +20,21 @@ import java.util.stream.Stream;
  * here, in memory and in the open commit at once. Used by the writer's thread.
  */
 public final class QueueDirectory {
+  private static final QueueOptions IMPLICIT =
+      QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
+
   private final TermQueues all;
   private final OpenCommit commit;
   private final QueueMinutes history;
   private final TenantMeters tenants;
-  private final Map<Queue.Key, Queue> queues = new HashMap<>();
-  private final Map<UUID, Set<Queue>> byTenant = new HashMap<>();
+  private final TenantQueues queues = new TenantQueues();
 
-  /** Those that are only popped from, and in none of the above. */
-  public final AwaitedQueues awaited = new AwaitedQueues();
+  /**
+   * Queues that are only popped from: nothing was pushed to them or configured yet. They hold the
+   * groups of consumers that have come first, so that these miss nothing; for everybody else there
+   * is no such queue.
+   */
+  final TenantQueues awaited = new TenantQueues();
 
   private long partitionCount;
 
@@ -44,12 +47,11 @@ public final class QueueDirectory {
   }
 
   public Collection<Queue> queues() {
-    return queues.values();
+    return all.all();
   }
 
-  /** The queues of one tenant. */
-  Collection<Queue> queuesOf(UUID tenant) {
-    return byTenant.getOrDefault(tenant, Set.of());
+  public Collection<Queue> queuesOf(UUID tenant) {
+    return queues.of(tenant);
   }
 
   /** The queues of one tenant that may have groups: with those that are only awaited. */
@@ -69,7 +71,7 @@ public final class QueueDirectory {
 
   /** A queue, or null. */
   public Queue find(UUID tenant, String name) {
-    return queues.get(new Queue.Key(tenant, name));
+    return queues.find(tenant, name);
   }
 
   /** A tenant's partition by its id; null when the tenant has no such partition. */
@@ -89,28 +91,23 @@ public final class QueueDirectory {
   /** A queue; one that a push names comes into being with the implicit lease time. */
   Queue queue(UUID tenant, String name) {
     var queue = find(tenant, name);
-    return queue != null
-        ? queue
-        : create(
-            tenant,
-            name,
-            part(name, 0),
-            part(name, 1),
-            QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS));
+    return queue != null ? queue : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT);
   }
 
   /** A queue to pop from; one that there isn't is awaited from here on. */
   Queue popped(UUID tenant, String name) {
-    var key = new Queue.Key(tenant, name);
-    var queue = queues.getOrDefault(key, awaited.find(key));
+    var queue = find(tenant, name);
+    queue = queue != null ? queue : awaited.find(tenant, name);
     if (queue == null) {
-      for (var old = awaited.toForget(tenant); old != null; old = awaited.toForget(tenant)) {
-        forget(old);
-      }
-      var options = QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
-      queue = newQueue(key, "", "", options);
+      // The oldest at which nobody waits make room.
+      awaited.of(tenant).stream()
+          .filter(old -> old.groups.values().stream().noneMatch(Group::hasWaiting))
+          .limit(Math.max(0, awaited.of(tenant).size() + 1 - Limits.AWAITED_QUEUES_MAX))
+          .toList()
+          .forEach(this::forget);
+      queue = newQueue(all.nextQueueId(), tenant, name);
       queue.awaited = true;
-      awaited.add(queue);
+      add(queue, "", "", IMPLICIT, commit.createdAtMicros());
       write(queue);
     }
     return queue;
@@ -122,24 +119,19 @@ public final class QueueDirectory {
     history.drop(queue);
     queue.groups.values().forEach(group -> group.seeding = false);
     commit.rows().deleteQueue(queue.id);
-    rowsLeft();
+    all.rowsLeft.set(true);
   }
 
   /** Creates a queue; who awaited it is among its groups. */
   Queue create(UUID tenant, String name, String namespace, String task, QueueOptions options) {
-    var key = new Queue.Key(tenant, name);
-    var queue = awaited.find(key);
+    var queue = awaited.find(tenant, name);
     if (queue == null) {
-      queue = newQueue(key, namespace, task, options);
+      queue = newQueue(all.nextQueueId(), tenant, name);
     } else {
       awaited.remove(queue);
       queue.awaited = false;
-      queue.createdAtMicros = commit.createdAtMicros();
-      queue.namespace = namespace;
-      queue.task = task;
-      queue.change(options);
     }
-    add(queue);
+    add(queue, namespace, task, options, commit.createdAtMicros());
     write(queue);
     return queue;
   }
@@ -152,51 +144,40 @@ public final class QueueDirectory {
     }
   }
 
-  private Queue newQueue(Queue.Key key, String namespace, String task, QueueOptions options) {
-    return new Queue(
-        all.nextQueueId(),
-        key,
-        namespace,
-        task,
-        options,
-        commit.createdAtMicros(),
-        tenants.of(key.tenant()));
+  private Queue newQueue(long id, UUID tenant, String name) {
+    return new Queue(id, new Queue.Key(tenant, name), tenants.of(tenant));
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
   void write(Queue queue) {
-
-    commit
-        .rows()
-        .queue(
-            new QueueRow(
-                queue.id,
-                queue.key.tenant(),
-                queue.key.name(),
-                queue.namespace,
-                queue.task,
-                OptionsJson.write(queue.options),
-                queue.createdAtMicros,
-                queue.bucketMax,
-                queue.hashBucketMax,
-                queue.awaited));
+    commit.rows().queue(queue.toRow());
   }
 
-  public void add(Queue queue) {
-    queues.put(queue.key, queue);
-    byTenant.computeIfAbsent(queue.key.tenant(), key -> new LinkedHashSet<>()).add(queue);
-    all.add(queue);
+  /** Takes a stored queue into memory. */
+  public Queue load(QueueRow row) {
+    var queue = newQueue(row.id(), row.tenant(), row.name());
+    queue.mayBeIn(row.slotMax(), row.hashSlotMax());
+    queue.awaited = row.awaited();
+    var options = OptionsJson.read(row.optionsJson());
+    add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
+    return queue;
+  }
+
+  private void add(Queue queue, String namespace, String task, QueueOptions options, long micros) {
+    queue.createdAtMicros = micros;
+    queue.change(namespace, task, options);
+    if (queue.awaited) {
+      awaited.add(queue);
+    } else {
+      queues.add(queue);
+      all.add(queue);
+    }
   }
 
   void remove(Queue queue) {
-    queues.remove(queue.key);
+    queues.remove(queue);
     queue.groups.values().forEach(group -> group.seeding = false);
-    byTenant.computeIfPresent(
-        queue.key.tenant(),
-        (tenant, own) -> {
-          own.remove(queue);
-          return own.isEmpty() ? null : own;
-        });
+
     partitionCount -= queue.partitions.size();
     all.remove(queue);
   }
@@ -221,26 +202,25 @@ public final class QueueDirectory {
     long createdAt = commit.createdAtMicros();
     var partition = new Partition(queue, all.nextPartitionId(), name, createdAt, Contents.NONE);
     partition.keyless = true;
-    add(queue, partition);
+    add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
-    commit
-        .rows()
-        .partition(new PartitionRow(partition.id, queue.id, name, createdAt, Contents.NONE, false));
+    commit.rows().partition(new PartitionRow(partition.id, queue.id, name, createdAt));
     return partition;
   }
 
-  public void add(Queue queue, Partition partition) {
-    queue.add(partition);
+  public void add(Partition partition) {
+    partition.queue.partitions.put(partition.name, partition);
+    partition.queue.partitionsById.put(partition.id, partition);
     partitionCount++;
   }
 
-  /** Something is gone, and its rows are left. */
-  void rowsLeft() {
-    all.rowsLeft.set(true);
-  }
-
   void remove(Partition partition) {
-    partition.queue.remove(partition);
+    for (var cursor : partition.cursors()) {
+      cursor.gone = true;
+    }
+    partition.queue.partitions.remove(partition.name);
+    partition.queue.partitionsById.remove(partition.id);
+    all.rowsLeft.set(true);
     partitionCount--;
   }
 
@@ -248,19 +228,9 @@ public final class QueueDirectory {
   public Group group(Queue queue, String name) {
     var group = queue.groups.get(name);
     if (group == null) {
-      var row =
-          new GroupRow(
-              all.nextGroupId(),
-              queue.id,
-              name,
-              false,
-              "all",
-              0,
-              false,
-              true,
-              commit.createdAtMicros());
-      group = new Group(queue, row);
-      queue.groups.put(name, group);
+      long now = commit.createdAtMicros();
+      var row = new GroupRow(all.nextGroupId(), queue.id, name, false, "all", 0, false, true, now);
+      group = queue.add(row);
       commit.rows().group(row);
     }
     return group;
@@ -279,13 +249,13 @@ public final class QueueDirectory {
             gone.conflation,
             false,
             gone.createdAtMicros);
-    gone.queue.groups.put(gone.name, new Group(gone.queue, row));
+    gone.queue.add(row);
     commit.rows().group(row);
   }
 
   private static String part(String name, int index) {
     var parts = name.split("\\.", 3);
     // Without a dot there is neither namespace nor task in a name.
-    return parts.length == 1 ? "" : index < Math.min(parts.length, 2) ? parts[index] : "";
+    return parts.length == 1 ? "" : parts[index];
   }
 }

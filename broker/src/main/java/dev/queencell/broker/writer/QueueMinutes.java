@@ -1,10 +1,12 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Metering.LastMinute;
+import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.Rows.MinuteRow;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,20 +31,10 @@ public final class QueueMinutes {
   private final Set<Queue> touched = new LinkedHashSet<>();
   private int minute;
   private long flushes;
-  private volatile Minute last = new Minute(0, List.of());
+  private volatile Minute last = new Minute(0, Map.of());
 
-  /**
-   * The counts of a minute that is over.
-   *
-   * @param minute since the epoch
-   */
-  public record Minute(int minute, List<KeyMinute> queues) {}
-
-  /** The counts of one queue that may be gone by now: it must not stay for them. */
-  public record KeyMinute(Queue.Key key, QueueCounts counts) {}
-
-  /** The counts of one queue. */
-  private record QueueMinute(Queue queue, QueueCounts counts) {}
+  /** The written counts of a minute since the epoch; by key, so that no deleted queue stays. */
+  private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
 
   /**
    * Counts that are not written yet.
@@ -118,11 +110,15 @@ public final class QueueMinutes {
     if (touched.isEmpty()) {
       return 0;
     }
-    var queues = unwritten();
-    var rows = new ArrayList<MinuteRow>(queues.size());
-    for (var entry : queues) {
-      rows.add(new MinuteRow(entry.queue().id, minute, entry.counts()));
-      entry.queue().minuteCounts = null;
+    // A flush on demand splits a minute: its parts are one for whoever reads the last minute.
+    var written = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
+    var rows = new ArrayList<MinuteRow>(touched.size());
+    for (var queue : touched) {
+      rows.add(new MinuteRow(queue.id, minute, unwritten(queue)));
+      var whole = rows.getLast().counts().copy();
+      whole.fold(written.getOrDefault(queue.key, new QueueCounts()));
+      written.put(queue.key, whole);
+      queue.minuteCounts = null;
     }
     touched.clear();
     commit.rows().minutes(rows);
@@ -131,52 +127,27 @@ public final class QueueMinutes {
       commit.rows().cellMinute(sample);
     }
     flushes++;
-    last = new Minute(minute, sameMinute(queues));
+    last = new Minute(minute, written);
     return rows.size();
-  }
-
-  /** A flush on demand has split the minute: its halves are one for whoever reads the last one. */
-  private List<KeyMinute> sameMinute(List<QueueMinute> queues) {
-    var written =
-        queues.stream().map(entry -> new KeyMinute(entry.queue().key, entry.counts())).toList();
-    if (last.minute() != minute) {
-      return written;
-    }
-    Map<Queue.Key, QueueCounts> folded = new HashMap<>();
-    for (var half : List.of(last.queues(), written)) {
-      for (var entry : half) {
-        folded.computeIfAbsent(entry.key(), key -> new QueueCounts()).fold(entry.counts());
-      }
-    }
-    return folded.entrySet().stream()
-        .map(entry -> new KeyMinute(entry.getKey(), entry.getValue()))
-        .toList();
   }
 
   /** What is counted but not written, of some queues. */
   public Unwritten snapshot(Predicate<Queue> wanted) {
     var counted = new ArrayList<Counted>();
-    for (var entry : unwritten()) {
-      var queue = entry.queue();
+    for (var queue : touched) {
       if (wanted.test(queue)) {
-        counted.add(
-            new Counted(
-                new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task),
-                entry.counts().copy()));
+        var named = new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
+        counted.add(new Counted(named, unwritten(queue)));
       }
     }
     return new Unwritten(flushes, minute, counted);
   }
 
-  private List<QueueMinute> unwritten() {
-    var all = new ArrayList<QueueMinute>(touched.size());
-    for (var queue : touched) {
-      var counts = queue.minuteCounts;
-      counts.set(QueueCount.PARTITION_COUNT, queue.partitions.size());
-      counts.set(QueueCount.PARKED, queue.waiting().size());
-      all.add(new QueueMinute(queue, counts));
-    }
-    return all;
+  private static QueueCounts unwritten(Queue queue) {
+    var counts = queue.minuteCounts.copy();
+    counts.set(QueueCount.PARTITION_COUNT, queue.partitions.size());
+    counts.set(QueueCount.PARKED, queue.waiting().size());
+    return counts;
   }
 
   /** A queue is going: nothing of it may be written any more. */
@@ -186,7 +157,13 @@ public final class QueueMinutes {
   }
 
   /** The newest minute that was written. */
-  public Minute lastMinute() {
-    return last;
+  public LastMinute lastMinute() {
+    var written = last;
+    var queues = new ArrayList<QueueMinute>();
+    written
+        .queues()
+        .forEach((key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));
+    long ageSeconds = System.currentTimeMillis() / 1_000 - (written.minute() + 1L) * 60;
+    return new LastMinute(written.minute() == 0 ? -1 : Math.max(0, ageSeconds), queues);
   }
 }

@@ -26,8 +26,7 @@ public final class QueuePurge {
    * @return their number; empty when the queue or the partition is missing
    */
   public OptionalLong purge(UUID tenant, String queue, String partition) {
-    var names =
-        calls.onWriter(tenant, writer -> names(writer.directory.find(tenant, queue), partition));
+    var names = calls.onQueue(tenant, queue, found -> names(found, partition)).orElse(null);
     if (names == null) {
       return OptionalLong.empty();
     }
@@ -42,7 +41,7 @@ public final class QueuePurge {
   }
 
   private static List<String> names(Queue queue, String partition) {
-    if (queue == null || (partition != null && !queue.partitions.containsKey(partition))) {
+    if (partition != null && !queue.partitions.containsKey(partition)) {
       return null;
     }
     return partition == null ? List.copyOf(queue.partitions.keySet()) : List.of(partition);

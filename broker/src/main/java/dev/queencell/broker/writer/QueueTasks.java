@@ -8,8 +8,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -31,13 +29,14 @@ public final class QueueTasks {
     var queue = writer.directory.find(tenant, name);
     var options = OptionsJson.apply(queue == null ? null : queue.options, changes, replace);
     writer.commit.sealing.check(options);
+    boolean keeps = queue != null && !replace;
+    var newNamespace = sentOr(namespace, keeps ? queue.namespace : "");
+    var newTask = sentOr(task, keeps ? queue.task : "");
     if (queue == null) {
-      queue = writer.directory.create(tenant, name, orEmpty(namespace), orEmpty(task), options);
+      queue = writer.directory.create(tenant, name, newNamespace, newTask, options);
       writer.delivery.discovery.look(queue);
     } else {
-      queue.change(options);
-      queue.namespace = changed(queue.namespace, namespace, replace);
-      queue.task = changed(queue.task, task, replace);
+      queue.change(newNamespace, newTask, options);
       writer.directory.write(queue);
       // What the options of before hid may show now.
       for (var partition : queue.partitions.values()) {
@@ -53,32 +52,8 @@ public final class QueueTasks {
     return view(queue, null, false);
   }
 
-  private static String changed(String current, String wished, boolean replace) {
-    if (wished != null && !wished.isEmpty()) {
-      return wished;
-    }
-    return replace ? "" : current;
-  }
-
-  private static String orEmpty(String text) {
-    return text == null ? "" : text;
-  }
-
-  public static List<QueueView> views(Writer writer, UUID tenant) {
-    return writer.directory.queuesOf(tenant).stream()
-        .map(queue -> view(queue, null, false))
-        .toList();
-  }
-
-  public static Optional<QueueView> detail(
-      Writer writer, UUID tenant, String name, String groupName) {
-    var queue = writer.directory.find(tenant, name);
-    return queue == null ? Optional.empty() : Optional.of(view(queue, groupName, true));
-  }
-
-  public static boolean isUsed(Writer writer, UUID tenant, String name) {
-    var queue = writer.directory.find(tenant, name);
-    return queue != null && !queue.partitions.isEmpty();
+  private static String sentOr(String sent, String fallback) {
+    return sent == null || sent.isEmpty() ? fallback : sent;
   }
 
   public static boolean delete(Writer writer, UUID tenant, String name) throws SQLException {
@@ -88,10 +63,7 @@ public final class QueueTasks {
     }
     // What was decided before is committed first; the deletion is a commit of its own.
     writer.flush(System.nanoTime());
-    for (var pop : queue.waiting()) {
-      writer.delivery.pops.leave(pop);
-      pop.endEmpty();
-    }
+    writer.delivery.pops.endEmpty(queue.waiting());
     writer.drop(queue);
     writer.commit.rows().deleteQueue(queue.id);
     writer.flush(System.nanoTime());

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * What of the writer's partitions has become too old, by the age of the oldest segment of each. A
@@ -26,9 +28,9 @@ public final class RetentionDue {
   /**
    * What is kept of a partition begins here.
    *
-   * @param bucketMax the highest bucket that its queue has ever written
+   * @param slotMax the highest slot that its queue has ever written
    */
-  public record Start(long partitionId, long firstOffset, short bucketMax) {}
+  public record Start(long partitionId, long firstOffset, short slotMax) {}
 
   private static final long MICROS = 1_000_000L;
   private static final long SECONDS_PER_DAY = 86_400L;
@@ -40,7 +42,7 @@ public final class RetentionDue {
   private final OpenCommit commit;
   private final QueueDirectory directory;
   private final QueueMinutes history;
-  private final DedupWindows dedup;
+  private final DedupBudget windows;
   private final Deliveries delivery;
   private final long cleanupMicros;
   private final PriorityQueue<Due> due =
@@ -49,10 +51,9 @@ public final class RetentionDue {
   private int cancelled;
 
   /** Empty for longer than the cleanup wants; may hold some that are in use again. */
-  private final List<Partition> unused = new ArrayList<>();
+  public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
 
   private volatile long nextMicros = Long.MAX_VALUE;
-  private volatile boolean unusedWaits;
 
   /** Stands for a partition that was taken and has not come back. */
   private static final Due TAKEN = new Due(null, 0);
@@ -64,17 +65,11 @@ public final class RetentionDue {
    */
   public record Dead(Partition partition, Start start) {}
 
-  RetentionDue(
-      OpenCommit commit,
-      QueueDirectory directory,
-      QueueMinutes history,
-      DedupWindows dedup,
-      Deliveries delivery,
-      RetentionConfig config) {
-    this.commit = commit;
-    this.directory = directory;
-    this.history = history;
-    this.dedup = dedup;
+  RetentionDue(Deliveries delivery, DedupBudget windows, RetentionConfig config) {
+    this.commit = delivery.commit;
+    this.directory = delivery.directory;
+    this.history = delivery.history;
+    this.windows = windows;
     this.delivery = delivery;
     this.cleanupMicros = config.partitionCleanupDays() * SECONDS_PER_DAY * MICROS;
   }
@@ -82,11 +77,6 @@ public final class RetentionDue {
   /** When the next partition is due, by the message clock; read from anywhere. */
   public long nextMicros() {
     return nextMicros;
-  }
-
-  /** Whether there are partitions to clean up; read from anywhere. */
-  public boolean unusedWaits() {
-    return unusedWaits;
   }
 
   /** Something of a partition may become due that could not before; or it has become empty. */
@@ -118,11 +108,10 @@ public final class RetentionDue {
   /** What was said before of when a partition is due counts for nothing. */
   void watchAnew(Partition partition) {
     partition.waitsForGroup = false;
-    if (partition.due == TAKEN) {
-      return;
+    if (partition.due != TAKEN) {
+      cancel(partition);
+      watch(partition);
     }
-    cancel(partition);
-    watch(partition);
   }
 
   /** A group has completed something: old segments may have waited for that. */
@@ -189,7 +178,6 @@ public final class RetentionDue {
       }
     }
     told();
-    unusedWaits = !unused.isEmpty();
     return taken;
   }
 
@@ -209,7 +197,6 @@ public final class RetentionDue {
     cancelled = 0;
     unused.removeIf(partition -> partition.queue == queue);
     told();
-    unusedWaits = !unused.isEmpty();
   }
 
   private static boolean mayExpire(Partition partition, long now) {
@@ -235,7 +222,7 @@ public final class RetentionDue {
 
   /** Where what is kept of a partition begins. */
   public static Start start(Partition partition) {
-    return new Start(partition.id, partition.firstOffset, partition.queue.bucketMax);
+    return new Start(partition.id, partition.firstOffset, partition.queue.slotMax);
   }
 
   /**
@@ -332,7 +319,7 @@ public final class RetentionDue {
   }
 
   /** The dead rows of partitions have been deleted. */
-  public boolean swept(List<Dead> dead) {
+  public void swept(List<Dead> dead) {
     for (var one : dead) {
       var partition = one.partition();
       if (partition.firstOffset == one.start().firstOffset() && directory.isThere(partition)) {
@@ -341,28 +328,12 @@ public final class RetentionDue {
       }
       leave(partition);
     }
-    return true;
-  }
-
-  /** What was taken could not be looked at. */
-  public boolean putBack(List<Partition> partitions) {
-    partitions.forEach(this::leave);
-    return true;
   }
 
   /** A partition that was taken has nothing to expire for now. */
-  void leave(Partition partition) {
+  public void leave(Partition partition) {
     partition.due = null;
     watch(partition);
-  }
-
-  /** Takes out partitions that have been empty for long, up to a number. */
-  public List<Partition> takeUnused(int partitionsMax) {
-    var some = unused.subList(0, Math.min(partitionsMax, unused.size()));
-    var taken = new ArrayList<>(some);
-    some.clear();
-    unusedWaits = !unused.isEmpty();
-    return taken;
   }
 
   /**
@@ -396,10 +367,9 @@ public final class RetentionDue {
       cursor.committed = partition.nextOffset - 1;
     }
     directory.remove(partition);
-    dedup.budget.remove(partition);
+    windows.remove(partition);
     commit.drop(partition);
     history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);
     commit.rows().deletePartition(partition.id);
-    directory.rowsLeft();
   }
 }

@@ -2,39 +2,32 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Ring;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Map;
+import java.util.Set;
 
 /** Which slot of each ring the writer writes to. Used by the writer's thread. */
 public final class TableSlots {
-  private final Map<Ring, Current> slots = new EnumMap<>(Ring.class);
+  private final Map<Ring, Short> slots = new EnumMap<>(Ring.class);
+  private final Set<Ring> written = EnumSet.noneOf(Ring.class);
 
-  /** A slot, and whether anything has gone to it. */
-  private static final class Current {
-    final short bucket;
-    boolean written;
-
-    Current(short bucket) {
-      this.bucket = bucket;
-    }
-  }
-
-  /** The bucket for a row that is about to be written; for no ring, the one that keeps. */
-  public short bucket(Ring ring) {
+  /** The slot for a row that is about to be written; for no ring, the one that keeps. */
+  public short slot(Ring ring) {
     if (ring == null) {
       return Ring.KEPT;
     }
-    var current = slots.get(ring);
-    current.written = true;
-    return current.bucket;
+    written.add(ring);
+    return slots.get(ring);
   }
 
   /** From here on a ring is written elsewhere. */
-  public void moveOn(Ring ring, short bucket) {
-    slots.put(ring, new Current(bucket));
+  public void moveOn(Ring ring, short slot) {
+    slots.put(ring, slot);
+    written.remove(ring);
   }
 
   /** Whether anything has gone to a ring since it moved on. */
   public boolean isWritten(Ring ring) {
-    return slots.get(ring).written;
+    return written.contains(ring);
   }
 }

@@ -1,11 +1,12 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
-import dev.queencell.broker.store.StateLoader.HighestIds;
+import dev.queencell.broker.store.Rows.HighestIds;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -47,13 +48,8 @@ public final class Term {
    * An empty term on temporary tables. No owner has its epoch, so the fence keeps its reads out.
    */
   public static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
-    var term =
-        new Term(
-            -1,
-            counters,
-            new HighestIds(0, 0, 0, 0),
-            config,
-            Journal.openScratch(config.database()));
+    var journal = Journal.openScratch(config.database());
+    var term = new Term(-1, counters, new HighestIds(0, 0, 0, 0), config, journal);
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, Ring.KEPT);
     }
@@ -106,11 +102,6 @@ public final class Term {
     return FencedSession.enter(database, duty, epoch);
   }
 
-  /** A session inside the fence: what is read may be written down again in another form. */
-  Connection openReader() throws SQLException {
-    return openFenced("reader");
-  }
-
   void readFailed(Exception cause) {
     if (!isOver()) {
       LOG.warn("a read failed, reloading: {}", cause.toString());
@@ -146,16 +137,13 @@ public final class Term {
     return writer.reader.isOpen() ? 3 : 2;
   }
 
-  public long inboxBytes() {
-    return writer.inbox.bytes();
-  }
-
-  public long cacheBytes() {
-    return writer.cacheBytes();
-  }
-
   /** Partitions in memory, as of the writer's last pass. */
   public long partitionCount() {
-    return writer.partitionCount();
+    return writer.partitionCount;
+  }
+
+  public EngineStats stats(EngineCounters counted) {
+    return counted.snapshot(
+        queues.all().size(), writer.partitionCount, writer.cacheBytes, writer.inbox.bytes());
   }
 }

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.store.StateLoader.HighestIds;
+import dev.queencell.broker.store.Rows.HighestIds;
 import java.util.Collection;
 import java.util.Map;
 import java.util.UUID;

@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
@@ -76,8 +75,8 @@ public final class Writer {
   private final List<Partition> opened = new ArrayList<>();
   private long nextCheckpointNanos;
   private volatile boolean stopping;
-  private volatile long cacheBytes;
-  private volatile long partitionCount;
+  volatile long cacheBytes;
+  volatile long partitionCount;
 
   Writer(Term term, Journal journal, MessageClock clock, EngineConfig config) {
 
@@ -97,15 +96,15 @@ public final class Writer {
     this.history = new QueueMinutes(commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
-    this.reader = new ColdReader(term::openReader, term::readFailed, later, cache, counters);
+    this.reader =
+        new ColdReader(() -> term.openFenced("reader"), term::readFailed, later, cache, counters);
     this.delivery =
         new Deliveries(
             commit, alarms, reader, directory, history, counters, config.pace().pollHoldMs());
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
     this.entries = new Entries(term.epoch, commit, clock, entryCache);
-    this.retention =
-        new RetentionDue(commit, directory, history, dedup, delivery, config.retention());
+    this.retention = new RetentionDue(delivery, dedup.budget, config.retention());
   }
 
   /** Works until it is stopped. What it throws ends the term; see {@link #unfinished()}. */
@@ -227,13 +226,13 @@ public final class Writer {
                 segment.base(),
                 segment.count(),
                 packed.codec(),
-                slots.bucket(partition.queue.segmentRing),
+                slots.slot(partition.queue.segmentRing),
                 createdAt,
                 packed.bytes()));
     var keys = open.keyBytes();
     if (keys != null) {
-      short bucket = slots.bucket(partition.queue.hashRing);
-      commit.rows().hashes(new HashRow(partition.id, segment.base(), bucket, createdAt, keys));
+      short slot = slots.slot(partition.queue.hashRing);
+      commit.rows().hashes(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
     }
     cache.add(partition, segment);
     partition.sealed(createdAt, packed.bytes().length);
@@ -270,13 +269,7 @@ public final class Writer {
       return partition.open.idAt(offset);
     }
     var segment = partition.cachedAt(offset);
-    if (segment == null) {
-      return null;
-    }
-    var frame = new Frames.Reader(segment.frames());
-    frame.skip((int) (offset - segment.base()));
-    frame.next();
-    return frame.id();
+    return segment == null ? null : segment.frameAt(offset).id();
   }
 
   private void addCheckpoint(long nanoTime) {
@@ -307,7 +300,7 @@ public final class Writer {
   private void stopInOrder() throws SQLException {
     long now = System.nanoTime();
     history.flush();
-    delivery.pops.endAllParked();
+    delivery.pops.endEmpty(delivery.pops.allParked());
     delivery.leases.writeAll();
     nextCheckpointNanos = now;
     commit.stamp(clock.stamp(now));
@@ -393,13 +386,5 @@ public final class Writer {
 
   public Journal journal() {
     return journal;
-  }
-
-  long partitionCount() {
-    return partitionCount;
-  }
-
-  long cacheBytes() {
-    return cacheBytes;
   }
 }

@@ -11,6 +11,7 @@ import dev.queencell.http.Waits;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -177,5 +178,11 @@ public final class WriterCalls {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
+  }
+
+  /** Looks at a queue on the writer's thread; empty without such a queue, or for a null value. */
+  public <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> look) {
+    return onWriter(
+        tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(look));
   }
 }

@@ -1,6 +1,6 @@
 -- Which of some keys a partition got since an instant, as far as they stand one by one; a probe of the primary key
 -- for each, and bucket.
-SELECT k.key, f.message_offset, f.created_at_micros
+SELECT f.message_offset, f.created_at_micros, k.key
 FROM unnest(?::bytea[]) AS k (key)
 CROSS JOIN LATERAL (
   SELECT message_offset, created_at_micros

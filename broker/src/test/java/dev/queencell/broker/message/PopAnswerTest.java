@@ -34,10 +34,15 @@ class PopAnswerTest {
   @Test
   void anAnswerHasTheKeysOfTheContract() {
     var frames = new Frames.Writer(64);
-    frames.add(ID, null, null, null, Slice.utf8("1"));
+    frames.add(ID, null, null, null, Slice.utf8("1"), 0);
     frames.add(
-        ID, Slice.utf8("tx \"2\"\n\\é"), LEASE, Slice.utf8("me\u0001"), Slice.utf8("{\"a\": 2}"));
-    frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""));
+        ID,
+        Slice.utf8("tx \"2\"\n\\é"),
+        LEASE,
+        Slice.utf8("me\u0001"),
+        Slice.utf8("{\"a\": 2}"),
+        0);
+    frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""), 0);
     long micros =
         ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse("2026-01-02T03:04:05.000456Z"));
     var run = new Run(41, micros, frames.toBytes(), 0, 3);
@@ -73,7 +78,7 @@ class PopAnswerTest {
   void onlyTheAskedPartOfASegmentIsWritten() {
     var frames = new Frames.Writer(64);
     for (int i = 0; i < 10; i++) {
-      frames.add(ID, null, null, null, Slice.utf8(Integer.toString(i)));
+      frames.add(ID, null, null, null, Slice.utf8(Integer.toString(i)), 0);
     }
     var bytes = frames.toBytes();
     var json =
@@ -104,7 +109,7 @@ class PopAnswerTest {
       return;
     }
     var frames = new Frames.Writer(16);
-    frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload));
+    frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0);
     var result =
         new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1))));
     var out = PopAnswer.write(result, "q", "g", Chosen.NOTHING, PayloadCipher.NONE);

@@ -25,7 +25,8 @@ class FramesTest {
           i % 2 == 0 ? null : Slice.utf8("key-" + i),
           i % 3 == 0 ? new UUID(7, i) : null,
           i % 5 == 0 ? Slice.utf8("producer") : null,
-          Slice.of(payloads.get(i)));
+          Slice.of(payloads.get(i)),
+          0);
     }
     var reader = new Frames.Reader(writer.toBytes());
     for (int i = 0; i < payloads.size(); i++) {
@@ -48,7 +49,7 @@ class FramesTest {
   void skippingLandsOnTheSameFrameAsWalking(
       @ForAll @Size(min = 1, max = 30) List<byte[]> payloads) {
     var writer = new Frames.Writer(16);
-    payloads.forEach(payload -> writer.add(new UUID(1, 2), null, null, null, Slice.of(payload)));
+    payloads.forEach(payload -> writer.add(new UUID(1, 2), null, null, null, Slice.of(payload), 0));
     for (int i = 0; i < payloads.size(); i++) {
       var reader = new Frames.Reader(writer.toBytes());
       reader.skip(i);
@@ -61,7 +62,7 @@ class FramesTest {
   void theLongestTransactionIdFits() {
     var id = "x".repeat(Frames.TRANSACTION_ID_BYTES_MAX);
     var writer = new Frames.Writer(16);
-    writer.add(new UUID(1, 2), Slice.utf8(id), null, null, Slice.utf8("1"));
+    writer.add(new UUID(1, 2), Slice.utf8(id), null, null, Slice.utf8("1"), 0);
     var reader = new Frames.Reader(writer.toBytes());
     reader.next();
     assertEquals(id, reader.transactionId().text());

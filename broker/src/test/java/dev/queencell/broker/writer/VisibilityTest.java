@@ -30,7 +30,7 @@ class VisibilityTest {
   void aFrameRemembersItsDelayBesideEverythingElse() {
     var writer = new Frames.Writer(16);
     var id = UUID.randomUUID();
-    writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{}"));
+    writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{}"), 0);
     assertFalse(Frames.someDelayed(writer.toBytes()));
     writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{\"a\":1}"), 77);
     var frames = writer.toBytes();

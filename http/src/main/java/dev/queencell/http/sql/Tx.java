@@ -43,6 +43,11 @@ public class Tx {
     T read(ResultSet row) throws SQLException;
   }
 
+  /** Takes the row at which a result stands. */
+  public interface Visitor {
+    void visit(ResultSet row) throws SQLException;
+  }
+
   public Tx(Connection connection, Statements statements) {
     this(connection, statements::named);
   }
@@ -95,22 +100,23 @@ public class Tx {
   public <T> Map<Long, T> byId(String statement, Row<T> row, Object... parameters)
       throws SQLException {
     var rows = new HashMap<Long, T>();
-    each(
-        statement,
-        result -> Map.entry(result.getLong(1), row.read(result)),
-        entry -> rows.put(entry.getKey(), entry.getValue()),
-        parameters);
+    visit(statement, result -> rows.put(result.getLong(1), row.read(result)), parameters);
     return rows;
   }
 
   /** Hands the rows on as they come. */
   public <T> void each(String statement, Row<T> row, Consumer<T> then, Object... parameters)
       throws SQLException {
+    visit(statement, result -> then.accept(row.read(result)), parameters);
+  }
+
+  /** The same without a value for each row. */
+  public void visit(String statement, Visitor visitor, Object... parameters) throws SQLException {
     try (var prepared = prepare(statement, parameters)) {
       prepared.setFetchSize(FETCH_ROWS);
       try (var result = prepared.executeQuery()) {
         while (result.next()) {
-          then.accept(row.read(result));
+          visitor.visit(result);
         }
       }
     }

@@ -63,7 +63,7 @@ public class FramesBench {
   public SegmentCodec.Packed pack() {
     var frames = new Frames.Writer(1024);
     for (int i = 0; i < messages; i++) {
-      frames.add(ids[i], null, null, null, payloads[i]);
+      frames.add(ids[i], null, null, null, payloads[i], 0);
     }
     return codec.pack(frames.toBytes());
   }

@@ -1,1 +1,0 @@
-UPDATE queen.buckets SET closed_at_micros = ? WHERE kind = ? AND bucket = ?

@@ -1,1 +1,0 @@
-DELETE FROM queen.buckets WHERE kind = ? AND bucket = ?

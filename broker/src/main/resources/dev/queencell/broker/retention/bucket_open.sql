@@ -1,1 +1,0 @@
-INSERT INTO queen.buckets (kind, bucket, opened_at_micros) VALUES (?, ?, ?)

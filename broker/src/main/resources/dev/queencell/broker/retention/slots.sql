@@ -1,0 +1,54 @@
+-- name: load
+-- The slots that hold something; the open one of a ring is the one being written.
+SELECT bucket AS number, opened_at_micros, closed_at_micros
+FROM queen.buckets
+WHERE kind = ? AND bucket BETWEEN ? AND ?;
+
+-- name: used
+-- Whether there is anything in a slot; looks at one row.
+SELECT EXISTS (SELECT FROM queen.%s_%d);
+
+-- name: open
+INSERT INTO queen.buckets (kind, bucket, opened_at_micros) VALUES (?, ?, ?);
+
+-- name: close
+UPDATE queen.buckets SET closed_at_micros = ? WHERE kind = ? AND bucket = ?;
+
+-- name: scan
+-- The partitions that have rows in a slot, from one on, with the last of these rows and the first offset that is
+-- kept (null: the partition is gone). Steps from partition to partition in the slot's primary key, so that its
+-- cost follows their number and not that of the segments.
+WITH RECURSIVE step AS (
+  (SELECT partition_id, 1 AS steps FROM queen.segments
+    WHERE bucket = ? AND partition_id >= ? ORDER BY partition_id LIMIT 1)
+  UNION ALL
+  SELECT (SELECT s.partition_id FROM queen.segments s
+      WHERE s.bucket = ? AND s.partition_id > step.partition_id ORDER BY s.partition_id LIMIT 1), steps + 1
+  FROM step
+  WHERE step.partition_id IS NOT NULL AND steps < ?
+)
+SELECT step.partition_id,
+  (SELECT max(s.base_offset) FROM queen.segments s WHERE s.bucket = ? AND s.partition_id = step.partition_id)
+    AS last_base,
+  (SELECT p.first_offset FROM queen.partitions p WHERE p.id = step.partition_id) AS first_offset
+FROM step
+WHERE step.partition_id IS NOT NULL
+ORDER BY step.partition_id;
+
+-- name: move
+-- Moves what a partition must keep out of a slot that is to be emptied; a bounded number of rows, oldest first,
+-- by primary key.
+UPDATE queen.segments m SET bucket = 0
+FROM (
+  SELECT partition_id, base_offset FROM queen.segments
+  WHERE bucket = ? AND partition_id = ? AND base_offset >= ?
+  ORDER BY base_offset
+  LIMIT ?
+) kept
+WHERE m.bucket = ? AND m.partition_id = kept.partition_id AND m.base_offset = kept.base_offset;
+
+-- name: truncate
+-- Both statements are one transaction.
+-- Takes the slot away from readers, not the tables from writers: its locks are on the children alone.
+TRUNCATE %s;
+DELETE FROM queen.buckets WHERE kind = ? AND bucket = ?;
