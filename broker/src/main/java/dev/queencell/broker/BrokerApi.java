@@ -19,6 +19,7 @@ import dev.queencell.broker.history.OverviewRoutes;
 import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiConfig;
+import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.OwnerForward;
@@ -98,7 +99,7 @@ public final class BrokerApi implements AutoCloseable {
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
     var ephemeral = new EphemeralRoutes(calls, config, tenancy, bodies, gates.maintenance());
     var fetch = new FetchRoutes(calls, tenancy, bodies, gates.maintenance(), gates.cipher());
-    var system = new SystemRoutes(engine, tenancy, bodies, gates.pushes(), gates.maintenance());
+    var system = new SystemRoutes(engine, gates.pushes(), gates.maintenance());
     // Checking a token may mean asking another server, and the routes add the headers for browsers.
     boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
     var async =
@@ -117,25 +118,23 @@ public final class BrokerApi implements AutoCloseable {
               new PopRoutes(engine, pops, tenancy).register(routes);
               state.register(routes, tenancy, bodies, metrics);
               metrics.measured(ephemeral).register(routes);
-              new ConfigureRoute(engine, tenancy, bodies).register(routes);
-              new QueueRoutes(engine, new QueuePurge(calls), tenancy, state.store::bytesOf)
-                  .register(routes);
-              new DeadLetterRoutes(
-                      new DeadLetters(calls), tenancy, bodies, gates.maintenance(), gates.cipher())
-                  .register(routes);
-              new ReplayRoutes(replays, tenancy, bodies).register(routes);
-              new BrowseRoutes(calls, tenancy, gates.cipher()).register(routes);
-              new TraceRoutes(new Traces(calls), tenancy, bodies).register(routes);
+              var api = new ApiRoutes(routes, engine, tenancy, bodies);
+              new ConfigureRoute(engine).register(api);
+              new QueueRoutes(engine, new QueuePurge(calls), state.store::bytesOf).register(api);
+              new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher())
+                  .register(api);
+              new ReplayRoutes(replays).register(api);
+              new BrowseRoutes(calls, gates.cipher()).register(api);
+              new TraceRoutes(new Traces(calls), tenancy).register(api);
               metrics.measured(fetch).register(routes);
-              new GroupRoutes(engine, new Groups(calls), gates.maintenance(), tenancy, bodies)
-                  .register(routes);
-              new OverviewRoutes(engine, analytics, tenancy).register(routes);
-              new AnalyticsRoutes(analytics, tenancy).register(routes);
-              new CellRoutes(analytics, tenancy).register(routes);
+              new GroupRoutes(new Groups(calls), gates.maintenance()).register(api);
+              new OverviewRoutes(engine, analytics).register(api);
+              new AnalyticsRoutes(analytics).register(api);
+              new CellRoutes(analytics).register(api);
               new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
-              system.register(routes);
-              system.registerSwitch(routes, Switches.Kind.FETCH, Json::object);
-              system.registerSwitch(routes, Switches.Kind.EPHEMERAL, ephemeral::status);
+              system.register(api);
+              system.registerSwitch(api, Switches.Kind.FETCH, Json::object);
+              system.registerSwitch(api, Switches.Kind.EPHEMERAL, ephemeral::status);
               new MoveRoutes(calls, tenancy, gates.cipher(), ephemeral::moved).register(routes);
               new ApiDocument().register(routes);
               refusals.register(routes);

@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.OwnerForward;
@@ -85,8 +86,9 @@ final class BrokerRehearsal implements WarmUp.Rehearsal {
     var client = new AsyncClient(true);
     Consumer<RoutesConfig> management =
         routes -> {
-          new ConfigureRoute(engine, tenancy, bodies).register(routes);
-          new QueueRoutes(engine, new QueuePurge(engine.calls()), tenancy, _ -> 0).register(routes);
+          var api = new ApiRoutes(routes, engine, tenancy, bodies);
+          new ConfigureRoute(engine).register(api);
+          new QueueRoutes(engine, new QueuePurge(engine.calls()), _ -> 0).register(api);
         };
     try (pops;
         var server =

@@ -1,7 +1,9 @@
 package dev.queencell.broker.browse;
 
-import dev.queencell.broker.browse.BrowseReader.Head;
-import dev.queencell.broker.browse.BrowseTasks.Candidate;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.http.Window;
+import dev.queencell.http.sql.Tx;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,67 +24,68 @@ final class BrowseWalk {
   /** Segments that are read of a partition at once when its turn comes again. */
   private static final int STEP_SEGMENTS = 64;
 
-  private final BrowseReader reader;
+  private static final Comparator<SegmentHead> NEWEST_FIRST =
+      Comparator.comparingLong(SegmentHead::createdAtMicros)
+          .thenComparingLong(head -> head.partition().id())
+          .reversed();
+
+  private final Tx tx;
   private final long fromMicros;
-  private final PriorityQueue<Strand> strands =
-      new PriorityQueue<>(
-          Comparator.<Strand>comparingLong(strand -> strand.next().createdAtMicros())
-              .thenComparingLong(strand -> strand.candidate.partitionId())
-              .reversed());
+  private final Map<Long, BrowsedPartition> partitions = new HashMap<>();
 
-  /** A partition and what is known of the way back in it. */
-  private static final class Strand {
-    private final Candidate candidate;
-    private final Deque<Head> known = new ArrayDeque<>();
+  /** For each partition, the known part of the way back in it. */
+  private final PriorityQueue<Deque<SegmentHead>> strands =
+      new PriorityQueue<>(Comparator.comparing(Deque::getFirst, NEWEST_FIRST));
 
-    Strand(Candidate candidate, Head first) {
-      this.candidate = candidate;
-      known.add(first);
+  BrowseWalk(Tx tx, List<BrowsedPartition> walked, Window window) throws SQLException {
+    this.tx = tx;
+    this.fromMicros = Times.micros(window.from());
+    walked.forEach(partition -> partitions.put(partition.id(), partition));
+    long toMicros = Times.micros(window.toMinuteEnd());
+    var searches = walked.stream().map(Search::new).toList();
+    var open = new ArrayList<>(searches);
+    while (!open.isEmpty()) {
+      var ids = open.stream().mapToLong(search -> search.partitionId).toArray();
+      var offsets = open.stream().mapToLong(search -> search.probe).toArray();
+      var heads = tx.byId("find_segments_at", this::head, ids, offsets);
+      open.forEach(search -> search.see(heads.get(search.partitionId), toMicros));
+      open.removeIf(search -> search.low > search.high);
     }
-
-    Head next() {
-      return known.getFirst();
-    }
-  }
-
-  /** A segment of a candidate. */
-  record Step(Candidate candidate, Head head) {}
-
-  BrowseWalk(BrowseReader reader, List<Candidate> candidates, long fromMicros, long toMicros)
-      throws SQLException {
-    this.reader = reader;
-    this.fromMicros = fromMicros;
-    var newest = newestBefore(candidates, toMicros);
-    for (var candidate : candidates) {
-      var head = newest.get(candidate.partitionId());
-      if (head != null) {
-        add(new Strand(candidate, head));
+    for (var search : searches) {
+      if (search.found != null) {
+        add(new ArrayDeque<>(List.of(search.found)));
       }
     }
   }
 
-  private void add(Strand strand) {
-    var head = strand.next();
-    if (head.createdAtMicros() >= fromMicros && head.end() > strand.candidate.firstOffset()) {
+  /** The next segments; none at the end. */
+  List<SegmentHead> next(int segmentsMax) throws SQLException {
+    var heads = new ArrayList<SegmentHead>();
+    while (heads.size() < segmentsMax && !strands.isEmpty()) {
+      var strand = strands.remove();
+      var head = strand.removeFirst();
+      if (strand.isEmpty() && head.base() > head.partition().firstOffset()) {
+        long id = head.partition().id();
+        strand.addAll(tx.list("read_heads_back", this::head, id, head.base(), STEP_SEGMENTS));
+      }
+      if (!strand.isEmpty()) {
+        add(strand);
+      }
+      heads.add(head);
+    }
+    return heads;
+  }
+
+  private void add(Deque<SegmentHead> strand) {
+    var head = strand.getFirst();
+    if (head.createdAtMicros() >= fromMicros && head.end() > head.partition().firstOffset()) {
       strands.add(strand);
     }
   }
 
-  /** The next segment; null at the end. */
-  Step next() throws SQLException {
-    var strand = strands.poll();
-    if (strand == null) {
-      return null;
-    }
-    var head = strand.known.removeFirst();
-    if (strand.known.isEmpty() && head.base() > strand.candidate.firstOffset()) {
-      strand.known.addAll(
-          reader.headsBelow(strand.candidate.partitionId(), head.base(), STEP_SEGMENTS));
-    }
-    if (!strand.known.isEmpty()) {
-      add(strand);
-    }
-    return new Step(strand.candidate, head);
+  private SegmentHead head(ResultSet row) throws SQLException {
+    return new SegmentHead(
+        partitions.get(row.getLong(1)), row.getLong(2), row.getInt(3), row.getLong(4));
   }
 
   /** One partition's span in the search for its newest segment before an instant. */
@@ -90,50 +93,27 @@ final class BrowseWalk {
     private final long partitionId;
     private long low;
     private long high;
-    private Head found;
+    private long probe;
+    private SegmentHead found;
 
-    Search(Candidate candidate) {
-      this.partitionId = candidate.partitionId();
-      this.low = candidate.firstOffset();
-      this.high = candidate.nextOffset() - 1;
+    Search(BrowsedPartition partition) {
+      partitionId = partition.id();
+      low = partition.firstOffset();
+      high = partition.nextOffset() - 1;
+      // The end is looked at first: most often nothing is newer than the instant.
+      probe = high;
     }
 
-    /** The end is looked at first: most often nothing is newer than the instant. */
-    long probe(boolean first) {
-      return first ? high : low + (high - low) / 2;
-    }
-
-    void see(Head head, long at, long toMicros) {
+    void see(SegmentHead head, long toMicros) {
       if (head == null) {
-        low = at + 1;
+        low = probe + 1;
       } else if (head.createdAtMicros() < toMicros) {
         found = head;
-        low = Math.max(at + 1, head.end());
+        low = Math.max(probe + 1, head.end());
       } else {
-        high = Math.min(at, head.base()) - 1;
+        high = Math.min(probe, head.base()) - 1;
       }
+      probe = low + (high - low) / 2;
     }
-  }
-
-  private Map<Long, Head> newestBefore(List<Candidate> candidates, long toMicros)
-      throws SQLException {
-    var searches = candidates.stream().map(Search::new).toList();
-    var open = new ArrayList<>(searches);
-    for (boolean first = true; !open.isEmpty(); first = false) {
-      var ids = new long[open.size()];
-      var offsets = new long[open.size()];
-      for (int i = 0; i < ids.length; i++) {
-        ids[i] = open.get(i).partitionId;
-        offsets[i] = open.get(i).probe(first);
-      }
-      var heads = reader.headsAt(ids, offsets);
-      for (int i = 0; i < ids.length; i++) {
-        open.get(i).see(heads.get(ids[i]), offsets[i], toMicros);
-      }
-      open.removeIf(search -> search.low > search.high);
-    }
-    var found = new HashMap<Long, Head>();
-    searches.forEach(search -> found.put(search.partitionId, search.found));
-    return found;
   }
 }

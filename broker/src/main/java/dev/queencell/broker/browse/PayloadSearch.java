@@ -3,7 +3,6 @@ package dev.queencell.broker.browse;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
@@ -28,7 +27,7 @@ final class PayloadSearch {
   private long readBytes;
 
   /** The segment that was searched last, and its messages that fit. */
-  private BrowseReader.Head searched;
+  private SegmentHead searched;
 
   private final BitSet fitting = new BitSet();
 
@@ -53,28 +52,20 @@ final class PayloadSearch {
   }
 
   /** Whether a message fits; the first question about a segment reads the segment. */
-  boolean fits(Connection session, BrowseReader.Head head, long offset) throws SQLException {
+  boolean fits(Connection session, SegmentHead head, long offset) throws SQLException {
     if (text != null && !head.equals(searched)) {
       search(session, head);
     }
     return text == null || fitting.get((int) (offset - head.base()));
   }
 
-  private void search(Connection session, BrowseReader.Head head) throws SQLException {
+  private void search(Connection session, SegmentHead head) throws SQLException {
     searched = head;
     fitting.clear();
-    var found =
-        new SegmentReader(session)
-            .forward(
-                SegmentReader.Source.of(head.partitionId()),
-                head.base(),
-                head.end(),
-                1,
-                Long.MAX_VALUE);
-    // Retention may have taken it since.
-    if (!found.isEmpty() && found.getFirst().base() == head.base()) {
-      readBytes += found.getFirst().frames().length;
-      var frame = new Frames.Reader(found.getFirst().frames());
+    var found = head.read(session);
+    if (found.isPresent()) {
+      readBytes += found.get().frames().length;
+      var frame = new Frames.Reader(found.get().frames());
       for (int i = 0; frame.next(); i++) {
         fitting.set(i, isIn(frame.payload()));
       }

@@ -2,25 +2,19 @@ package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
-import dev.queencell.broker.deadletters.DeadLetters.NotMovedException;
-import dev.queencell.broker.deadletters.DeadLetters.Replay;
-import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import java.io.IOException;
 import java.util.Optional;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
@@ -30,11 +24,10 @@ import tools.jackson.databind.node.ObjectNode;
  * deletes and retries them by their message's address. A live message can be neither deleted nor
  * retried.
  */
-public final class DeadLetterRoutes {
+public record DeadLetterRoutes(
+    DeadLetters deadLetters, Maintenance maintenance, PayloadCipher cipher) {
   private static final int LIMIT_DEFAULT = 100;
-  private static final int REPLAY_BODY_BYTES_MAX = 64 * 1024;
   private static final String ADDRESS = "/api/v1/messages/{partitionId}/{transactionId}";
-  private static final String NOT_FOUND = "Message not found";
   private static final String NO_ROW_AT_ADDRESS =
       "No dead-letter row for this address. Only dead letters can be deleted or retried; a live"
           + " message can't.";
@@ -43,98 +36,59 @@ public final class DeadLetterRoutes {
   private static final String MAINTENANCE =
       "Push maintenance mode is on: nothing was changed. Try again when it is off.";
 
-  private final DeadLetters deadLetters;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-  private final Maintenance maintenance;
-  private final PayloadCipher cipher;
-
-  public DeadLetterRoutes(
-      DeadLetters deadLetters,
-      Tenancy tenancy,
-      BodyBudget bodies,
-      Maintenance maintenance,
-      PayloadCipher cipher) {
-    this.deadLetters = deadLetters;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
-    this.maintenance = maintenance;
-    this.cipher = cipher;
-  }
-
-  public void register(RoutesConfig routes) {
-    routes.get("/api/v1/dlq", this::list);
-    routes.delete("/api/v1/dlq", this::purge);
+  public void register(ApiRoutes routes) {
+    routes.get("/api/v1/dlq", request -> list(request.tenant(), request.query()));
+    routes.delete("/api/v1/dlq", request -> purge(request.tenant(), request.query()));
     routes.post("/api/v1/dlq/{id}/replay", this::replay);
     routes.delete(ADDRESS, this::delete);
     routes.post(ADDRESS + "/retry", this::retry);
   }
 
-  private void list(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var query = Query.of(ctx);
+  private JsonOut list(UUID tenant, Query query) {
     var page = Page.of(query, LIMIT_DEFAULT);
+    var queue = query.storable("queue");
+    var group = query.storable("consumerGroup");
     var letters =
-        deadLetters.list(
-            tenant,
-            named(query, "queue"),
-            named(query, "consumerGroup"),
-            signature(query),
-            page.limit(),
-            page.offset());
-    var out = new JsonOut(4096).raw(JsonOut.ascii("{\"messages\":["));
-    for (int i = 0; i < letters.size(); i++) {
-      if (i > 0) {
-        out.raw(',');
-      }
-      write(out, letters.get(i));
-    }
-    out.raw(JsonOut.ascii("],\"pagination\":{\"limit\":")).number(page.limit());
-    out.raw(JsonOut.ascii(",\"offset\":")).number(page.offset());
-    out.raw(JsonOut.ascii("},\"total\":")).number(letters.size());
-    Answer.send(ctx, 200, out.raw('}'));
+        deadLetters.list(tenant, queue, group, signature(query), page.limit(), page.offset());
+    return new Document()
+        .rows("messages", letters, this::row)
+        .put("pagination", page)
+        .put("total", letters.size())
+        .withPayloads();
   }
 
-  private void write(JsonOut out, DeadLetter letter) {
+  private Document row(DeadLetter letter) {
     var payload = letter.payload();
+    var row =
+        Document.of("id", letter.id())
+            .put("transactionId", letter.transactionId())
+            .put("partitionId", letter.partitionId().toUuid())
+            .put("queue", letter.queue())
+            .put("partition", letter.partition())
+            .put("consumerGroup", letter.group())
+            .put("errorMessage", letter.error())
+            .put("signature", letter.signature())
+            .put("retryCount", letter.retryCount())
+            .put("data", payload);
     var opened = cipher.open(payload.array(), payload.offset(), payload.length());
-    out.raw(JsonOut.ascii("{\"id\":")).uuid(letter.id());
-    out.raw(JsonOut.ascii(",\"transactionId\":")).string(letter.transactionId());
-    out.raw(JsonOut.ascii(",\"partitionId\":")).uuid(letter.partitionId().toUuid());
-    out.raw(JsonOut.ascii(",\"queue\":")).string(letter.queue());
-    out.raw(JsonOut.ascii(",\"partition\":")).string(letter.partition());
-    out.raw(JsonOut.ascii(",\"consumerGroup\":")).string(letter.group());
-    out.raw(JsonOut.ascii(",\"errorMessage\":")).string(letter.error());
-    out.raw(JsonOut.ascii(",\"signature\":")).string(letter.signature());
-    out.raw(JsonOut.ascii(",\"retryCount\":")).number(letter.retryCount());
-    out.raw(JsonOut.ascii(",\"data\":"));
-    if (opened == null) {
-      out.raw(payload.array(), payload.offset(), payload.length());
-    } else {
-      out.raw(opened).raw(JsonOut.ascii(",\"isEncrypted\":true"));
+    if (opened != null) {
+      row.put("data", Slice.of(opened)).put("isEncrypted", true);
     }
-    out.raw(JsonOut.ascii(",\"producerSub\":null,\"createdAt\":")).time(letter.failedAtMicros());
-    out.raw(JsonOut.ascii(",\"failedAt\":")).time(letter.failedAtMicros()).raw('}');
+    var failedAt = Times.instant(letter.failedAtMicros());
+    return row.put("producerSub", null).put("createdAt", failedAt).put("failedAt", failedAt);
   }
 
-  private void purge(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var query = Query.of(ctx);
-    var queue = query.text("queue");
-    if (queue == null || queue.isEmpty()) {
+  private Document purge(UUID tenant, Query query) {
+    var queue = query.storable("queue");
+    if (queue == null) {
       throw HttpProblem.badRequest("queue is required");
     }
-    Names.text(queue, "queue");
-    var group = named(query, "consumerGroup");
+    var group = query.storable("consumerGroup");
     long deleted = deadLetters.purge(tenant, queue, group, signature(query));
-    Answer.send(
-        ctx,
-        200,
-        Json.object()
-            .put("success", true)
-            .put("deleted", deleted)
-            .put("queue", queue)
-            .put("consumerGroup", group));
+    return Document.success()
+        .put("deleted", deleted)
+        .put("queue", queue)
+        .put("consumerGroup", group);
   }
 
   /** The cause to filter by; the empty text is the cause of letters with an empty error. */
@@ -142,172 +96,76 @@ public final class DeadLetterRoutes {
     return DeadLetters.checkedSignature(query.textOrEmpty("signature"));
   }
 
-  /** A name to filter by; null when it is absent or empty. */
-  private static String named(Query query, String field) {
-    var name = query.text(field);
-    return name == null || name.isEmpty() ? null : Names.text(name, field);
-  }
-
-  private void delete(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var partitionId = ctx.pathParam("partitionId");
-    var transactionId = ctx.pathParam("transactionId");
-    int deleted = deadLetters.delete(tenant, partitionId, Slice.utf8(transactionId));
-    if (deleted == 0) {
-      Answer.send(ctx, 404, nothingAt(partitionId, transactionId));
-      return;
+  private Document delete(ApiRequest request) {
+    var tenant = request.tenant();
+    if (deadLetters.delete(tenant, request.path("partitionId"), request.path("transactionId"))
+        == 0) {
+      return notFound(address(request), NO_ROW_AT_ADDRESS);
     }
-    Answer.send(
-        ctx,
-        200,
-        address(true, partitionId, transactionId).put("message", "Message deleted successfully"));
+    return Document.success()
+        .putAll(address(request))
+        .put("message", "Message deleted successfully");
   }
 
-  private static ObjectNode address(boolean success, String partitionId, String transactionId) {
-    return Json.object()
-        .put("success", success)
-        .put("partitionId", partitionId)
-        .put("transactionId", transactionId);
-  }
-
-  private static ObjectNode nothingAt(String partitionId, String transactionId) {
-    return address(false, partitionId, transactionId)
-        .put("error", NOT_FOUND)
-        .put("message", NO_ROW_AT_ADDRESS);
-  }
-
-  private void retry(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    if (isPaused(ctx)) {
-      return;
+  private Document retry(ApiRequest request) {
+    var tenant = request.tenant();
+    if (maintenance.pushPaused()) {
+      return paused();
     }
-    var partitionId = ctx.pathParam("partitionId");
-    var transactionId = ctx.pathParam("transactionId");
-    Optional<UUID> id;
+    Optional<UUID> newest;
     try {
-      id = deadLetters.newest(tenant, partitionId, Slice.utf8(transactionId));
+      newest =
+          deadLetters.newest(tenant, request.path("partitionId"), request.path("transactionId"));
     } catch (IllegalStateException e) {
       throw new HttpProblem(500, "dlq lookup failed: " + e.getMessage(), null);
     }
-    var replay = id.isEmpty() ? null : move(ctx, tenant, id.get(), null, null);
-    if (id.isEmpty() || (replay != null && replay.isEmpty())) {
-      Answer.send(ctx, 404, nothingAt(partitionId, transactionId));
-    } else if (replay != null) {
-      Answer.send(ctx, 200, document(replay.get()));
-    }
+    return newest
+        .flatMap(id -> deadLetters.replay(tenant, id, null, null))
+        .orElseGet(() -> notFound(address(request), NO_ROW_AT_ADDRESS));
   }
 
-  private void replay(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    if (isPaused(ctx)) {
-      return;
+  private Document replay(ApiRequest request) {
+    var tenant = request.tenant();
+    if (maintenance.pushPaused()) {
+      return paused();
     }
-    String queue;
-    String partition;
-    try (var body = bodies.read(ctx, REPLAY_BODY_BYTES_MAX)) {
-      var destination = isBlank(body.bytes()) ? Json.object() : Json.readObject(body.bytes());
-      queue = half(destination, "queue");
-      partition = half(destination, "partition");
-    }
-    var text = ctx.pathParam("id");
-    var id = Uuids.parse(text);
-    var replay = id == null ? Optional.<Replay>empty() : move(ctx, tenant, id, queue, partition);
-    if (replay == null) {
-      return;
-    }
-    if (replay.isEmpty()) {
-      Answer.send(
-          ctx,
-          404,
-          Json.object()
-              .put("success", false)
-              .put("result", "gone")
-              .put("dlqId", text)
-              .put("error", NOT_FOUND)
-              .put("message", NO_ROW));
-      return;
-    }
-    Answer.send(ctx, 200, document(replay.get()));
-  }
-
-  private static boolean isBlank(byte[] body) {
-    return Slice.of(body).text().isBlank();
+    var destination =
+        request.body(
+            ApiRequest.BODY_BYTES_MAX,
+            body -> Slice.of(body).text().isBlank() ? Json.object() : Json.readObject(body));
+    var queue = half(destination, "queue");
+    var partition = half(destination, "partition");
+    var text = request.path("id");
+    return Optional.ofNullable(Uuids.parse(text))
+        .flatMap(id -> deadLetters.replay(tenant, id, queue, partition))
+        .orElseGet(() -> notFound(Document.of("result", "gone").put("dlqId", text), NO_ROW));
   }
 
   /** Half of a destination, trimmed; null when it is not given. */
   private static String half(ObjectNode destination, String field) {
-    var value = destination.get(field);
-    if (value == null || value.isNull()) {
-      return null;
-    }
-    if (!value.isString()) {
-      throw HttpProblem.badRequest("bad body: " + field + " must be a string");
-    }
-    var name = value.stringValue().strip();
-    if (name.isEmpty()) {
+    var name = ApiRequest.text(destination, field);
+    if (name != null && name.isBlank()) {
       throw HttpProblem.badRequest("bad body: " + field + " is blank");
     }
-    return Names.checked(name, field);
+    return name == null ? null : Names.checked(name.strip(), field);
   }
 
-  private boolean isPaused(Context ctx) throws IOException {
-    if (!maintenance.pushPaused()) {
-      return false;
-    }
-    Answer.send(
-        ctx,
-        503,
-        Json.object()
-            .put("success", false)
-            .put("result", "maintenance")
-            .put("dlqRowRemoved", false)
-            .put("error", MAINTENANCE));
-    return true;
+  private static Document address(ApiRequest request) {
+    return Document.of("partitionId", request.path("partitionId"))
+        .put("transactionId", request.path("transactionId"));
   }
 
-  /** Moves a row; null when that failed and has been answered. */
-  private Optional<Replay> move(Context ctx, UUID tenant, UUID id, String queue, String partition)
-      throws IOException {
-    try {
-      return deadLetters.replay(tenant, id, queue, partition);
-    } catch (NotMovedException e) {
-      int status = PushOutcome.QUEUE_PAUSED.equals(e.getMessage()) ? 409 : 500;
-      Answer.send(ctx, status, failed(id, e.getMessage()).put("dlqRowRemoved", false));
-      return null;
-    } catch (EngineUnavailableException e) {
-      if (!e.inDoubt()) {
-        throw e;
-      }
-      Answer.send(ctx, 500, failed(id, e.getMessage()).putNull("dlqRowRemoved"));
-      return null;
-    }
+  private static Document notFound(Document asked, String why) {
+    return Document.failure(404)
+        .putAll(asked)
+        .put("error", "Message not found")
+        .put("message", why);
   }
 
-  private static ObjectNode failed(UUID id, String error) {
-    return Json.object()
-        .put("success", false)
-        .put("dlqId", id.toString())
-        .put("error", "replay failed: " + error);
-  }
-
-  private static ObjectNode document(Replay replay) {
-    var answer =
-        Json.object()
-            .put("success", true)
-            .put("result", replay.moved() ? "moved" : "duplicate")
-            .put("queue", replay.queue())
-            .put("partition", replay.partition())
-            .put("consumerGroup", replay.group())
-            .put("dlqId", replay.id().toString())
-            .put("originalTransactionId", replay.originalTransactionId());
-    answer
-        .putObject("replayedAs")
-        .put("index", 0)
-        .put("message_id", replay.messageId().toString())
-        .put("transaction_id", replay.transactionId())
-        .put("queueName", replay.queue())
-        .put("status", replay.moved() ? "queued" : "duplicate")
-        .put("offset", replay.offset());
-    return answer.put("dlqRowRemoved", replay.moved());
+  private static Document paused() {
+    return Document.failure(503)
+        .put("result", "maintenance")
+        .put("dlqRowRemoved", false)
+        .put("error", MAINTENANCE);
   }
 }

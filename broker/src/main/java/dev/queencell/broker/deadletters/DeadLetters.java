@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.DeadLetterRemoval;
@@ -33,7 +34,7 @@ import java.util.function.Supplier;
  * <p>Reads dead letters beside the writer, and removes them through it. One removal at a time per
  * term: so what was read of a row is still true when the writer decides, and no row is moved twice.
  */
-public final class DeadLetters {
+public record DeadLetters(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(DeadLetters.class);
 
   /**
@@ -78,32 +79,6 @@ public final class DeadLetters {
     }
   }
 
-  /**
-   * A dead letter that was moved back to a tail, or not.
-   *
-   * @param moved false: the destination's window holds a message of its id, at {@code offset}
-   * @param messageId of the new message; the zero id when it was not moved
-   */
-  record Replay(
-      boolean moved,
-      String queue,
-      String partition,
-      String group,
-      UUID id,
-      String originalTransactionId,
-      UUID messageId,
-      String transactionId,
-      long offset) {}
-
-  /** It could not be moved, and nothing has changed. */
-  static final class NotMovedException extends RuntimeException {
-    @java.io.Serial private static final long serialVersionUID = 1;
-
-    public NotMovedException(String message) {
-      super(message, null, false, false);
-    }
-  }
-
   /** Payloads of one page; it ends behind the one that passes this. */
   private static final long PAGE_BYTES_MAX = 16L * 1024 * 1024;
 
@@ -112,12 +87,6 @@ public final class DeadLetters {
 
   private static final int PURGE_ROWS = 1_000;
   private static final long TURN_MS_MAX = 15_000;
-
-  private final WriterCalls calls;
-
-  public DeadLetters(WriterCalls calls) {
-    this.calls = calls;
-  }
 
   /**
    * A page of a tenant's dead letters, newest first; it ends early rather than grow too large.
@@ -136,10 +105,7 @@ public final class DeadLetters {
                 DeadLetter::of,
                 tenant,
                 queue,
-                queue,
                 group,
-                group,
-                signature,
                 signature,
                 limit,
                 offset,
@@ -147,7 +113,7 @@ public final class DeadLetters {
   }
 
   /** Deletes the dead letters of one message, of every group; returns how many. */
-  int delete(UUID tenant, String partitionId, Slice transactionId) {
+  int delete(UUID tenant, String partitionId, String transactionId) {
     var term = calls.term();
     var id = PartitionId.parse(partitionId);
     if (id == null || term.queues.find(id.queue()) == null) {
@@ -158,7 +124,7 @@ public final class DeadLetters {
   }
 
   /** The newest dead letter of a message. */
-  Optional<UUID> newest(UUID tenant, String partitionId, Slice transactionId) {
+  Optional<UUID> newest(UUID tenant, String partitionId, String transactionId) {
     calls.term();
     return ofAddress(tenant, partitionId, transactionId).stream()
         .findFirst()
@@ -166,13 +132,13 @@ public final class DeadLetters {
   }
 
   /** The rows of one message, of every group, newest first. */
-  private List<DeadLetterRemoval> ofAddress(UUID tenant, String partitionId, Slice transactionId) {
+  private List<DeadLetterRemoval> ofAddress(UUID tenant, String partitionId, String transactionId) {
     var id = PartitionId.parse(partitionId);
     if (id == null) {
       return List.of();
     }
-    return rows(
-        "dead_letters_of_address", id.partition(), transactionId.toBytes(), id.queue(), tenant);
+    var bytes = Slice.utf8(transactionId).array();
+    return rows("dead_letters_of_address", id.partition(), bytes, id.queue(), tenant);
   }
 
   private List<DeadLetterRemoval> rows(String statement, Object... parameters) {
@@ -181,70 +147,77 @@ public final class DeadLetters {
 
   /**
    * Appends the dead letter's message to a tail, under an id of its own, and removes the row: both
-   * or neither. Empty when there is no such row.
+   * or neither.
    *
-   * @param queue null: where it came from
-   * @param partition null: where it came from
-   * @throws NotMovedException when the destination takes no messages
+   * @param queue null: where it came from; so is the partition
+   * @return the answer, also of a failure; empty when there is no such row
    */
-  Optional<Replay> replay(UUID tenant, UUID id, String queue, String partition) {
-    var term = calls.term();
-    return inTurn(
-        term,
-        tenant,
-        () -> {
-          var found =
-              calls.read(SQL, tx -> tx.one("dead_letter_by_id", DeadLetter::of, id, tenant));
-          return found.flatMap(
-              row ->
-                  move(
-                      tenant,
-                      row,
-                      queue == null ? row.queue() : queue,
-                      partition == null ? row.partition() : partition,
-                      term));
-        });
+  Optional<Document> replay(UUID tenant, UUID id, String queue, String partition) {
+    Supplier<Optional<DeadLetter>> read =
+        () -> calls.read(SQL, tx -> tx.one("dead_letter_by_id", DeadLetter::of, id, tenant));
+    try {
+      var term = calls.term();
+      return inTurn(
+          term, tenant, () -> read.get().map(row -> move(term, tenant, row, queue, partition)));
+    } catch (EngineUnavailableException e) {
+      if (!e.inDoubt()) {
+        throw e;
+      }
+      return Optional.of(notMoved(id, e.getMessage()).put("dlqRowRemoved", null));
+    }
   }
 
-  private Optional<Replay> move(
-      UUID tenant, DeadLetter row, String queue, String partition, Term term) {
-    if (row.group().equals(RiderMessages.TIMER_GROUP)) {
+  /** Moves a row; null when it is gone with its queue. */
+  private Document move(
+      Term term, UUID tenant, DeadLetter row, String toQueue, String toPartition) {
+    if (row.group.equals(RiderMessages.TIMER_GROUP)) {
       throw HttpProblem.badRequest(
           "a timer that could not fire can't be replayed; schedule it anew");
     }
+    var queue = toQueue == null ? row.queue : toQueue;
+    var partition = toPartition == null ? row.partition : toPartition;
     if (partition == null) {
-      throw new NotMovedException("its partition is gone; name a destination");
+      return notMoved(row.id, "its partition is gone; name a destination");
     }
-    var transactionId = replayedId(row.id());
-    var payload = term.writer.commit.sealing.opened(row.payload());
-    var item = new PushItem(queue, partition, Slice.utf8(transactionId), row.producer(), payload);
-    var request = new Request(tenant, List.of(new Push(item, row.traceId())), List.of());
-    var outcome =
-        TransactionCalls.execute(
-            request,
-            List.of(
-                new DeadLetterRemoval(
-                    row.partitionId().queue(), row.partitionId().partition(), row.id())),
-            term);
+    var transactionId = replayedId(row.id);
+    var payload = term.writer.commit.sealing.opened(row.payload);
+    var item = new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload);
+    var request = new Request(tenant, List.of(new Push(item, row.traceId)), List.of());
+    var removal =
+        new DeadLetterRemoval(row.partitionId.queue(), row.partitionId.partition(), row.id);
+    var outcome = TransactionCalls.execute(request, List.of(removal), term);
     if (outcome.reason() == Reason.RIDER) {
-      return Optional.empty();
+      return null;
     }
     if (outcome.reason() == Reason.DB_ERROR) {
-      throw new NotMovedException(outcome.error());
+      return notMoved(row.id, outcome.error());
     }
+    // Not moved: the destination's window holds a message of this id, at the result's offset.
     boolean moved = outcome.reason() == null;
     var result = outcome.results().getFirst();
-    return Optional.of(
-        new Replay(
-            moved,
-            queue,
-            partition,
-            row.group(),
-            row.id(),
-            row.transactionId(),
-            moved ? result.messageId() : PushOutcome.UNKNOWN_ID,
-            transactionId,
-            result.offset()));
+    var replayedAs =
+        Document.of("index", 0)
+            .put("message_id", moved ? result.messageId() : PushOutcome.UNKNOWN_ID)
+            .put("transaction_id", transactionId)
+            .put("queueName", queue)
+            .put("status", moved ? "queued" : "duplicate")
+            .put("offset", result.offset());
+    return Document.success()
+        .put("result", moved ? "moved" : "duplicate")
+        .put("queue", queue)
+        .put("partition", partition)
+        .put("consumerGroup", row.group)
+        .put("dlqId", row.id)
+        .put("originalTransactionId", row.transactionId)
+        .put("replayedAs", replayedAs)
+        .put("dlqRowRemoved", moved);
+  }
+
+  private static Document notMoved(UUID id, String why) {
+    return Document.failure(PushOutcome.QUEUE_PAUSED.equals(why) ? 409 : 500)
+        .put("dlqId", id)
+        .put("error", "replay failed: " + why)
+        .put("dlqRowRemoved", false);
   }
 
   /**
@@ -260,17 +233,7 @@ public final class DeadLetters {
             .read(SQL, tx -> tx.one("now", row -> row.getObject(1, OffsetDateTime.class)))
             .orElseThrow();
     Supplier<List<DeadLetterRemoval>> oldest =
-        () ->
-            rows(
-                "dead_letters_to_purge",
-                tenant,
-                queueName,
-                group,
-                group,
-                signature,
-                signature,
-                until,
-                PURGE_ROWS);
+        () -> rows("dead_letters_to_purge", tenant, queueName, group, signature, until, PURGE_ROWS);
     long removed = 0;
     while (true) {
       long more = inTurn(term, tenant, () -> remove(term, tenant, oldest.get()));
@@ -334,9 +297,6 @@ public final class DeadLetters {
       var value = turn.get();
       settled = true;
       return value;
-    } catch (NotMovedException e) {
-      settled = true;
-      throw e;
     } finally {
       if (settled) {
         turns.release();

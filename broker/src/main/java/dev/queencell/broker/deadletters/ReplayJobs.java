@@ -2,6 +2,7 @@ package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.ReplayJob.Extent;
 import dev.queencell.broker.store.ReplayJob.Order;
@@ -28,7 +29,7 @@ import java.util.function.Function;
  * and writes it within one turn of {@link DeadLetters}, so nothing moves after a stop was answered,
  * and no other replay takes the same letter. Thread-safe.
  */
-final class ReplayJobs {
+record ReplayJobs(WriterCalls calls) {
   /** Jobs that one tenant may run at a time. */
   static final int RUNNING_MAX = 4;
 
@@ -36,12 +37,6 @@ final class ReplayJobs {
   private static final long STEP_BYTES_MAX = 2L * 1024 * 1024;
 
   private static final Statements SQL = Statements.beside(ReplayJobs.class);
-
-  private final WriterCalls calls;
-
-  ReplayJobs(WriterCalls calls) {
-    this.calls = calls;
-  }
 
   /**
    * Starts a job over the oldest letters that fit the order now.
@@ -51,7 +46,7 @@ final class ReplayJobs {
   ReplayJob start(UUID tenant, Order order, int limit) {
     var queue = calls.onWriter(tenant, writer -> writer.directory.find(tenant, order.queue()));
     if (queue == null) {
-      throw new HttpProblem(404, "Queue not found", null);
+      throw Refusals.notFound("Queue");
     }
     var extent =
         calls.read(
@@ -62,8 +57,6 @@ final class ReplayJobs {
                     Extent::of,
                     queue.id,
                     order.group(),
-                    order.group(),
-                    order.signature(),
                     order.signature(),
                     order.before(),
                     limit));
@@ -103,8 +96,7 @@ final class ReplayJobs {
    * @param queue null for all
    */
   List<ReplayJob> list(UUID tenant, String queue) {
-    return calls.read(
-        SQL, tx -> tx.list("replay_jobs_of_tenant", ReplayJob::of, tenant, queue, queue));
+    return calls.read(SQL, tx -> tx.list("replay_jobs_of_tenant", ReplayJob::of, tenant, queue));
   }
 
   /** The running jobs of all tenants, behind every start that is under way. */
@@ -155,8 +147,6 @@ final class ReplayJobs {
                     letter,
                     job.queueId(),
                     order.group(),
-                    order.group(),
-                    order.signature(),
                     order.signature(),
                     passed.failedAt(),
                     passed.id(),

@@ -1,19 +1,14 @@
 package dev.queencell.broker.deadletters;
 
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
-import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.ReplayJob;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import java.io.IOException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -24,46 +19,31 @@ import java.util.function.BiFunction;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/v1/dlq/replay}: starts, shows and stops jobs that replay many dead letters. */
-public final class ReplayRoutes {
+public record ReplayRoutes(ReplayRunner runner) {
   private static final String ALL = "/api/v1/dlq/replay";
   private static final String ONE = ALL + "/{job}";
-  private static final int BODY_BYTES_MAX = 64 * 1024;
   private static final int PER_SECOND_DEFAULT = 100;
   private static final int PER_SECOND_MAX = 10_000;
   private static final Instant BEFORE_MAX = Instant.parse("9999-12-31T23:59:59Z");
   private static final List<String> FIELDS =
       List.of("queue", "consumerGroup", "signature", "before", "toQueue", "perSecond", "limit");
 
-  private final ReplayRunner runner;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-
-  public ReplayRoutes(ReplayRunner runner, Tenancy tenancy, BodyBudget bodies) {
-    this.runner = runner;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
-  }
-
-  public void register(RoutesConfig routes) {
-    routes.post(ALL, this::start);
+  public void register(ApiRoutes routes) {
+    routes.post(ALL, request -> start(request.tenant(), request.json()));
     routes.get(ALL, this::list);
-    routes.get(ONE, ctx -> one(ctx, runner.jobs::find));
-    routes.delete(
-        ONE,
-        ctx ->
-            one(ctx, (tenant, id) -> runner.jobs.end(tenant, id, ReplayJob.State.STOPPED, null)));
+    routes.get(ONE, request -> one(request, runner.jobs::find));
+    routes.delete(ONE, request -> one(request, this::stop));
   }
 
-  private void start(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    ObjectNode request;
-    try (var body = bodies.read(ctx, BODY_BYTES_MAX)) {
-      request = Json.readObject(body.bytes());
-    }
+  private Optional<ReplayJob> stop(UUID tenant, UUID id) {
+    return runner.jobs.end(tenant, id, ReplayJob.State.STOPPED, null);
+  }
+
+  private Document start(UUID tenant, ObjectNode request) {
     var order = order(request);
     int limit = number(request, "limit", Integer.MAX_VALUE, Integer.MAX_VALUE);
     try {
-      Answer.send(ctx, 202, document(runner.jobs.start(tenant, order, limit)));
+      return document(runner.jobs.start(tenant, order, limit)).withStatus(202);
     } finally {
       // A start that is in doubt may have happened too.
       runner.wake();
@@ -78,29 +58,19 @@ public final class ReplayRoutes {
             "%s is unknown; a replay takes %s".formatted(field, String.join(", ", FIELDS)));
       }
     }
-    var queue = text(request, "queue");
+    var queue = ApiRequest.text(request, "queue");
     if (queue == null || queue.isEmpty()) {
       throw BodyScan.bad("queue is missing");
     }
-    var group = text(request, "consumerGroup");
-    var toQueue = text(request, "toQueue");
+    var group = ApiRequest.text(request, "consumerGroup");
+    var toQueue = ApiRequest.text(request, "toQueue");
     return new ReplayJob.Order(
         Names.text(queue, "queue"),
         group == null || group.isEmpty() ? null : Names.text(group, "consumerGroup"),
-        DeadLetters.checkedSignature(text(request, "signature")),
-        before(text(request, "before")),
+        DeadLetters.checkedSignature(ApiRequest.text(request, "signature")),
+        before(ApiRequest.text(request, "before")),
         toQueue == null ? null : Names.checked(toQueue.strip(), "toQueue"),
         number(request, "perSecond", PER_SECOND_DEFAULT, PER_SECOND_MAX));
-  }
-
-  private static String text(ObjectNode request, String field) {
-    if (!request.hasNonNull(field)) {
-      return null;
-    }
-    if (!request.get(field).isString()) {
-      throw BodyScan.bad(field + " must be a string");
-    }
-    return request.get(field).stringValue();
   }
 
   private static int number(ObjectNode request, String field, int fallback, int max) {
@@ -125,32 +95,23 @@ public final class ReplayRoutes {
     return instant.atOffset(ZoneOffset.UTC);
   }
 
-  private void list(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var queue = Query.of(ctx).text("queue");
-    var answer = Json.object();
-    var rows = answer.putArray("jobs");
-    for (var job : runner.jobs.list(tenant, queue == null ? null : Names.text(queue, "queue"))) {
-      rows.add(document(job));
-    }
-    Answer.send(ctx, 200, answer);
+  private Document list(ApiRequest request) {
+    var jobs = runner.jobs.list(request.tenant(), request.query().storable("queue"));
+    return new Document().rows("jobs", jobs, this::document);
   }
 
-  private void one(Context ctx, BiFunction<UUID, UUID, Optional<ReplayJob>> action)
-      throws IOException {
-    var tenant = tenancy.of(ctx);
-    var job =
-        Optional.ofNullable(Uuids.parse(ctx.pathParam("job")))
-            .flatMap(id -> action.apply(tenant, id))
-            .orElseThrow(() -> new HttpProblem(404, "Replay job not found", null));
-    Answer.send(ctx, 200, document(job));
+  private Document one(ApiRequest request, BiFunction<UUID, UUID, Optional<ReplayJob>> action) {
+    var tenant = request.tenant();
+    return Optional.ofNullable(Uuids.parse(request.path("job")))
+        .flatMap(id -> action.apply(tenant, id))
+        .map(this::document)
+        .orElseThrow(() -> Refusals.notFound("Replay job"));
   }
 
-  private ObjectNode document(ReplayJob job) {
+  private Document document(ReplayJob job) {
     var order = job.order();
     var progress = job.progress();
-    return Json.object()
-        .put("job", job.id().toString())
+    return Document.of("job", job.id())
         .put("state", progress.state().word())
         .put("queue", order.queue())
         .put("consumerGroup", order.group())

@@ -6,11 +6,10 @@ import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -36,15 +35,14 @@ public final class BacklogSeries {
   private final MultiGauge paused;
   private final AtomicBoolean measuring = new AtomicBoolean();
   private volatile long nextNanos = System.nanoTime();
-  private volatile List<Sample> samples = List.of();
+  private volatile List<Backlog> samples = List.of();
 
-  /** The term that was measured last, and its first measurement; guarded by {@link #measuring}. */
+  /**
+   * The term that was measured last, and its first measurement; written under {@link #measuring}.
+   */
   private long epoch = -1;
 
-  private Instant watchedSince;
-
-  /** A backlog; without a group it is that of an unread queue, or of all others. */
-  private record Sample(Tags tags, long messages, GroupView group, long idleSeconds) {}
+  private volatile Instant watchedSince;
 
   public BacklogSeries(MeterRegistry registry, WriterCalls calls, Maintenance maintenance) {
     this.calls = calls;
@@ -73,13 +71,14 @@ public final class BacklogSeries {
     }
     var all = samples;
     var groups = all.stream().filter(sample -> sample.group() != null).toList();
-    show(backlog, all, Sample::messages);
+    show(backlog, all, Backlog::messages);
     show(age, groups, sample -> sample.group().lagSeconds());
-    show(idle, groups, Sample::idleSeconds);
-    show(paused, groups, sample -> sample.group().paused() || maintenance.popPaused() ? 1 : 0);
+    show(idle, groups, sample -> sample.group().idleSeconds(watchedSince));
+    boolean cellPaused = maintenance.popPaused();
+    show(paused, groups, sample -> cellPaused || sample.group().options.paused().pops() ? 1 : 0);
   }
 
-  private static void show(MultiGauge gauge, List<Sample> samples, ToLongFunction<Sample> value) {
+  private static void show(MultiGauge gauge, List<Backlog> samples, ToLongFunction<Backlog> value) {
     gauge.register(
         samples.stream()
             .map(sample -> MultiGauge.Row.of(sample.tags(), value.applyAsLong(sample)))
@@ -94,12 +93,9 @@ public final class BacklogSeries {
         epoch = term.epoch;
         watchedSince = Instant.now();
       }
-      var backlogs = WriterCalls.joined(term.ask(null, Backlogs::of));
-      var measured = new ArrayList<Sample>();
-      backlogs.largest().forEach(one -> measured.add(sample(one)));
-      if (backlogs.others() > 0) {
-        measured.add(new Sample(tags("other", "other", "other"), backlogs.others(), null, 0));
-      }
+      var measured = WriterCalls.joined(term.ask(null, Backlog::largest));
+      var groups = new Groups(calls);
+      measured.stream().map(Backlog::group).filter(Objects::nonNull).forEach(groups::readDueTimes);
       samples = measured;
     } catch (EngineUnavailableException | IllegalStateException e) {
       LOG.debug("backlogs can't be measured now: {}", e.getMessage());
@@ -109,21 +105,5 @@ public final class BacklogSeries {
       nextNanos = end + Math.clamp(REST_FACTOR * (end - begin), REST_NANOS_MIN, REST_NANOS_MAX);
       measuring.set(false);
     }
-  }
-
-  private Sample sample(Backlogs.Backlog one) {
-    var state = one.state();
-    var tags =
-        tags(
-            one.queue().tenant().toString(), one.queue().name(), state == null ? "" : state.name());
-    if (state == null) {
-      return new Sample(tags, one.messages(), null, 0);
-    }
-    var group = Groups.view(state, new Groups(calls).oldestTimes(List.of(state)));
-    return new Sample(tags, one.messages(), group, state.consumers().idleSeconds(watchedSince));
-  }
-
-  private static Tags tags(String tenant, String queue, String group) {
-    return Tags.of("tenant", tenant, "queue", queue, "group", group);
   }
 }

@@ -1,34 +1,138 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.writer.Group;
+import dev.queencell.broker.writer.GroupCursor;
+import dev.queencell.broker.writer.Writer;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
- * A consumer group on one queue, by watermark arithmetic.
- *
- * @param cursors partitions on which it has a position
- * @param lagging those with something left to deliver or complete
- * @param lag messages behind its cursors
- * @param lagSeconds how long the oldest of them has been due; 0 when there is none
- * @param consumed messages have been handed to it and completed
- * @param mode how it subscribed; null when it only popped named partitions
- * @param subscribedFrom its messages are those since then; null without a subscription
- * @param paused the pops of its queue are paused
- * @param leased partitions under a lease
- * @param head the position with the oldest message left; null when none is left
+ * A consumer group on one queue, taken on the writer's thread. Counts come from watermarks: their
+ * cost follows the number of cursors, never the number of messages.
  */
-public record GroupView(
-    String name,
-    String queue,
-    int cursors,
-    int lagging,
-    long lag,
-    long lagSeconds,
-    boolean consumed,
-    String mode,
-    Instant subscribedFrom,
-    Instant createdAt,
-    boolean conflation,
-    boolean paused,
-    Consumers consumers,
-    int leased,
-    CursorView head) {}
+public final class GroupView {
+  /** A group that is further behind than this is said to lag. */
+  private static final long LAGGING_SECONDS = 300;
+
+  /** A group without a sign of life for so long is said to have no consumer. */
+  private static final long ABSENT_SECONDS = 30;
+
+  public final String name;
+  public final String queue;
+  public final boolean conflation;
+  final QueueOptions options;
+  final List<CursorView> cursors;
+
+  /** The writer's time. */
+  final Instant now;
+
+  /** How the group subscribed; null, like the next two, when it only popped named partitions. */
+  private final String mode;
+
+  private final Instant subscribedFrom;
+  private final Instant subscribedAt;
+
+  /** Pops that wait now. */
+  private final int waiting;
+
+  /** The last pop in this term; null for none, as is the last acknowledgement. */
+  private final Instant lastPopAt;
+
+  private final Instant lastAckAt;
+
+  GroupView(Writer writer, Group group, Collection<GroupCursor> shown) {
+    name = group.name;
+    queue = group.queue.key.name();
+    conflation = group.conflation;
+    options = group.queue.options;
+    now = Times.instant(writer.commit.createdAtMicros());
+    mode = group.registered ? group.mode : null;
+    subscribedFrom = mode == null ? null : Times.instant(group.subscribedFromMicros);
+    subscribedAt = mode == null ? null : Times.instant(group.createdAtMicros);
+    waiting = group.waiting().size() + writer.delivery.discovery.waitingFor(group);
+    lastPopAt = group.lastPopMicros == 0 ? null : Times.instant(group.lastPopMicros);
+    lastAckAt = group.lastAckMicros == 0 ? null : Times.instant(group.lastAckMicros);
+    cursors = shown.stream().map(cursor -> new CursorView(this, cursor)).toList();
+  }
+
+  public long lag() {
+    return cursors.stream().mapToLong(cursor -> cursor.lag).sum();
+  }
+
+  /** The cursors with something left to deliver or complete. */
+  public Stream<CursorView> lagging() {
+    return cursors.stream().filter(cursor -> cursor.lag > 0);
+  }
+
+  public long lagSeconds() {
+    return cursors.stream().mapToLong(CursorView::lagSeconds).max().orElse(0);
+  }
+
+  /**
+   * How long no consumer has waited, popped or acknowledged; counted from an instant at the
+   * earliest.
+   */
+  long idleSeconds(Instant earliest) {
+    var signsOfLife = Stream.of(earliest, lastPopAt, lastAckAt).filter(Objects::nonNull).toList();
+    return waiting > 0 ? 0 : secondsSince(Collections.max(signsOfLife));
+  }
+
+  boolean hasConsumer() {
+    return idleSeconds(Instant.EPOCH) < ABSENT_SECONDS;
+  }
+
+  long secondsSince(Instant then) {
+    return Math.max(0, Duration.between(then, now).toSeconds());
+  }
+
+  public String state() {
+    if (lagSeconds() > LAGGING_SECONDS) {
+      return "Lagging";
+    }
+    return cursors.stream().anyMatch(cursor -> cursor.consumed) ? "Stable" : "Dead";
+  }
+
+  /** The group's row in the list, with the reason why it stands still and the facts behind that. */
+  Document document(boolean cellPaused) {
+    var head =
+        lagging()
+            .min(Comparator.comparing(cursor -> cursor.dueAt == null ? Instant.MAX : cursor.dueAt));
+    boolean paused = cellPaused || options.paused().pops();
+    var pausedBy = cellPaused ? "cell" : "queue";
+    return Document.of("name", name)
+        .put("topics", List.of(queue))
+        .put("queueName", queue)
+        .put("members", cursors.size())
+        .put("partitionCursors", cursors.size())
+        .put("partitionsWithLag", lagging().count())
+        .put("totalLag", lag())
+        .put("maxTimeLag", lagSeconds())
+        .put("state", state())
+        .put("storage", "segments")
+        .put("subscriptionMode", mode)
+        .put("subscriptionTimestamp", subscribedFrom)
+        .put("subscriptionCreatedAt", subscribedAt)
+        .put("conflation", conflation)
+        .put("reason", paused ? "paused" : head.map(CursorView::reason).orElse("caught_up"))
+        .put("pausedBy", paused ? pausedBy : null)
+        .put("waitingConsumers", waiting)
+        .put("lastPopAt", lastPopAt)
+        .put("lastAckAt", lastAckAt)
+        .put("leasedPartitions", cursors.stream().filter(CursorView::isLeased).count())
+        .put("head", head.map(cursor -> cursor.delivery().put("offset", cursor.nextOffset)));
+  }
+
+  Document detail() {
+    var sorted = cursors.stream().sorted(Comparator.comparing(cursor -> cursor.partition)).toList();
+    return Document.of("conflation", conflation).rows("partitions", sorted, CursorView::detail);
+  }
+}

@@ -2,22 +2,25 @@ package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.groups.GroupTasks.Position;
-import dev.queencell.broker.groups.GroupTasks.State;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.writer.Group;
+import dev.queencell.broker.writer.GroupCursor;
 import dev.queencell.broker.writer.GroupStart;
+import dev.queencell.broker.writer.Queue;
+import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /**
  * The consumer groups of a broker: what they are at, and how they are moved and removed. Everything
@@ -28,7 +31,7 @@ import java.util.UUID;
  * age of an old message or where an instant lies in a partition, is read on the request's thread,
  * so that the writer does not wait for it.
  */
-public final class Groups {
+public record Groups(WriterCalls calls) {
   /** Ages that one statement reads. */
   private static final int TIMES_PER_READ = 10_000;
 
@@ -38,251 +41,211 @@ public final class Groups {
   /** Segments that are read for the delays of their messages; the others count from the queue's. */
   private static final int DELAYS_PER_READ = 1_000;
 
-  private static final long MICROS_PER_SECOND = 1_000_000L;
-
-  private final WriterCalls calls;
-
-  public Groups(WriterCalls calls) {
-    this.calls = calls;
-  }
-
-  /** Every group of a tenant, once for each queue that it reads. */
-  public List<GroupView> list(UUID tenant) {
-    var views = new ArrayList<GroupView>();
-    var states = states(tenant, null);
-    var times = oldestTimes(states);
-    for (var state : states) {
-      views.add(view(state, times));
-    }
-    views.sort(Comparator.comparing(GroupView::name).thenComparing(GroupView::queue));
-    return views;
-  }
-
-  /** The positions of one group on all queues, ordered by queue and partition. */
-  public List<CursorView> positions(UUID tenant, String group) {
-    var positions = cursorViews(states(tenant, group));
-    positions.sort(Comparator.comparing(CursorView::queue).thenComparing(CursorView::partition));
-    return positions;
-  }
-
   /**
-   * The positions of all groups whose oldest message left is at least this old, the oldest first;
-   * no more than {@link Limits#LAGGING_PLACES_MAX}.
+   * A tenant's groups, once for each queue that they read, ordered by name and queue.
+   *
+   * @param name null for all
    */
+  public List<GroupView> list(UUID tenant, String name) {
+    Comparator<GroupView> byName = Comparator.comparing(group -> group.name);
+    return views(tenant, name).stream().sorted(byName.thenComparing(group -> group.queue)).toList();
+  }
+
+  /** The cursors whose next message has been due at least this long, the oldest first. */
   public List<CursorView> lagging(UUID tenant, long minLagSeconds) {
-    var positions = cursorViews(states(tenant, null));
-    positions.removeIf(position -> position.lag() == 0 || position.lagSeconds() < minLagSeconds);
-    positions.sort(Comparator.comparingLong(CursorView::lagSeconds).reversed());
-    return positions.size() <= Limits.LAGGING_PLACES_MAX
-        ? positions
-        : positions.subList(0, Limits.LAGGING_PLACES_MAX);
+    return views(tenant, null).stream()
+        .flatMap(GroupView::lagging)
+        .filter(cursor -> cursor.lagSeconds() >= minLagSeconds)
+        .sorted(Comparator.comparingLong(CursorView::lagSeconds).reversed())
+        .limit(Limits.LAGGING_PLACES_MAX)
+        .toList();
   }
 
-  private List<State> states(UUID tenant, String group) {
-    return calls.onWriter(tenant, writer -> GroupTasks.states(writer, tenant, group));
-  }
-
-  static GroupView view(State state, Map<Position, Long> times) {
-    long lag = 0;
-    long lagSeconds = 0;
-    int lagging = 0;
-    boolean consumed = false;
-    for (var position : state.positions()) {
-      lag += position.lag();
-      lagging += position.lag() > 0 ? 1 : 0;
-      lagSeconds = Math.max(lagSeconds, lagSeconds(position, times));
-      consumed |= position.delivered() && position.committed() >= 0;
-    }
-    var head =
-        state.positions().stream()
-            .filter(position -> position.lag() > 0)
-            .min(
-                Comparator.comparingLong(position -> times.getOrDefault(position, Long.MAX_VALUE)));
-    boolean subscribed = state.mode() != null;
-    return new GroupView(
-        state.name(),
-        state.queue(),
-        state.positions().size(),
-        lagging,
-        lag,
-        lagSeconds,
-        consumed,
-        state.mode(),
-        subscribed ? instant(state.subscribedFromMicros()) : null,
-        instant(state.createdAtMicros()),
-        state.conflation(),
-        state.paused(),
-        state.consumers(),
-        (int) state.positions().stream().filter(position -> position.leaseId() != null).count(),
-        head.map(position -> cursorView(state, position, times)).orElse(null));
-  }
-
-  private List<CursorView> cursorViews(List<State> states) {
-    var times = oldestTimes(states);
-    var views = new ArrayList<CursorView>();
-    for (var state : states) {
-      for (var position : state.positions()) {
-        views.add(cursorView(state, position, times));
-      }
-    }
+  private List<GroupView> views(UUID tenant, String name) {
+    var views =
+        calls.onWriter(
+            tenant,
+            writer ->
+                named(writer, tenant, name)
+                    .map(group -> new GroupView(writer, group, cursors(group)))
+                    .toList());
+    views.forEach(this::readDueTimes);
     return views;
   }
 
-  private static CursorView cursorView(State state, Position position, Map<Position, Long> times) {
-    var oldest = times.get(position);
-    return new CursorView(
-        state.name(),
-        state.queue(),
-        state.conflation(),
-        position.partitionName(),
-        position.partitionId(),
-        position.leaseId(),
-        position.committed() + 1,
-        position.nextWanted(),
-        position.lag(),
-        lagSeconds(position, times),
-        oldest == null ? null : instant(oldest),
-        position.delivery());
+  private static Stream<Group> named(Writer writer, UUID tenant, String name) {
+    return writer.directory.poppedOf(tenant).stream()
+        .flatMap(queue -> queue.groups.values().stream())
+        .filter(group -> name == null || group.name.equals(name));
   }
 
-  private static long lagSeconds(Position position, Map<Position, Long> times) {
-    var oldest = times.get(position);
-    return oldest == null ? 0 : Math.max(0, (position.nowMicros() - oldest) / MICROS_PER_SECOND);
+  static List<GroupCursor> cursors(Group group) {
+    return group.queue.partitions.values().stream()
+        .map(partition -> partition.cursor(group))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
-  private static Instant instant(long micros) {
-    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
-  }
-
-  /** When the oldest message left of each position was, or is, due. */
-  Map<Position, Long> oldestTimes(List<State> states) {
-    var times = new HashMap<Position, Long>();
-    for (var state : states) {
-      // A partition has one position per group, so that its number names the position.
-      Map<Long, Position> unknown = new HashMap<>();
-      for (var position : state.positions()) {
-        if (position.oldestMicros() > 0) {
-          times.put(position, position.oldestMicros());
-        } else if (position.lag() > 0) {
-          unknown.put(position.partition(), position);
-        }
-        if (unknown.size() == TIMES_PER_READ) {
-          readTimes(unknown, times);
+  /** Reads the due times that the writer did not have in memory. */
+  void readDueTimes(GroupView group) {
+    var unknown = group.lagging().filter(cursor -> cursor.dueAt == null);
+    for (var some : unknown.gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
+      var offsets = new HashMap<Long, Long>();
+      some.forEach(cursor -> offsets.put(cursor.partitionId.partition(), cursor.nextOffset));
+      var written = read(reader -> reader.times(offsets));
+      for (var cursor : some) {
+        var micros = written.get(cursor.partitionId.partition());
+        if (micros != null) {
+          cursor.dueAt = Times.instant(micros + Visibility.delayMicros(group.options));
         }
       }
-      readTimes(unknown, times);
+      if (group.options.delaysMessages()) {
+        some.stream().limit(DELAYS_PER_READ).forEach(this::readOwnDelay);
+      }
     }
-    return times;
   }
 
-  private void readTimes(Map<Long, Position> unknown, Map<Position, Long> into) {
-    if (unknown.isEmpty()) {
-      return;
-    }
-    Map<Long, Long> offsets = HashMap.newHashMap(unknown.size());
-    unknown.forEach((partition, position) -> offsets.put(partition, position.nextWanted()));
-    read(reader -> reader.times(offsets))
-        .forEach(
-            (partition, micros) -> {
-              var position = unknown.get(partition);
-              into.put(position, micros + position.delayMicros());
-            });
-    unknown.values().stream()
-        .filter(Position::delaysMessages)
-        .limit(DELAYS_PER_READ)
-        .forEach(position -> into.computeIfPresent(position, (same, due) -> due(position, due)));
-    unknown.clear();
-  }
-
-  /** When a message is due that may have a delay of its own: its segment knows. */
-  private long due(Position position, long otherwise) {
-    long wanted = position.nextWanted();
-    var at = SegmentReader.Source.of(position.partition());
-    var segments = read(reader -> reader.forward(at, wanted, wanted + 1, 1, Long.MAX_VALUE));
-    if (segments.isEmpty()) {
-      return otherwise;
-    }
-    var segment = segments.getFirst();
-    int index = (int) Math.max(0, wanted - segment.base());
-    return Visibility.dueMicros(
-        segment.createdAtMicros(), segment.frames(), index, position.delayMicros());
+  private void readOwnDelay(CursorView cursor) {
+    var source = SegmentReader.Source.of(cursor.partitionId.partition());
+    long offset = cursor.nextOffset;
+    read(reader -> reader.forward(source, offset, offset + 1, 1, Long.MAX_VALUE))
+        .forEach(cursor::takeDueTime);
   }
 
   /**
-   * Changes since when a group wants messages, on every queue that it subscribed to. Positions that
-   * it has stay where they are.
+   * Changes since when a group wants messages, on every queue that it subscribed to. Its cursors
+   * stay where they are.
    *
    * @return the number of queues
    */
-  public int resubscribe(UUID tenant, String group, Instant from) {
-    return calls.onWriter(tenant, writer -> GroupTasks.resubscribe(writer, tenant, group, from));
+  public int resubscribe(UUID tenant, String name, Instant from) {
+    return calls.onWriter(
+        tenant,
+        writer -> {
+          var subscribed = named(writer, tenant, name).filter(group -> group.registered).toList();
+          subscribed.forEach(group -> GroupStart.resubscribe(writer.delivery, group, from));
+          return subscribed.size();
+        });
   }
 
   /**
-   * Moves a group on a whole queue: live leases end, and what follows the new position is delivered
-   * again.
+   * Moves a group: live leases end, and what follows the new position is delivered again.
    *
+   * @param partition null: on the whole queue
    * @param from the first message written since then is the next; null: behind the last
-   * @return the number of partitions; empty when the queue is missing or has none
+   * @return the number of partitions; 0 when the queue or the partition is missing
    */
-  public OptionalInt seek(UUID tenant, String group, String queue, Instant from) {
-    var ends = calls.onWriter(tenant, writer -> GroupTasks.ends(writer, tenant, queue, null));
-    var starts = new HashMap<>(ends.nextOffsets());
-    if (from != null && !starts.isEmpty()) {
-      starts.putAll(
-          read(reader -> reader.firstOffsetsSince(ends.queue(), GroupStart.micros(from))));
+  public int seek(UUID tenant, String group, String queue, String partition, Instant from) {
+    var ends =
+        calls.onWriter(tenant, writer -> ends(writer.directory.find(tenant, queue), partition));
+    var starts = new HashMap<Long, Long>();
+    ends.forEach(end -> starts.put(end.partition, end.next));
+    if (from != null && !ends.isEmpty()) {
+      var one = ends.getFirst();
+      long since = GroupStart.micros(from);
+      if (partition == null) {
+        starts.putAll(read(reader -> reader.firstOffsetsSince(one.queue, since)));
+      } else {
+        var source = SegmentReader.Source.of(one.partition);
+        starts.put(
+            one.partition, read(reader -> reader.firstSince(source, one.first, one.next, since)));
+      }
     }
-    int moved = move(tenant, group, queue, starts);
-    return moved == 0 ? OptionalInt.empty() : OptionalInt.of(moved);
-  }
-
-  /** Like {@link #seek} on one partition; false when it is missing. */
-  public boolean seekPartition(
-      UUID tenant, String group, String queue, String partition, Instant from) {
-    var ends = calls.onWriter(tenant, writer -> GroupTasks.ends(writer, tenant, queue, partition));
-    var starts = new HashMap<>(ends.nextOffsets());
-    if (from != null) {
-      starts.replaceAll(
-          (id, end) ->
-              read(
-                  reader ->
-                      reader.firstSince(
-                          SegmentReader.Source.of(id),
-                          ends.firstOffsets().get(id),
-                          end,
-                          GroupStart.micros(from))));
-    }
-    return move(tenant, group, queue, starts) > 0;
-  }
-
-  /** Some partitions at a time, so that others are served between. */
-  private int move(UUID tenant, String group, String queue, Map<Long, Long> starts) {
     int moved = 0;
-    var some = new HashMap<Long, Long>();
-    for (var left = starts.entrySet().iterator(); left.hasNext(); ) {
-      var start = left.next();
-      some.put(start.getKey(), start.getValue());
-      if (some.size() == PARTITIONS_PER_MOVE || !left.hasNext()) {
-        var next = Map.copyOf(some);
-        moved +=
-            calls.onWriter(tenant, writer -> GroupTasks.seek(writer, tenant, queue, group, next));
-        some.clear();
+    // Some partitions at a time, so that others are served between.
+    for (var some :
+        starts.entrySet().stream().gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE)).toList()) {
+      moved += calls.onWriter(tenant, writer -> move(writer, tenant, queue, group, some));
+    }
+    return moved;
+  }
+
+  /** The first kept and the next offset of a partition at one moment. */
+  private record Ends(long queue, long partition, long first, long next) {}
+
+  private static List<Ends> ends(Queue queue, String partitionName) {
+    if (queue == null) {
+      return List.of();
+    }
+    return queue.partitions.values().stream()
+        .filter(partition -> partitionName == null || partition.name.equals(partitionName))
+        .map(found -> new Ends(queue.id, found.id, found.firstOffset, found.nextOffset))
+        .toList();
+  }
+
+  /** Sets the next offset to deliver by partition; returns how many of the partitions are there. */
+  private static int move(
+      Writer writer,
+      UUID tenant,
+      String queueName,
+      String name,
+      List<Map.Entry<Long, Long>> starts) {
+    var queue = writer.directory.find(tenant, queueName);
+    int moved = 0;
+    for (var start : starts) {
+      var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
+      if (partition != null) {
+        var group = writer.directory.group(queue, name);
+        var cursor = partition.cursor(group);
+        long committed = start.getValue() - 1;
+        writer.delivery.move(
+            cursor == null ? partition.addCursor(group, committed) : cursor, committed);
+        moved++;
       }
     }
     return moved;
   }
 
   /**
-   * Removes a group's positions, and so ends its leases and waiting pops. Its next pop is a first
+   * Removes a group's cursors, and so ends its leases and waiting pops. Its next pop is a first
    * one.
    *
    * @param queue null: on all queues
    * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew
-   * @return the number of positions
+   * @return the number of cursors
    */
-  public int delete(UUID tenant, String group, String queue, boolean deleteMetadata) {
+  public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     return calls.onWriter(
-        tenant, writer -> GroupTasks.delete(writer, tenant, group, queue, deleteMetadata));
+        tenant,
+        writer -> {
+          // What was decided before is committed first: a group's row must be there to go.
+          writer.flush(System.nanoTime());
+          int cursors = 0;
+          for (var group : named(writer, tenant, name).toList()) {
+            if (queue == null || group.queue.key.name().equals(queue)) {
+              cursors += delete(writer, group, deleteMetadata);
+            }
+          }
+          writer.queues.rowsLeft.set(true);
+          return cursors;
+        });
+  }
+
+  private static int delete(Writer writer, Group group, boolean deleteMetadata) {
+    for (var pop : group.waiting()) {
+      writer.delivery.pops.leave(pop);
+      pop.endEmpty();
+    }
+    var cursors = cursors(group);
+    for (var cursor : cursors) {
+      if (cursor.lease != null) {
+        writer.delivery.leases.release(cursor);
+      }
+      cursor.partition.removeCursor(cursor);
+      // What only this group had not completed is wanted by nobody.
+      writer.retention.completed(cursor.partition);
+    }
+    group.ready.clear();
+    group.seeding = false;
+    group.queue.groups.remove(group.name);
+    writer.commit.rows().deleteGroup(group.id);
+    if (!deleteMetadata && group.registered) {
+      writer.directory.resubscribe(group);
+    }
+    if (group.queue.awaited && group.queue.groups.isEmpty()) {
+      writer.directory.forget(group.queue);
+    }
+    return cursors.size();
   }
 
   private <T> T read(Reading<T> reading) {

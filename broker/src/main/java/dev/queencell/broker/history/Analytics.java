@@ -1,24 +1,23 @@
 package dev.queencell.broker.history;
 
-import dev.queencell.broker.history.HistoryReader.DeadLetterCount;
-import dev.queencell.broker.history.HistoryReader.GroupBy;
-import dev.queencell.broker.history.HistoryReader.Interval;
-import dev.queencell.broker.history.HistoryReader.ProcessInterval;
-import dev.queencell.broker.history.HistoryReader.Scope;
-import dev.queencell.broker.history.HistoryReader.Span;
-import dev.queencell.broker.store.PostgresReader;
-import dev.queencell.broker.store.QueueCounts;
+import dev.queencell.broker.engine.ProcessUse;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Scope;
+import dev.queencell.broker.http.Window;
+import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.QueueMinutes;
-import dev.queencell.broker.writer.QueueMinutes.Unwritten;
+import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
-import java.time.Instant;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * What happened to queues, and what is in them now. History comes from counts per minute, never
@@ -28,169 +27,110 @@ import java.util.UUID;
  * readings would make a minute count twice or not at all: then both are done again.
  */
 public final class Analytics implements AutoCloseable {
-  /**
-   * A queue at this moment, by watermark arithmetic.
-   *
-   * @param leases partitions that are under a live lease of any group
-   * @param parked consumers that wait on it
-   */
-  record QueueNow(
-      UUID tenant,
-      String queue,
-      String namespace,
-      String task,
-      int partitions,
-      long retained,
-      long pending,
-      long processing,
-      long deadLetters,
-      int leases,
-      int parked) {}
-
-  /**
-   * How alive the partitions of a queue are.
-   *
-   * @param liveHour those written to within the last hour
-   * @param oldestWriteAt when the one that was left alone for longest was written last; null
-   *     without any
-   */
-  record Liveness(
-      String queue,
-      String namespace,
-      String task,
-      int partitions,
-      int liveHour,
-      int liveDay,
-      int liveWeek,
-      int createdDay,
-      Instant oldestWriteAt,
-      Instant newestWriteAt,
-      long pending) {}
-
-  /** What a refresh wrote. */
-  record Refreshed(int queues, long partitions) {}
-
-  /** PostgreSQL in its own words. */
-  record Postgres(
-      Map<String, Object> database,
-      List<Map<String, Object>> tables,
-      List<Map<String, Object>> activity,
-      Map<String, String> settings) {}
+  private static final Statements SQL = Statements.beside(Analytics.class);
 
   /** The writer writes once a minute: two in a row are chance enough. */
   private static final int ATTEMPTS_MAX = 4;
 
-  private final WriterCalls calls;
+  /** Intervals of one answer; of more, the newest. */
+  private static final int INTERVALS_MAX = 100_000;
+
+  final WriterCalls calls;
   final BacklogHistory backlogs;
+  final String hostName = ProcessUse.hostName();
 
   public Analytics(WriterCalls calls) {
     this.calls = calls;
     this.backlogs = new BacklogHistory(calls);
   }
 
-  @Override
-  public void close() {
-    backlogs.close();
-  }
-
-  private record IntervalKey(int minute, String key) implements Comparable<IntervalKey> {
-    @Override
-    public int compareTo(IntervalKey other) {
-      int byTime = Integer.compare(minute, other.minute);
-      return byTime != 0 ? byTime : key.compareTo(other.key);
-    }
-  }
-
   /** The counts of a scope, oldest first, by key. */
-  List<Interval> intervals(Scope scope, Span span, GroupBy key) {
+  List<Interval> intervals(Scope scope, Window window, GroupBy groupBy) {
     var unwritten = unwritten(scope);
-    List<Interval> written = List.of();
+    var all = new ArrayList<Interval>();
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      written = calls.read(session -> new HistoryReader(session).intervals(scope, span, key));
-      var after = unwritten(scope);
-      boolean same = after.flushes() == unwritten.flushes();
-      unwritten = after;
-      if (same) {
+      long flushes = unwritten.flushes();
+      all = new ArrayList<>(written(scope, window, groupBy));
+      unwritten = unwritten(scope);
+      if (unwritten.flushes() == flushes) {
         break;
       }
     }
-    var all = new TreeMap<IntervalKey, QueueCounts>();
-    for (var interval : written) {
-      all.put(new IntervalKey(interval.minute(), interval.key()), interval.counts());
-    }
-
-    if (span.holds(unwritten.minute())) {
-      for (var entry : unwritten.queues()) {
-        var place = new IntervalKey(span.intervalOf(unwritten.minute()), keyOf(entry.queue(), key));
-        all.computeIfAbsent(place, ignored -> new QueueCounts()).fold(entry.counts());
+    if (window.holds(unwritten.minute())) {
+      for (var counted : unwritten.queues()) {
+        var queue = counted.queue();
+        var key = groupBy.key(queue.name(), queue.namespace(), queue.task());
+        all.add(new Interval(key, window.bucketOf(unwritten.minute()), counted.counts()));
       }
     }
-    var intervals = new ArrayList<Interval>(all.size());
-    all.forEach(
-        (place, counts) -> intervals.add(new Interval(place.key(), place.minute(), counts)));
-    return intervals;
+    return Interval.summed(
+        all, Comparator.comparingInt(Interval::minute).thenComparing(Interval::key));
   }
 
-  private Unwritten unwritten(Scope scope) {
+  private List<Interval> written(Scope scope, Window window, GroupBy groupBy) {
+    return list(
+        "read_history",
+        Interval::of,
+        groupBy.word(),
+        window.bucketMinutes(),
+        window.fromMinute(),
+        window.toMinute(),
+        scope.tenant(),
+        scope.queue(),
+        scope.namespace(),
+        scope.task(),
+        INTERVALS_MAX);
+  }
+
+  <T> List<T> list(String statement, Tx.Row<T> row, Object... parameters) {
+    return calls.read(SQL, tx -> tx.list(statement, row, parameters));
+  }
+
+  private QueueMinutes.Unwritten unwritten(Scope scope) {
+    return calls.onWriter(scope.tenant(), writer -> writer.history.snapshot(in(scope)));
+  }
+
+  /** The queues of a scope together. */
+  QueueSums now(Scope scope) {
+    return now(scope, GroupBy.ALL).getOrDefault("", new QueueSums());
+  }
+
+  /** The queues of a scope in the order of their keys. */
+  Map<String, QueueSums> now(Scope scope, GroupBy groupBy) {
     return calls.onWriter(
         scope.tenant(),
-        writer -> writer.history.snapshot(queue -> AnalyticsTasks.matches(queue, scope)));
-  }
-
-  private static String keyOf(QueueMinutes.Named queue, GroupBy key) {
-    return switch (key) {
-      case ALL -> "";
-      case QUEUE -> queue.name();
-      case NAMESPACE -> queue.namespace();
-      case TASK -> queue.task();
-    };
-  }
-
-  /** The queues of a scope. */
-  List<QueueNow> now(Scope scope) {
-    var all = calls.onWriter(scope.tenant(), writer -> AnalyticsTasks.now(writer, scope));
-    all.sort(Comparator.comparing(QueueNow::queue).thenComparing(QueueNow::tenant));
-    return all;
-  }
-
-  /** The dead letters of a queue; empty when there is no such queue. */
-  Optional<List<DeadLetterCount>> deadLetters(
-      UUID tenant, String queue, String group, int valuesMax) {
-    return calls
-        .onWriter(
-            tenant,
-            writer ->
-                Optional.ofNullable(writer.directory.find(tenant, queue)).map(found -> found.id))
-        .map(
-            id ->
-                calls.read(
-                    session -> new HistoryReader(session).deadLetters(id, group, valuesMax)));
-  }
-
-  /** How alive partitions are, per queue of a scope. */
-  List<Liveness> liveness(Scope scope) {
-    return calls.onWriter(scope.tenant(), writer -> AnalyticsTasks.liveness(writer, scope));
-  }
-
-  /** What the broker used, oldest first. */
-  List<ProcessInterval> cell(Span span) {
-    calls.term();
-    return calls.read(session -> new HistoryReader(session).cell(span));
-  }
-
-  Postgres postgres() {
-    return calls.read(
-        session -> {
-          var reader = new PostgresReader(session);
-          return new Postgres(
-              reader.database(), reader.tables(), reader.activity(), reader.settings());
+        writer -> {
+          var sums = new TreeMap<String, QueueSums>();
+          for (var queue : queues(writer, scope).toList()) {
+            var key = groupBy.key(queue.key.name(), queue.namespace, queue.task);
+            sums.computeIfAbsent(key, _ -> new QueueSums()).add(queue);
+          }
+          return sums;
         });
   }
 
-  /** Writes what is counted so far, though the minute is not over. */
-  Refreshed refresh() {
-    int queues = calls.onWriter(null, writer -> writer.history.flush());
-    backlogs.sample();
-    return new Refreshed(queues, calls.term().partitionCount());
+  /** Reads a value of each queue of a scope on the writer's thread. */
+  <T> List<T> ofEach(Scope scope, BiFunction<Writer, Queue, T> value) {
+    return calls.onWriter(
+        scope.tenant(),
+        writer -> queues(writer, scope).map(queue -> value.apply(writer, queue)).toList());
+  }
+
+  private static Stream<Queue> queues(Writer writer, Scope scope) {
+    return writer.directory.queues().stream().filter(in(scope));
+  }
+
+  private static Predicate<Queue> in(Scope scope) {
+    return queue -> scope.holds(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
+  }
+
+  /** Names the one broker that serves: this one. */
+  Document worker() {
+    return Document.of("hostname", hostName).put("workerId", 0);
+  }
+
+  @Override
+  public void close() {
+    backlogs.close();
   }
 }

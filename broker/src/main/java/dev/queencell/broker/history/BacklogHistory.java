@@ -1,8 +1,8 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.history.HistoryReader.Scope;
-import dev.queencell.broker.history.HistoryReader.Span;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.QueueTasks;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,21 +87,13 @@ final class BacklogHistory implements AutoCloseable {
     return new Sample(ids.build().toArray(), backlogs.build().toArray());
   }
 
-  /** The largest backlog of a scope in each interval that has a sample, oldest first. */
-  Map<Integer, Long> of(Scope scope, Span span) {
-    Set<Long> ids =
-        calls.onWriter(
-            scope.tenant(),
-            writer ->
-                writer.directory.queues().stream()
-                    .filter(queue -> AnalyticsTasks.matches(queue, scope))
-                    .map(queue -> queue.id)
-                    .collect(Collectors.toSet()));
-    var backlogs = new TreeMap<Integer, Long>();
+  /** The largest backlog of some queues in each interval that has a sample, oldest first. */
+  Map<Instant, Long> of(Set<Long> ids, Window window) {
+    var backlogs = new TreeMap<Instant, Long>();
     byMinute.forEach(
         (minute, sample) -> {
-          if (span.holds(minute)) {
-            backlogs.merge(span.intervalOf(minute), sample.sum(ids), Math::max);
+          if (window.holds(minute)) {
+            backlogs.merge(Times.ofMinute(window.bucketOf(minute)), sample.sum(ids), Math::max);
           }
         });
     return backlogs;

@@ -3,225 +3,114 @@ package dev.queencell.broker.history;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.history.Analytics.QueueNow;
-import dev.queencell.broker.history.HistoryReader.GroupBy;
-import dev.queencell.broker.history.HistoryReader.Scope;
-import dev.queencell.broker.history.HistoryReader.Span;
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.Names;
-import dev.queencell.broker.http.Page;
-import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.QueueInPath;
-import dev.queencell.broker.http.Tenancy;
-import dev.queencell.broker.http.Times;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
-import tools.jackson.databind.node.ObjectNode;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.stream.DoubleStream;
 
 /**
  * The state of everything a tenant has. The tenant of requests that name none is the cell's
  * operator here: where the contract says so, it sees the sums of the whole cell.
  */
-public final class OverviewRoutes {
-  private static final int LIMIT_DEFAULT = 100;
+public record OverviewRoutes(Engine engine, Analytics analytics) {
   private static final int RATE_MINUTES = 5;
-  private static final Duration STATUS_WINDOW = Duration.ofHours(1);
-  private static final Duration ANALYTICS_WINDOW = Duration.ofDays(1);
-  private static final int MINUTES_PER_HOUR = 60;
-  private static final int MINUTES_PER_DAY = 24 * MINUTES_PER_HOUR;
+  private static final Map<String, Integer> UNIT_MINUTES =
+      Map.of("minute", 1, "hour", 60, "day", 24 * 60);
 
-  private final Engine engine;
-  private final Analytics analytics;
-  private final Tenancy tenancy;
-  private final String hostName = ProcessUse.hostName();
-
-  public OverviewRoutes(Engine engine, Analytics analytics, Tenancy tenancy) {
-    this.engine = engine;
-    this.analytics = analytics;
-    this.tenancy = tenancy;
+  /** The spread of a number over queues; all null without any. */
+  record Spread(Double avg, Double median, Double min, Double max) {
+    static Spread of(DoubleStream numbers) {
+      var sorted = numbers.sorted().toArray();
+      if (sorted.length == 0) {
+        return new Spread(null, null, null, null);
+      }
+      var all = DoubleStream.of(sorted).summaryStatistics();
+      double median = (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+      return new Spread(all.getAverage(), median, all.getMin(), all.getMax());
+    }
   }
 
-  public void register(RoutesConfig routes) {
+  public void register(ApiRoutes routes) {
     routes.get("/api/v1/resources/overview", this::overview);
-    routes.get(
-        "/api/v1/resources/namespaces",
-        ctx ->
-            Answer.send(
-                ctx,
-                200,
-                StatusDocuments.places(own(ctx), "namespaces", "namespace", QueueNow::namespace)));
-    routes.get(
-        "/api/v1/resources/tasks",
-        ctx ->
-            Answer.send(
-                ctx, 200, StatusDocuments.places(own(ctx), "tasks", "task", QueueNow::task)));
+    routes.get("/api/v1/resources/namespaces", request -> grouped(request, GroupBy.NAMESPACE));
+    routes.get("/api/v1/resources/tasks", request -> grouped(request, GroupBy.TASK));
     routes.get("/api/v1/status", this::status);
-    routes.get("/api/v1/status/queues", this::queues);
-    routes.get("/api/v1/status/queues/{queue}", this::queue);
-    routes.get("/api/v1/status/analytics", this::analytics);
+    routes.get("/api/v1/status/analytics", this::pushes);
   }
 
-  private List<QueueNow> own(Context ctx) {
-    return analytics.now(new Scope(tenancy.of(ctx), null, null, null));
+  private Document grouped(ApiRequest request, GroupBy groupBy) {
+    var word = groupBy.word();
+    BiFunction<String, QueueSums, Document> row =
+        (key, sums) -> Document.of(word, key).putAll(sums.sizes()).put("messages", sums.backlog());
+    return new Document().rows(word + "s", analytics.now(Scope.of(request.tenant()), groupBy), row);
   }
 
-  private Scope scope(Context ctx, Query query) {
-    return new Scope(
-        tenancy.cellWide(ctx), query.text("queue"), query.text("namespace"), query.text("task"));
-  }
-
-  private void overview(Context ctx) throws IOException {
-    var scope = new Scope(tenancy.cellWide(ctx), null, null, null);
+  private Document overview(ApiRequest request) {
+    var scope = Scope.of(request.cellWide());
     var now = analytics.now(scope);
-    int minute = (int) (Instant.now().getEpochSecond() / 60);
-    var recent =
-        analytics.intervals(
-            scope, new Span(minute + 1 - RATE_MINUTES, minute + 1, RATE_MINUTES), GroupBy.QUEUE);
-    var counts = CountDocuments.total(recent);
-    var document =
-        Json.object()
-            .put("queues", now.size())
-            .put("partitions", StatusDocuments.sum(now, QueueNow::partitions))
-            .put("namespaces", distinct(now.stream().map(QueueNow::namespace).toList()))
-            .put("tasks", distinct(now.stream().map(QueueNow::task).toList()));
-    document.set("messages", StatusDocuments.messages(now));
-    var lag = document.putObject("lag");
-    lag.set("time", StatusDocuments.spread(StatusDocuments.lagSeconds(recent)));
-    lag.set(
-        "offset", StatusDocuments.spread(now.stream().mapToDouble(QueueNow::pending).toArray()));
-    var throughput = document.putObject("throughput");
-    CountDocuments.rate(
-        throughput, "ingestedPerSecond", counts.get(QueueCount.PUSH_MESSAGES), RATE_MINUTES);
-    CountDocuments.rate(
-        throughput, "processedPerSecond", counts.get(QueueCount.ACK_SUCCESS), RATE_MINUTES);
-    // Watermarks are read now: there is no snapshot that could be old.
-    Answer.send(ctx, 200, document.put("timestamp", Times.text(Instant.now())).put("statsAge", 0));
+    var time = Instant.now();
+    var window = new Window(time.minus(Duration.ofMinutes(RATE_MINUTES - 1)), time, RATE_MINUTES);
+    var recent = analytics.intervals(scope, window, GroupBy.QUEUE);
+    var lagSeconds =
+        recent.stream().filter(Interval::hasLag).mapToDouble(one -> one.meanLagMs() / 1_000);
+    var pending = now.queues.stream().mapToDouble(QueueView::pending);
+    return now.sizes()
+        .put("namespaces", now.distinct(QueueView::namespace))
+        .put("tasks", now.distinct(QueueView::task))
+        .put("messages", now.messages())
+        .put("lag", Document.of("time", Spread.of(lagSeconds)).put("offset", Spread.of(pending)))
+        .put("throughput", Interval.total(recent).rates(RATE_MINUTES))
+        .put("timestamp", time)
+        // Watermarks are read now: there is no snapshot that could be old.
+        .put("statsAge", 0);
   }
 
-  /** Names that are there; no name is none. */
-  private static long distinct(List<String> names) {
-    return names.stream().filter(name -> !name.isEmpty()).distinct().count();
-  }
-
-  private void status(Context ctx) throws IOException {
-    var query = Query.of(ctx);
-    var scope = scope(ctx, query);
-    var window = Window.of(query, STATUS_WINDOW);
-    var intervals = analytics.intervals(scope, CountDocuments.span(window), GroupBy.ALL);
+  private Document status(ApiRequest request) {
+    var query = request.query();
+    var scope = Scope.of(request.cellWide(), query);
+    var window = Window.of(query);
+    var intervals = analytics.intervals(scope, window, GroupBy.ALL);
+    var counts = Interval.total(intervals).counts();
     var now = analytics.now(scope);
-    var counts = CountDocuments.total(intervals);
-    var document = CountDocuments.document(window).put("pointCount", intervals.size());
-    document.set(
-        "throughput",
-        StatusDocuments.throughput(CountDocuments.byTime(intervals), window.bucketMinutes()));
-    document
-        .putObject("queues")
-        .put("total", now.size())
-        .put("partitions", StatusDocuments.sum(now, QueueNow::partitions))
-        .put("withPending", now.stream().filter(queue -> queue.pending() > 0).count());
-    document.set("messages", StatusDocuments.messages(now));
-    document
-        .putObject("leases")
-        .put("active", StatusDocuments.sum(now, QueueNow::leases))
-        .put("messages", StatusDocuments.sum(now, QueueNow::processing));
-    document
-        .putObject("deadLetterQueue")
-        .put("total", StatusDocuments.sum(now, QueueNow::deadLetters))
-        .put("added", counts.get(QueueCount.DEAD_LETTERS));
-    document
-        .putArray("workers")
-        .addObject()
-        .put("hostname", hostName)
-        .put("workerId", 0)
-        .put("role", engine.role().word())
-        .put("uptimeSeconds", ProcessUse.uptimeMs() / 1_000);
-    document.putObject("errors").put("ackFailed", counts.get(QueueCount.ACK_FAILED));
-    Answer.send(ctx, 200, document.put("statsAge", 0));
+    var messages = now.messages();
+    var queues =
+        Document.of("total", now.queues.size())
+            .put("partitions", now.partitions())
+            .put("withPending", now.queues.stream().filter(queue -> queue.pending() > 0).count());
+    var worker = analytics.worker().put("role", engine.role().word());
+    long newlyDead = counts.get(QueueCount.DEAD_LETTERS);
+    return window
+        .document()
+        .put("pointCount", intervals.size())
+        .rows("throughput", intervals, interval -> interval.throughput(window.bucketMinutes()))
+        .put("queues", queues)
+        .put("messages", messages)
+        .put("leases", Document.of("active", now.leases).put("messages", messages.processing()))
+        .put("deadLetterQueue", Document.of("total", messages.deadLetter()).put("added", newlyDead))
+        .put("workers", List.of(worker.put("uptimeSeconds", ProcessUse.uptimeMs() / 1_000)))
+        .put("errors", Document.of("ackFailed", counts.get(QueueCount.ACK_FAILED)))
+        .put("statsAge", 0);
   }
 
-  private void queues(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var query = Query.of(ctx);
-    var page = Page.of(query, LIMIT_DEFAULT);
-    // The contract names them; queues are listed as they are now, whatever the window.
-    Window.of(query, STATUS_WINDOW);
-    var found =
-        engine.queues(tenant).stream()
-            .filter(queue -> matches(query.text("queue"), queue.name()))
-            .filter(queue -> matches(query.text("namespace"), queue.namespace()))
-            .filter(queue -> matches(query.text("task"), queue.task()))
-            .toList();
-    var document = Json.object();
-    var rows = document.putArray("queues");
-    found.stream()
-        .skip(page.offset())
-        .limit(page.limit())
-        .forEach(q -> rows.add(StatusDocuments.queueRow(q)));
-    document
-        .putObject("pagination")
-        .put("limit", page.limit())
-        .put("offset", page.offset())
-        .put("total", found.size());
-    Answer.send(ctx, 200, document);
-  }
-
-  private static boolean matches(String wanted, String actual) {
-    return wanted == null || wanted.equals(actual);
-  }
-
-  private void queue(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var name = QueueInPath.of(ctx, engine, tenant);
-    var queue =
-        Names.textProblemOf(name) == null
-            ? engine.queue(tenant, name, null)
-            : Optional.<QueueView>empty();
-    if (queue.isEmpty()) {
-      throw new HttpProblem(404, "Queue not found", null);
-    }
-    Answer.send(ctx, 200, StatusDocuments.detail(queue.get()));
-  }
-
-  private void analytics(Context ctx) throws IOException {
-    var query = Query.of(ctx);
-    var scope =
-        new Scope(
-            tenancy.of(ctx), query.text("queue"), query.text("namespace"), query.text("task"));
-    var window = Window.of(query, ANALYTICS_WINDOW);
+  private Document pushes(ApiRequest request) {
+    var query = request.query();
+    var scope = Scope.of(request.tenant(), query);
+    var asked = Window.of(query, Duration.ofDays(1));
     var word = query.text("interval");
-    var unit = word != null && List.of("minute", "day").contains(word) ? word : "hour";
-    int width =
-        switch (unit) {
-          case "minute" -> 1;
-          case "day" -> MINUTES_PER_DAY;
-          default -> MINUTES_PER_HOUR;
-        };
-    var document = Json.object();
-    var points = document.putArray("dataPoints");
-    for (var interval :
-        analytics.intervals(
-            scope, new Span(window.fromMinute(), window.toMinute(), width), GroupBy.ALL)) {
-      point(points.addObject(), interval.minute(), interval.counts().get(QueueCount.PUSH_MESSAGES));
-    }
-    Answer.send(
-        ctx,
-        200,
-        document
-            .put("interval", unit)
-            .put("from", Times.text(window.from()))
-            .put("to", Times.text(window.to())));
-  }
-
-  private static void point(ObjectNode row, int minute, long messages) {
-    row.put("timestamp", CountDocuments.time(minute)).put("messages", messages);
+    var unit = word != null && UNIT_MINUTES.containsKey(word) ? word : "hour";
+    var window = new Window(asked.from(), asked.to(), UNIT_MINUTES.get(unit));
+    return new Document()
+        .rows("dataPoints", analytics.intervals(scope, window, GroupBy.ALL), Interval::pushes)
+        .put("interval", unit)
+        .put("from", window.from())
+        .put("to", window.to());
   }
 }

@@ -51,6 +51,11 @@ public final class Query {
     return value == null || value.isEmpty() ? null : value;
   }
 
+  /** A text to look for, checked by {@link Names#text}; null when it is absent or empty. */
+  public String storable(String name) {
+    return text(name) == null ? null : Names.text(text(name), name);
+  }
+
   /** A text that may be empty; null when it is absent. */
   public String textOrEmpty(String name) {
     return values.get(name);

@@ -31,6 +31,11 @@ public final class Refusals {
     this.counters = counters;
   }
 
+  /** The 404 for a queue, a message or the like. */
+  public static HttpProblem notFound(String thing) {
+    return new HttpProblem(404, thing + " not found", null);
+  }
+
   public void register(RoutesConfig routes) {
     routes.exception(EngineUnavailableException.class, this::unavailable);
     routes.exception(HttpResponseException.class, Refusals::unmatched);

@@ -1,5 +1,6 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.http.HttpProblem;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -11,8 +12,9 @@ import java.time.temporal.ChronoUnit;
 
 /** Points in time on the wire: ISO-8601, UTC, six digits of a second. */
 public final class Times {
+  static final String PATTERN = "uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'";
   private static final DateTimeFormatter MICROS =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'").withZone(ZoneOffset.UTC);
+      DateTimeFormatter.ofPattern(PATTERN).withZone(ZoneOffset.UTC);
 
   private static final int DATE_CHARS = "2026-01-31".length();
 
@@ -23,12 +25,19 @@ public final class Times {
   }
 
   public static String text(long epochMicros) {
-    return text(Instant.EPOCH.plus(epochMicros, ChronoUnit.MICROS));
+    return text(instant(epochMicros));
   }
 
-  /** The text of an instant; null for null. */
-  public static String textOrNull(Instant instant) {
-    return instant == null ? null : text(instant);
+  public static Instant instant(long epochMicros) {
+    return Instant.EPOCH.plus(epochMicros, ChronoUnit.MICROS);
+  }
+
+  public static Instant ofMinute(int epochMinute) {
+    return Instant.EPOCH.plus(epochMinute, ChronoUnit.MINUTES);
+  }
+
+  public static long micros(Instant instant) {
+    return ChronoUnit.MICROS.between(Instant.EPOCH, instant);
   }
 
   /**
@@ -50,5 +59,16 @@ public final class Times {
     } catch (DateTimeException e) {
       return null;
     }
+  }
+
+  /** Like {@link #parse}, but refuses with a 400 that names {@code where}. */
+  public static Instant checked(String text, String where) {
+    var instant = parse(text);
+    if (instant == null) {
+      throw HttpProblem.badRequest(
+          "%s is '%s'; it takes a time like 2026-01-31T12:00:00Z or a date like 2026-01-31"
+              .formatted(where, text));
+    }
+    return instant;
   }
 }

@@ -9,7 +9,7 @@ import java.time.temporal.ChronoUnit;
  * The span of time that a query asks for with {@code from} and {@code to}, and the width of the
  * buckets that answers to it are made of.
  */
-public record Window(Instant from, Instant to) {
+public record Window(Instant from, Instant to, int bucketMinutes) {
   /** The years that microseconds and minutes since the epoch are safely counted in. */
   private static final Instant EARLIEST = Instant.EPOCH;
 
@@ -23,7 +23,14 @@ public record Window(Instant from, Instant to) {
    */
   public static Window of(Query query, Duration back) {
     var now = Instant.now();
-    return new Window(time(query, "from", now.minus(back)), time(query, "to", now));
+    var from = time(query, "from", now.minus(back));
+    var to = time(query, "to", now);
+    return new Window(from, to, bucketMinutesFor(Duration.between(from, to).toMinutes()));
+  }
+
+  /** The same, with the last hour as the default. */
+  public static Window of(Query query) {
+    return of(query, Duration.ofHours(1));
   }
 
   private static Instant time(Query query, String name, Instant fallback) {
@@ -31,22 +38,13 @@ public record Window(Instant from, Instant to) {
     if (text == null) {
       return fallback;
     }
-    var time = Times.parse(text);
-    if (time == null) {
-      throw HttpProblem.badRequest(
-          "bad query: %s is '%s'; it takes a time like 2026-01-31T12:00:00Z or a date like 2026-01-31"
-              .formatted(name, text));
-    }
+    var time = Times.checked(text, "bad query: " + name);
     return time.isBefore(EARLIEST) ? EARLIEST : time.isAfter(LATEST) ? LATEST : time;
   }
 
   /** The end of the minute that {@code to} is in. */
   public Instant toMinuteEnd() {
     return to.truncatedTo(ChronoUnit.MINUTES).plus(1, ChronoUnit.MINUTES);
-  }
-
-  public static long micros(Instant instant) {
-    return ChronoUnit.MICROS.between(Instant.EPOCH, instant);
   }
 
   public int fromMinute() {
@@ -64,8 +62,7 @@ public record Window(Instant from, Instant to) {
   }
 
   /** How wide a bucket is: few enough of them for a chart, whatever the span. */
-  public int bucketMinutes() {
-    long minutes = Math.max(0, Duration.between(from, to).toMinutes());
+  private static int bucketMinutesFor(long minutes) {
     if (minutes <= 60) {
       return 1;
     }
@@ -76,5 +73,25 @@ public record Window(Instant from, Instant to) {
       return 15;
     }
     return minutes <= 7 * 24 * 60 ? 60 : 360;
+  }
+
+  /** The length for rates: at least 1. */
+  public int minutes() {
+    return Math.max(1, toMinute() - fromMinute());
+  }
+
+  public boolean holds(int minute) {
+    return minute >= fromMinute() && minute < toMinute();
+  }
+
+  /** The first minute of the bucket that a minute is in. */
+  public int bucketOf(int minute) {
+    return minute / bucketMinutes * bucketMinutes;
+  }
+
+  /** Begins an answer about this span. */
+  public Document document() {
+    return Document.of("timeRange", Document.of("from", from).put("to", to))
+        .put("bucketMinutes", bucketMinutes);
   }
 }

@@ -42,22 +42,20 @@ public final class Maintenance implements AutoCloseable {
   private void follow() {
     try {
       do {
-        try {
-          refresh();
-        } catch (SQLException e) {
-          LOG.debug("the switches can't be read now: {}", e.getMessage());
-        }
+        refresh();
       } while (!closing.await(state == null ? FIRST_READ_MS : REREAD_MS, TimeUnit.MILLISECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Reads the switches now. */
-  public void refresh() throws SQLException {
+  /** Reads the switches now; when that fails, what was known last holds. */
+  public void refresh() {
     session.lock();
     try {
       become(switches.read());
+    } catch (SQLException e) {
+      LOG.debug("the switches can't be read now: {}", e.getMessage());
     } finally {
       session.unlock();
     }

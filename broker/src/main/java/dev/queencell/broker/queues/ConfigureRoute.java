@@ -1,25 +1,20 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
-import dev.queencell.broker.http.OptionsDocument;
-import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.json.Utf8;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import java.io.IOException;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code POST /api/v1/configure}: creates a queue or changes its options. */
-public final class ConfigureRoute {
+public record ConfigureRoute(Engine engine) {
   /** Some tens of options fit many times; a tree of more would cost memory for nothing. */
   private static final int BODY_BYTES_MAX = 1024 * 1024;
 
@@ -32,79 +27,43 @@ public final class ConfigureRoute {
   /** Top-level keys that are no options when the options stand at the top level. */
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
 
-  private final Engine engine;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-
-  public ConfigureRoute(Engine engine, Tenancy tenancy, BodyBudget bodies) {
-    this.engine = engine;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
+  public void register(ApiRoutes routes) {
+    routes.post(
+        "/api/v1/configure",
+        request -> configure(request.tenant(), request.utf8Json(BODY_BYTES_MAX)));
   }
 
-  public void register(RoutesConfig routes) {
-    routes.post("/api/v1/configure", this::configure);
-  }
-
-  private void configure(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    ObjectNode request;
-    try (var body = bodies.read(ctx, BODY_BYTES_MAX)) {
-      int invalid = Utf8.firstInvalid(body.bytes());
-      if (invalid >= 0) {
-        throw BodyScan.bad("invalid UTF-8 at byte " + invalid);
-      }
-      request = Json.readObject(body.bytes());
-    }
+  private Document configure(UUID tenant, ObjectNode request) {
     var queue = queueName(request);
     boolean replace = replaces(request.get("mode"));
     var options = options(request);
     var refusal = sinkHoldRefusal(options);
     if (refusal != null) {
-      Answer.send(ctx, 400, refusal);
-      return;
+      return refusal;
     }
     var namespace = place(request, options, "namespace");
     var task = place(request, options, "task");
     try {
       var view = engine.configure(tenant, queue, namespace, task, options, replace);
-      var answer =
-          Json.object()
-              .put("configured", true)
-              .put("queueId", view.id().toString())
-              .putNull("partitionId")
-              .put("queue", view.name())
-              .put("namespace", view.namespace())
-              .put("task", view.task())
-              .put("storage", "segments");
-      answer.set("options", OptionsDocument.of(view.options()));
-      answer.set("enforced", QueueDocuments.enforced(view.options()));
-      Answer.send(ctx, 200, answer);
+      return new QueueDocuments(view).configured();
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }
   }
 
   private static String queueName(ObjectNode request) {
-    var queue = request.get("queue");
-    if (queue == null || queue.isNull()) {
+    var queue = ApiRequest.text(request, "queue");
+    if (queue == null) {
       throw BodyScan.bad("queue is missing");
     }
-    if (!queue.isString()) {
-      throw BodyScan.bad("queue must be a string");
-    }
-    var problem = Names.problemOf(queue.stringValue());
-    if (problem != null) {
-      throw BodyScan.bad("queue " + problem);
-    }
-    return queue.stringValue();
+    return Names.checked(queue, "bad body: queue");
   }
 
   private static boolean replaces(JsonNode mode) {
     if (mode == null || mode.isNull()) {
       return false;
     }
-    return switch (mode.isString() ? mode.stringValue() : "") {
+    return switch (mode.stringValue("")) {
       case "merge" -> false;
       case "replace" -> true;
       default -> throw HttpProblem.badRequest("mode must be \"merge\" or \"replace\", got " + mode);
@@ -120,9 +79,7 @@ public final class ConfigureRoute {
     if (options != null && !options.isNull()) {
       throw BodyScan.bad("options must be an object");
     }
-    var rest = request.deepCopy();
-    rest.remove(NO_OPTIONS);
-    return rest;
+    return request.deepCopy().remove(NO_OPTIONS);
   }
 
   /**
@@ -130,40 +87,23 @@ public final class ConfigureRoute {
    * an empty text resets it. Taken out of {@code options}, since it is no option of the store.
    */
   private static String place(ObjectNode request, ObjectNode options, String key) {
-    var top = request.get(key);
-    boolean given = options.has(key);
-    var option = options.remove(key);
-    if (top != null && top.isString() && !top.stringValue().isEmpty()) {
-      return placeName(top, key);
+    var name = request.path(key).stringValue("");
+    if (name.isEmpty()) {
+      name = options.path(key).isNull() ? "" : ApiRequest.text(options, key);
     }
-    if (!given) {
-      return null;
-    }
-    return option.isNull() ? "" : placeName(option, key);
-  }
-
-  private static String placeName(JsonNode value, String key) {
-    if (!value.isString()) {
-      throw BodyScan.bad(key + " must be a string");
-    }
-    var problem = Names.textProblemOf(value.stringValue());
-    if (problem != null) {
-      throw BodyScan.bad(key + " " + problem);
-    }
-    return value.stringValue();
+    options.remove(key);
+    return name == null ? null : Names.text(name, "bad body: " + key);
   }
 
   /** The two options whose refusal has a shape of its own; null when they are fine. */
-  private static ObjectNode sinkHoldRefusal(ObjectNode options) {
+  private static Document sinkHoldRefusal(ObjectNode options) {
     var hold = options.get(SINK_HOLD);
-    if (hold != null
-        && !hold.isNull()
+    if (options.hasNonNull(SINK_HOLD)
         && !(hold.isString() && SINK_HOLD_PATTERN.matcher(hold.stringValue()).matches())) {
       return invalid(SINK_HOLD, "must match " + SINK_HOLD_PATTERN);
     }
     var max = options.get(SINK_HOLD_MAX);
-    if (max != null
-        && !max.isNull()
+    if (options.hasNonNull(SINK_HOLD_MAX)
         && !(max.isIntegralNumber()
             && max.canConvertToLong()
             && max.longValue() >= SINK_HOLD_SECONDS_MIN
@@ -175,7 +115,7 @@ public final class ConfigureRoute {
     return null;
   }
 
-  private static ObjectNode invalid(String option, String what) {
-    return Json.object().put("error", option + " " + what).put("invalid", option);
+  private static Document invalid(String option, String what) {
+    return Document.of("error", option + " " + what).put("invalid", option).withStatus(400);
   }
 }

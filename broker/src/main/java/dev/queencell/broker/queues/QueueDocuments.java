@@ -2,136 +2,160 @@ package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.MessageCounts;
 import dev.queencell.broker.http.OptionsDocument;
-import dev.queencell.broker.http.StatsDocument;
-import dev.queencell.broker.http.Times;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.http.Json;
+import java.util.ArrayList;
 import java.util.List;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The documents of the management routes. A key of the contract whose value nobody counts here is
  * {@code null}, never a made-up number.
  */
-public final class QueueDocuments {
-  private QueueDocuments() {}
+record QueueDocuments(QueueView queue) {
+  Document configured() {
+    return Document.of("configured", true)
+        .put("queueId", queue.id())
+        .put("partitionId", null)
+        .put("queue", queue.name())
+        .put("namespace", queue.namespace())
+        .put("task", queue.task())
+        .put("storage", "segments")
+        .put("options", OptionsDocument.of(queue.options()))
+        .put("enforced", enforced());
+  }
+
+  Document listRow() {
+    var messages =
+        Document.of("total", queue.retained())
+            .put("pending", queue.pending())
+            .put("processing", queue.processing())
+            .put("deadLetter", queue.deadLetters());
+    return row().putAll(storage()).put("messages", messages);
+  }
+
+  Document statusRow() {
+    return row().put("messages", totals());
+  }
+
+  Document detail() {
+    var options = OptionsDocument.of(queue.options());
+    return identity()
+        .put("options", options.put("namespace", queue.namespace()).put("task", queue.task()))
+        .put("enforced", enforced())
+        .rows("partitions", queue.partitions(), QueueDocuments::detailOf)
+        .put("totals", totals())
+        .putAll(storage());
+  }
+
+  Document status() {
+    var options = queue.options();
+    var config =
+        Document.of("leaseTime", options.leaseTime())
+            .put("retryLimit", options.retryLimit())
+            .put("ttl", options.ttl())
+            .put("maxSize", options.maxSize())
+            .put("delayedProcessing", options.delayedProcessing())
+            .put("windowBuffer", options.windowBuffer());
+    return Document.of("queue", identity().put("config", config))
+        .rows("partitions", queue.partitions(), QueueDocuments::statusOf)
+        .put("totals", totals());
+  }
+
+  /**
+   * The backlog of a partition. Messages under a live lease can't exceed those that are pending.
+   */
+  record Depth(String partition, long pending, long processing, long ready) {
+    static Depth of(PartitionView partition) {
+      long ready = Math.max(0, partition.pending() - partition.processing());
+      return new Depth(partition.name(), partition.pending(), partition.pending() - ready, ready);
+    }
+  }
+
+  /**
+   * The backlog of the queue. A group that conflates has one message to come per partition.
+   *
+   * @param group the group it was counted for, or null
+   */
+  Document depth(String group) {
+    var partitions = queue.partitions().stream().map(Depth::of).toList();
+    long pendingPartitions = partitions.stream().filter(depth -> depth.pending > 0).count();
+    long readyPartitions = partitions.stream().filter(depth -> depth.ready > 0).count();
+    long ready = partitions.stream().mapToLong(Depth::ready).sum();
+    return Document.of("queue", queue.name())
+        .put("group", group)
+        .put("pending", queue.pending())
+        .put("processing", queue.pending() - ready)
+        .put("ready", ready)
+        .put("partitionsPending", pendingPartitions)
+        .put("partitionsReady", readyPartitions)
+        .put("conflation", queue.conflation())
+        .put("effectivePending", queue.conflation() ? pendingPartitions : queue.pending())
+        .put("effectiveReady", queue.conflation() ? readyPartitions : ready)
+        .put("partitions", partitions);
+  }
 
   /** The options that are stored with a default which is not enforced, and that were asked for. */
-  static ArrayNode enforced(QueueOptions o) {
-    var names = Json.mapper().createArrayNode();
-    if (o.ttlEnforced()) {
+  private List<String> enforced() {
+    var names = new ArrayList<String>();
+    if (queue.options().ttlEnforced()) {
       names.add("ttl");
     }
-    if (o.retryDelayEnforced()) {
+    if (queue.options().retryDelayEnforced()) {
       names.add("retryDelay");
     }
     return names;
   }
 
-  static ObjectNode list(List<QueueView> queues) {
-    var document = Json.object();
-    var array = document.putArray("queues");
-    for (var queue : queues) {
-      var entry = identity(queue).put("partitions", queue.partitionCount());
-      entry.set("paused", OptionsDocument.paused(queue.options()));
-      array.add(storage(entry, queue));
-      entry
-          .putObject("messages")
-          .put("total", queue.retained())
-          .put("pending", queue.pending())
-          .put("processing", queue.processing())
-          .put("deadLetter", queue.deadLetters());
-    }
-    return document;
-  }
-
-  static ObjectNode detail(QueueView queue) {
-    var document = identity(queue);
-    var options = OptionsDocument.of(queue.options());
-    options.put("namespace", queue.namespace()).put("task", queue.task());
-    document.set("options", options);
-    document.set("enforced", enforced(queue.options()));
-    var partitions = document.putArray("partitions");
-    for (var partition : queue.partitions()) {
-      var entry =
-          partitions
-              .addObject()
-              .put("id", partition.id().toString())
-              .put("name", partition.name())
-              .put("createdAt", Times.text(partition.createdAt()));
-      entry.set(
-          "stats",
-          StatsDocument.of(
-              partition.retained(),
-              partition.pending(),
-              partition.processing(),
-              partition.deadLetters()));
-      entry
-          .put("oldestMessage", Times.textOrNull(partition.oldestMessage()))
-          .put("newestMessage", Times.textOrNull(partition.newestMessage()));
-    }
-    document.set(
-        "totals",
-        StatsDocument.of(
-            queue.retained(), queue.pending(), queue.processing(), queue.deadLetters()));
-    return storage(document, queue);
-  }
-
-  /**
-   * The backlog of a queue. A group that conflates has one message to come per partition.
-   *
-   * @param group the group it was counted for, or null
-   */
-  static ObjectNode depth(QueueView queue, String group) {
-    long pendingPartitions = queue.partitions().stream().filter(p -> p.pending() > 0).count();
-    long readyPartitions = queue.partitions().stream().filter(p -> ready(p) > 0).count();
-    long ready = queue.partitions().stream().mapToLong(QueueDocuments::ready).sum();
-    var document =
-        Json.object()
-            .put("queue", queue.name())
-            .put("group", group)
-            .put("pending", queue.pending())
-            .put("processing", queue.pending() - ready)
-            .put("ready", ready)
-            .put("partitionsPending", pendingPartitions)
-            .put("partitionsReady", readyPartitions)
-            .put("conflation", queue.conflation())
-            .put("effectivePending", queue.conflation() ? pendingPartitions : queue.pending())
-            .put("effectiveReady", queue.conflation() ? readyPartitions : ready);
-    var partitions = document.putArray("partitions");
-    for (var partition : queue.partitions()) {
-      partitions
-          .addObject()
-          .put("partition", partition.name())
-          .put("pending", partition.pending())
-          .put("processing", partition.pending() - ready(partition))
-          .put("ready", ready(partition));
-    }
-    return document;
-  }
-
-  private static ObjectNode identity(QueueView queue) {
-    return Json.object()
-        .put("id", queue.id().toString())
+  private Document identity() {
+    return Document.of("id", queue.id())
         .put("name", queue.name())
         .put("namespace", queue.namespace())
         .put("task", queue.task())
-        .put("createdAt", Times.text(queue.createdAt()));
+        .put("createdAt", queue.createdAt());
   }
 
-  private static ObjectNode storage(ObjectNode document, QueueView queue) {
-    document.put("retainedBytes", queue.retainedBytes());
-    document
-        .putObject("segments")
-        .put("segments", queue.segments())
-        .put("messages", queue.retained());
-    return document;
+  private Document row() {
+    return identity()
+        .put("partitions", queue.partitionCount())
+        .put("paused", OptionsDocument.paused(queue.options()));
   }
 
-  /** Messages under a live lease can't exceed those that are pending. */
-  private static long ready(PartitionView partition) {
-    return Math.max(0, partition.pending() - partition.processing());
+  private Document storage() {
+    var segments = Document.of("segments", queue.segments()).put("messages", queue.retained());
+    return Document.of("retainedBytes", queue.retainedBytes()).put("segments", segments);
+  }
+
+  private MessageCounts totals() {
+    return new MessageCounts(
+        queue.retained(), queue.pending(), queue.processing(), queue.deadLetters());
+  }
+
+  private static Document detailOf(PartitionView partition) {
+    return around(partition, Document.of("stats", counts(partition)));
+  }
+
+  private static Document statusOf(PartitionView partition) {
+    return around(
+        partition,
+        Document.of("messages", counts(partition))
+            .put("stats", counts(partition))
+            .put("cursor", Document.of("batchesConsumed", 0))
+            .put("lastActivity", partition.newestMessage()));
+  }
+
+  /** A partition's identity and times around its counts. */
+  private static Document around(PartitionView partition, Document counts) {
+    return Document.of("id", partition.id())
+        .put("name", partition.name())
+        .put("createdAt", partition.createdAt())
+        .putAll(counts)
+        .put("oldestMessage", partition.oldestMessage())
+        .put("newestMessage", partition.newestMessage());
+  }
+
+  private static MessageCounts counts(PartitionView partition) {
+    return new MessageCounts(
+        partition.retained(), partition.pending(), partition.processing(), partition.deadLetters());
   }
 }

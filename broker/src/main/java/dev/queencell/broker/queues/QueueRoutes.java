@@ -1,89 +1,86 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.QueueInPath;
-import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.Scope;
+import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.QueuePurge;
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import java.io.IOException;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 
-/** {@code /api/v1/resources/queues}: what there is, how much waits in it, and its deletion. */
-public final class QueueRoutes {
+/**
+ * {@code /api/v1/resources/queues} and {@code /api/v1/status/queues}: what there is, how much waits
+ * in it, and its deletion.
+ *
+ * @param stateBytes the stored bytes of a tenant's keys, timers and streams
+ */
+public record QueueRoutes(Engine engine, QueuePurge purges, ToLongFunction<UUID> stateBytes) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
+  private static final String STATUS = "/api/v1/status/queues";
+  private static final int LIMIT_DEFAULT = 100;
 
-  private final Engine engine;
-  private final QueuePurge purge;
-  private final Tenancy tenancy;
-
-  /** The stored bytes of a tenant's keys, timers and streams. */
-  private final ToLongFunction<UUID> stateBytes;
-
-  public QueueRoutes(
-      Engine engine, QueuePurge purge, Tenancy tenancy, ToLongFunction<UUID> stateBytes) {
-    this.stateBytes = stateBytes;
-    this.engine = engine;
-    this.purge = purge;
-    this.tenancy = tenancy;
-  }
-
-  public void register(RoutesConfig routes) {
-    routes.get("/api/v1/resources/queues", this::list);
-    routes.get(ONE, this::detail);
-    routes.delete(ONE, ctx -> delete(ctx, QueueInPath.of(ctx, engine, tenancy.of(ctx))));
+  public void register(ApiRoutes routes) {
+    routes.get("/api/v1/resources/queues", request -> list(request.tenant()));
+    routes.get(ONE, request -> new QueueDocuments(request.queue(null)).detail());
+    routes.delete(ONE, request -> delete(request.tenant(), request.queueName()));
     // Older versions let the empty name in.
-    routes.delete("/api/v1/resources/queues/", ctx -> delete(ctx, ""));
+    routes.delete("/api/v1/resources/queues/", request -> delete(request.tenant(), ""));
     routes.get(ONE + "/depth", this::depth);
     routes.delete(ONE + "/messages", this::purge);
+    routes.get(STATUS, request -> statuses(request.tenant(), request.query()));
+    routes.get(STATUS + "/{queue}", request -> new QueueDocuments(request.queue(null)).status());
   }
 
-  private void list(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var queues = QueueDocuments.list(engine.queues(tenant));
-    Answer.send(ctx, 200, queues.put("stateBytes", stateBytes.applyAsLong(tenant)));
+  private Document list(UUID tenant) {
+    return new Document()
+        .rows("queues", engine.queues(tenant), queue -> new QueueDocuments(queue).listRow())
+        .put("stateBytes", stateBytes.applyAsLong(tenant));
   }
 
-  private void detail(Context ctx) throws IOException {
-    Answer.send(ctx, 200, QueueDocuments.detail(find(ctx, null)));
+  private Document statuses(UUID tenant, Query query) {
+    var page = Page.of(query, LIMIT_DEFAULT);
+    // The contract names a window; queues are listed as they are now, whatever it is.
+    Window.of(query);
+    var scope = Scope.of(tenant, query);
+    var found =
+        engine.queues(tenant).stream()
+            .filter(queue -> scope.holds(tenant, queue.name(), queue.namespace(), queue.task()))
+            .toList();
+    var shown = found.stream().skip(page.offset()).limit(page.limit()).toList();
+    var pagination = Document.of("limit", page.limit()).put("offset", page.offset());
+    return new Document()
+        .rows("queues", shown, queue -> new QueueDocuments(queue).statusRow())
+        .put("pagination", pagination.put("total", found.size()));
   }
 
-  private void depth(Context ctx) throws IOException {
-    var group = Query.of(ctx).text("group");
-    if (group != null) {
-      Names.text(group, "group");
-    }
-    Answer.send(ctx, 200, QueueDocuments.depth(find(ctx, group), group));
+  private Document depth(ApiRequest request) {
+    var group = request.query().storable("group");
+    return new QueueDocuments(request.queue(group)).depth(group);
   }
 
-  private void delete(Context ctx, String queue) throws IOException {
+  private Document delete(UUID tenant, String queue) {
     // A name that can't exist is missing like any other.
-    boolean existed =
-        Names.textProblemOf(queue) == null && engine.deleteQueue(tenancy.of(ctx), queue);
-    var answer = Json.object().put("deleted", existed).put("queue", queue).put("existed", existed);
-    if (!existed) {
-      answer.put("message", "Queue not found, nothing was deleted");
-    }
-    Answer.send(ctx, 200, answer);
+    boolean existed = Names.textProblemOf(queue) == null && engine.deleteQueue(tenant, queue);
+    var answer = Document.of("deleted", existed).put("queue", queue).put("existed", existed);
+    return existed ? answer : answer.put("message", "Queue not found, nothing was deleted");
   }
 
-  private void purge(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var queue = QueueInPath.of(ctx, engine, tenant);
-    var query = Query.of(ctx);
+  private Document purge(ApiRequest request) {
+    var tenant = request.tenant();
+    var queue = request.queueName();
     // An empty name, as from an unset variable, must not mean all partitions.
-    var partition = query.textOrEmpty("partition");
+    var partition = request.query().textOrEmpty("partition");
     // Clients leave slashes unencoded, so the same path deletes a queue of this name.
     var namesake = queue + "/messages";
     if (partition == null
-        && !query.flag("purge")
+        && !request.query().flag("purge")
         && engine.queue(tenant, namesake, null).isPresent()) {
       if (engine.queue(tenant, queue, null).isPresent()) {
         throw new HttpProblem(
@@ -92,33 +89,12 @@ public final class QueueRoutes {
                 .formatted(queue, namesake),
             "ambiguous_path");
       }
-      delete(ctx, namesake);
-      return;
+      return delete(tenant, namesake);
     }
     long deleted =
-        purge
+        purges
             .purge(tenant, queue, partition)
-            .orElseThrow(
-                () ->
-                    partition == null
-                        ? notFound()
-                        : new HttpProblem(404, "Partition not found", null));
-    Answer.send(
-        ctx,
-        200,
-        Json.object().put("deleted", deleted).put("queue", queue).put("partition", partition));
-  }
-
-  private QueueView find(Context ctx, String group) {
-    var tenant = tenancy.of(ctx);
-    var queue = QueueInPath.of(ctx, engine, tenant);
-    if (Names.textProblemOf(queue) != null) {
-      throw notFound();
-    }
-    return engine.queue(tenant, queue, group).orElseThrow(QueueRoutes::notFound);
-  }
-
-  private static HttpProblem notFound() {
-    return new HttpProblem(404, "Queue not found", null);
+            .orElseThrow(() -> Refusals.notFound(partition == null ? "Queue" : "Partition"));
+    return Document.of("deleted", deleted).put("queue", queue).put("partition", partition);
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.traces;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
@@ -13,11 +14,11 @@ import java.util.List;
 /**
  * The body of a trace; what it notes is kept as it was written.
  *
- * @param group null when none was named
+ * @param group the queue mode when none was named
  * @param data JSON text
  * @param names without repeats
  */
-record TraceBody(
+public record TraceBody(
     Slice transactionId,
     String partitionId,
     String group,
@@ -71,7 +72,7 @@ record TraceBody(
     return new TraceBody(
         transactionId,
         partitionId,
-        group,
+        group == null ? PopRequest.QUEUE_MODE : group,
         eventType == null ? EVENT_TYPE_DEFAULT : eventType,
         data.text(),
         names);

@@ -2,6 +2,9 @@ package dev.queencell.broker.traces;
 
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Page;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Writer;
@@ -11,10 +14,8 @@ import dev.queencell.http.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Collectors;
 
 /**
  * Notes that clients keep on their messages. They are found by message and by name, outlive both
@@ -23,82 +24,28 @@ import java.util.stream.Collectors;
  *
  * <p>Writes traces with the shared commit and reads them beside the writer.
  */
-public final class Traces {
+public record Traces(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(Traces.class);
-
   static final int DATA_BYTES_MAX = 256 * 1024;
-
   static final int NAMES_MAX = 32;
 
   /** Traces of one message that are read at most. */
   static final int OF_MESSAGE_MAX = 1_000;
 
-  /**
-   * A trace to keep; texts are storable and within the limits.
-   *
-   * @param transactionId UTF-8
-   * @param data JSON text
-   */
-  public record NewTrace(
-      UUID partitionId,
-      Slice transactionId,
-      String group,
-      String eventType,
-      String data,
-      List<String> names) {}
-
-  /** A stored trace. */
-  record Trace(
-      UUID id,
-      UUID partitionId,
-      String transactionId,
-      String group,
-      String eventType,
-      String data,
-      List<String> names,
-      long createdAtMicros) {
-    private static Trace of(ResultSet row) throws SQLException {
-      return new Trace(
-          row.getObject("id", UUID.class),
-          row.getObject("partition_id", UUID.class),
-          Slice.of(row.getBytes("transaction_id")).text(),
-          row.getString("consumer_group"),
-          row.getString("event_type"),
-          row.getString("data"),
-          List.of((String[]) row.getArray("names").getArray()),
-          row.getLong("created_at_micros"));
-    }
-  }
-
-  /** The names of a trace's queue and partition; null where they are gone. */
-  record Origin(String queue, String partition) {
-    static final Origin GONE = new Origin(null, null);
-  }
-
-  /**
-   * A part of a list.
-   *
-   * @param total how long the whole list is
-   */
-  record Page<T>(List<T> rows, long total) {}
-
-  /** A name with what was traced under it. */
-  record Name(String name, long traces, long messages, long lastMicros) {}
-
-  private final WriterCalls calls;
-
-  public Traces(WriterCalls calls) {
-    this.calls = calls;
-  }
+  /** Stored with every trace by the contract; there are no workers to tell apart. */
+  private static final String WORKER_ID = "seg-rust";
 
   /**
    * Keeps a trace; returns its id after the commit.
    *
    * @param owned whether the partition must be there and the tenant's; empty when it is not
    */
-  public Optional<UUID> record(UUID tenant, NewTrace trace, boolean owned) {
+  public Optional<UUID> record(UUID tenant, TraceBody trace, boolean owned) {
+    var place = PartitionId.parse(trace.partitionId());
+    if (place == null) {
+      return Optional.empty();
+    }
     var term = calls.term();
-    var place = PartitionId.of(trace.partitionId());
     var queue = term.queues.find(place.queue());
     boolean known = queue != null && queue.key.tenant().equals(tenant);
     if (owned && !known) {
@@ -113,25 +60,22 @@ public final class Traces {
                     : Optional.of(write(writer, tenant, trace, known ? queue.id : 0))));
   }
 
-  private static UUID write(Writer writer, UUID tenant, NewTrace trace, long queueId) {
-    var id = writer.commit.mint();
-    writer
-        .commit
-        .rows()
-        .trace(
-            new TraceRow(
-                id,
-                tenant,
-                queueId,
-                trace.partitionId(),
-                key(trace.transactionId()),
-                trace.transactionId().toBytes(),
-                trace.group(),
-                trace.eventType(),
-                trace.data(),
-                trace.names(),
-                writer.commit.createdAtMicros()));
-    return id;
+  private static UUID write(Writer writer, UUID tenant, TraceBody trace, long queueId) {
+    var row =
+        new TraceRow(
+            writer.commit.mint(),
+            tenant,
+            queueId,
+            UUID.fromString(trace.partitionId()),
+            key(trace.transactionId()),
+            trace.transactionId().toBytes(),
+            trace.group(),
+            trace.eventType(),
+            trace.data(),
+            trace.names(),
+            writer.commit.createdAtMicros());
+    writer.commit.rows().trace(row);
+    return row.id();
   }
 
   private static UUID key(Slice transactionId) {
@@ -140,52 +84,85 @@ public final class Traces {
   }
 
   /** The traces of a message, oldest first. */
-  List<Trace> ofMessage(UUID tenant, UUID partitionId, Slice transactionId) {
+  List<Document> ofMessage(UUID tenant, String partitionId, Slice transactionId) {
+    if (PartitionId.parse(partitionId) == null) {
+      return List.of();
+    }
+    var partition = UUID.fromString(partitionId);
+    var key = key(transactionId);
+    var id = transactionId.toBytes();
     return calls.read(
         SQL,
-        tx ->
-            tx.list(
-                "read_traces",
-                Trace::of,
-                tenant,
-                partitionId,
-                key(transactionId),
-                transactionId.toBytes(),
-                OF_MESSAGE_MAX));
+        tx -> tx.list("read_traces", Traces::trace, tenant, partition, key, id, OF_MESSAGE_MAX));
   }
 
   /** The traces under a name, newest first. */
-  Page<Trace> byName(UUID tenant, String name, int limit, int offset) {
-    return calls.read(
-        SQL,
-        tx ->
-            new Page<>(
-                tx.list("read_traces_by_name", Trace::of, tenant, name, limit, offset),
-                tx.number("count_traces_by_name", tenant, name)));
+  Document byName(UUID tenant, String name, Page page) {
+    return calls.read(SQL, tx -> byName(tx, tenant, name, page));
+  }
+
+  private static Document byName(Tx tx, UUID tenant, String name, Page page) throws SQLException {
+    var traces =
+        tx.list("read_traces_by_name", Addressed::of, tenant, name, page.limit(), page.offset());
+    var ids = traces.stream().mapToLong(trace -> trace.partition.partition()).toArray();
+    for (var origin : tx.list("read_places", Origin.class, ids, tenant)) {
+      traces.forEach(trace -> trace.nameIfAt(origin));
+    }
+    return new Document()
+        .rows("traces", traces, Addressed::document)
+        .put("total", tx.number("count_traces_by_name", tenant, name))
+        .put("pagination", page);
+  }
+
+  /** A partition that still exists. */
+  record Origin(long id, long queueId, String queueName, String partitionName) {}
+
+  /** A trace with its message's address; the names stay null where the partition is gone. */
+  private record Addressed(PartitionId partition, Document document) {
+    static Addressed of(ResultSet row) throws SQLException {
+      var partition = row.getObject("partition_id", UUID.class);
+      return new Addressed(
+          PartitionId.of(partition),
+          trace(row)
+              .put("transaction_id", Slice.of(row.getBytes("transaction_id")).text())
+              .put("partition_id", partition)
+              .put("queue_name", null)
+              .put("partition_name", null)
+              .put("message_payload", null));
+    }
+
+    void nameIfAt(Origin origin) {
+      if (partition.queue() == origin.queueId && partition.partition() == origin.id) {
+        document.put("queue_name", origin.queueName).put("partition_name", origin.partitionName);
+      }
+    }
   }
 
   /** The names in use, the most recently used first. */
-  Page<Name> names(UUID tenant, int limit, int offset) {
-    return calls.read(
-        SQL,
-        tx ->
-            new Page<>(
-                tx.list("read_trace_names", Name.class, tenant, limit, offset),
-                tx.number("count_trace_names", tenant)));
+  Document names(UUID tenant, Page page) {
+    var names =
+        calls.read(
+            SQL,
+            tx -> tx.list("read_trace_names", Traces::name, tenant, page.limit(), page.offset()));
+    long total = calls.read(SQL, tx -> tx.number("count_trace_names", tenant));
+    return Document.of("trace_names", names).put("total", total).put("pagination", page);
   }
 
-  /** Where some traces were taken, for the partitions that still exist. */
-  Map<PartitionId, Origin> origins(UUID tenant, List<Trace> traces) {
-    var ids =
-        traces.stream()
-            .mapToLong(trace -> PartitionId.of(trace.partitionId()).partition())
-            .toArray();
-    Tx.Row<Map.Entry<PartitionId, Origin>> origin =
-        row ->
-            Map.entry(
-                new PartitionId(row.getLong("queue_id"), row.getLong("id")),
-                new Origin(row.getString("queue_name"), row.getString("partition_name")));
-    return calls.read(SQL, tx -> tx.list("read_places", origin, ids, tenant)).stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  /** Reads speak snake_case, as the contract has it. */
+  private static Document trace(ResultSet row) throws SQLException {
+    return Document.of("id", row.getString("id"))
+        .put("event_type", row.getString("event_type"))
+        .put("data", Slice.utf8(row.getString("data")))
+        .put("consumer_group", row.getString("consumer_group"))
+        .put("worker_id", WORKER_ID)
+        .put("created_at", Times.instant(row.getLong("created_at_micros")))
+        .put("trace_names", List.of((String[]) row.getArray("names").getArray()));
+  }
+
+  private static Document name(ResultSet row) throws SQLException {
+    return Document.of("trace_name", row.getString("name"))
+        .put("trace_count", row.getLong("traces"))
+        .put("message_count", row.getLong("messages"))
+        .put("last_seen", Times.instant(row.getLong("last_micros")));
   }
 }

@@ -12,13 +12,13 @@ FROM (
     SELECT d.*
     FROM queen.dead_letters d
     JOIN queen.queues q ON q.id = d.queue_id
-    WHERE q.tenant = ? AND (?::text IS NULL OR q.name = ?) AND (?::text IS NULL OR d.group_name = ?)
-      AND (?::text IS NULL OR d.signature = ?)
+    WHERE q.tenant = ?1 AND (?2::text IS NULL OR q.name = ?2) AND (?3::text IS NULL OR d.group_name = ?3)
+      AND (?4::text IS NULL OR d.signature = ?4)
     ORDER BY d.failed_at DESC, d.id DESC
-    LIMIT ? OFFSET ?
+    LIMIT ?5 OFFSET ?6
   ) d
   JOIN queen.queues q ON q.id = d.queue_id
   LEFT JOIN queen.partitions p ON p.id = d.partition_id
 ) page
-WHERE bytes_before < ?
+WHERE bytes_before < ?7
 ORDER BY failed_at_micros DESC, id DESC

@@ -2,7 +2,7 @@
 SELECT d.id, d.queue_id, d.partition_id
 FROM queen.dead_letters d
 JOIN queen.queues q ON q.id = d.queue_id
-WHERE q.tenant = ? AND q.name = ? AND (?::text IS NULL OR d.group_name = ?)
-  AND (?::text IS NULL OR d.signature = ?) AND d.failed_at <= ?
+WHERE q.tenant = ?1 AND q.name = ?2 AND (?3::text IS NULL OR d.group_name = ?3)
+  AND (?4::text IS NULL OR d.signature = ?4) AND d.failed_at <= ?5
 ORDER BY d.failed_at, d.id
-LIMIT ?
+LIMIT ?6

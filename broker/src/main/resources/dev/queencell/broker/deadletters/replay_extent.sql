@@ -3,11 +3,11 @@ SELECT count(*) OVER () AS total, failed_at AS last_failed_at, id AS last_id
 FROM (
   SELECT failed_at, id
   FROM queen.dead_letters
-  WHERE queue_id = ? AND (?::text IS NULL OR group_name = ?) AND (?::text IS NULL OR signature = ?)
+  WHERE queue_id = ?1 AND (?2::text IS NULL OR group_name = ?2) AND (?3::text IS NULL OR signature = ?3)
     AND group_name <> '__timer__'
-    AND failed_at < coalesce(?::timestamptz, 'infinity')
+    AND failed_at < coalesce(?4::timestamptz, 'infinity')
   ORDER BY failed_at, id
-  LIMIT ?
+  LIMIT ?5
 ) covered
 ORDER BY failed_at DESC, id DESC
 LIMIT 1

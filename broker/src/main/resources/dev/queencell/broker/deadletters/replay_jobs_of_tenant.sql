@@ -2,5 +2,5 @@
 SELECT j.*, q.tenant, q.name AS queue_name
 FROM queen.replay_jobs j
 JOIN queen.queues q ON q.id = j.queue_id
-WHERE q.tenant = ? AND (?::text IS NULL OR q.name = ?)
+WHERE q.tenant = ?1 AND (?2::text IS NULL OR q.name = ?2)
 ORDER BY j.created_at DESC

@@ -6,13 +6,13 @@ FROM (
   FROM (
     SELECT id, failed_at, partition_id, payload, trace_id, producer
     FROM queen.dead_letters
-    WHERE queue_id = ? AND (?::text IS NULL OR group_name = ?) AND (?::text IS NULL OR signature = ?)
+    WHERE queue_id = ?1 AND (?2::text IS NULL OR group_name = ?2) AND (?3::text IS NULL OR signature = ?3)
       AND group_name <> '__timer__'
-      AND (failed_at, id) > (?, ?) AND (failed_at, id) <= (?, ?)
+      AND (failed_at, id) > (?4, ?5) AND (failed_at, id) <= (?6, ?7)
     ORDER BY failed_at, id
-    LIMIT ?
+    LIMIT ?8
   ) oldest
 ) d
 LEFT JOIN queen.partitions p ON p.id = d.partition_id
-WHERE d.bytes_before < ?
+WHERE d.bytes_before < ?9
 ORDER BY d.failed_at, d.id

@@ -14,11 +14,11 @@ FROM (
       SELECT signature, group_name, retry_count, (failed_at AT TIME ZONE 'UTC')::date AS day, count(*) AS n,
         min(failed_at) AS oldest, max(failed_at) AS newest, sum(octet_length(payload)) AS bytes
       FROM queen.dead_letters
-      WHERE queue_id = ? AND (?::text IS NULL OR group_name = ?)
+      WHERE queue_id = ?1 AND (?2::text IS NULL OR group_name = ?2)
       GROUP BY 1, 2, 3, 4
     ) alike
     GROUP BY GROUPING SETS ((), (signature), (group_name), (retry_count), (day))
   ) counted
 ) ranked
-WHERE place <= ?
+WHERE place <= ?3
 ORDER BY kind, place

@@ -1,5 +1,5 @@
 -- What the broker used, per bucket of time, oldest first (primary key of cell_minutes).
-SELECT minute / ?::integer * ?::integer AS bucket,
+SELECT minute / ?1::integer * ?1::integer AS bucket,
   avg(cpu_percent), min(cpu_percent), max(cpu_percent), (array_agg(cpu_percent ORDER BY minute DESC))[1],
   avg(resident_bytes), min(resident_bytes), max(resident_bytes),
   (array_agg(resident_bytes ORDER BY minute DESC))[1],
@@ -8,6 +8,6 @@ SELECT minute / ?::integer * ?::integer AS bucket,
   avg(uptime_seconds), min(uptime_seconds), max(uptime_seconds),
   (array_agg(uptime_seconds ORDER BY minute DESC))[1]
 FROM queen.cell_minutes
-WHERE minute >= ? AND minute < ?
+WHERE minute >= ?2 AND minute < ?3
 GROUP BY 1
 ORDER BY 1

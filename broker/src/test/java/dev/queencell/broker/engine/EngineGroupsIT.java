@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
-import dev.queencell.broker.groups.GroupView;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.TestDatabase;
@@ -69,10 +68,10 @@ class EngineGroupsIT {
     cell.push(queue, "p", "1");
     cell.push(queue, "p", "2");
     complete(pop());
-    assertEquals(1, cell.groups().seek(TENANT, queue, queue, Instant.EPOCH).getAsInt());
+    assertEquals(1, cell.groups().seek(TENANT, queue, queue, null, Instant.EPOCH));
     cell.restart();
     assertEquals(List.of("1", "2"), texts(pop()));
-    cell.groups().seek(TENANT, queue, queue, null);
+    cell.groups().seek(TENANT, queue, queue, null, null);
     cell.restart();
     assertEquals(List.of(), pop());
   }
@@ -90,7 +89,7 @@ class EngineGroupsIT {
     assertEquals(List.of("later", "new", "other"), texts(pop()).stream().sorted().toList());
     cell.groups().delete(TENANT, queue, null, true);
     cell.restart();
-    assertEquals(List.of(), cell.groups().positions(TENANT, queue));
+    assertEquals(List.of(), cell.groups().list(TENANT, queue));
     assertEquals(List.of(), cell.pop(request(true, null)));
   }
 
@@ -105,7 +104,7 @@ class EngineGroupsIT {
     cell.restart();
     cell.push(queue, "p7", "new");
     assertEquals(List.of("new"), texts(pop(request(true, null))));
-    assertEquals(2_500, cell.groups().seek(TENANT, queue, queue, null).getAsInt());
+    assertEquals(2_500, cell.groups().seek(TENANT, queue, queue, null, null));
   }
 
   private boolean isThere() {
@@ -159,14 +158,15 @@ class EngineGroupsIT {
     cell.engine.pop(popFrom(Limits.AWAITED_QUEUES_MAX)).result().get();
     cell.restart();
     var awaited =
-        cell.groups().list(TENANT).stream()
-            .filter(group -> group.name().equals(queue))
-            .map(GroupView::queue)
+        cell.groups().list(TENANT, null).stream()
+            .filter(group -> group.name.equals(queue))
+            .map(group -> group.queue)
             .toList();
     assertEquals(Limits.AWAITED_QUEUES_MAX, awaited.size());
     assertFalse(awaited.contains(queue + 0));
     cell.groups().delete(TENANT, queue, null, true);
-    assertFalse(cell.groups().list(TENANT).stream().anyMatch(group -> group.name().equals(queue)));
+    assertFalse(
+        cell.groups().list(TENANT, null).stream().anyMatch(group -> group.name.equals(queue)));
   }
 
   @Test
@@ -191,12 +191,12 @@ class EngineGroupsIT {
     assertEquals(
         120, got.stream().filter(m -> m.text().equals("m120")).findFirst().orElseThrow().offset());
     assertEquals(81, got.size());
-    cell.groups().seekPartition(TENANT, queue, queue, "p", middle);
+    cell.groups().seek(TENANT, queue, queue, "p", middle);
     cell.restart();
     assertEquals(
         120,
         pop().stream().filter(m -> m.text().startsWith("m")).findFirst().orElseThrow().offset());
-    assertFalse(cell.groups().seekPartition(TENANT, queue, queue, "missing", middle));
+    assertEquals(0, cell.groups().seek(TENANT, queue, queue, "missing", middle));
   }
 
   @Test
@@ -219,15 +219,15 @@ class EngineGroupsIT {
     pop();
     cell.restart();
     var view =
-        cell.groups().list(TENANT).stream()
-            .filter(g -> g.queue().equals(queue))
+        cell.groups().list(TENANT, null).stream()
+            .filter(g -> g.queue.equals(queue))
             .findFirst()
             .orElseThrow();
     assertEquals(3, view.lag());
-    assertEquals(2, view.lagging());
-    assertFalse(view.consumed());
+    assertEquals(2, view.lagging().count());
+    assertEquals("Dead", view.state());
     var lagging = cell.groups().lagging(TENANT, 0);
-    assertEquals(2, lagging.stream().filter(place -> place.queue().equals(queue)).count());
-    lagging.forEach(place -> assertEquals(true, place.oldestAt() != null));
+    assertEquals(2, lagging.stream().filter(place -> place.group.queue.equals(queue)).count());
+    lagging.forEach(place -> assertEquals(true, place.dueAt != null));
   }
 }

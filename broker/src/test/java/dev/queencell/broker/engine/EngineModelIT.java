@@ -273,7 +273,7 @@ class EngineModelIT {
     boolean toEnd = random.nextBoolean();
     assertEquals(
         model.seek(group, partition, toEnd),
-        cell.groups().seekPartition(TENANT, group, queue, partition, toEnd ? null : Instant.EPOCH));
+        cell.groups().seek(TENANT, group, queue, partition, toEnd ? null : Instant.EPOCH) == 1);
   }
 
   /** Nobody holds anything, and all that was stored until now becomes too old and goes. */

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PopRequest.Width;
-import dev.queencell.broker.groups.GroupView;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -119,7 +118,7 @@ class EnginePopIT {
     // The keys of the lease are read back: of its last message alone.
     assertEquals(149, ack(long149, AckStatus.COMPLETED).getFirst().conflated());
     assertEquals(List.of(), cell.pop(conflating(queue, 0)));
-    assertTrue(cell.groups().list(TENANT).stream().anyMatch(GroupView::conflation));
+    assertTrue(cell.groups().list(TENANT, null).stream().anyMatch(group -> group.conflation));
   }
 
   @Test
@@ -141,12 +140,12 @@ class EnginePopIT {
     }
     pop(0);
     configure("{\"ttl\":1}");
-    cell.groups().seek(TENANT, "g", queue, java.time.Instant.EPOCH);
+    cell.groups().seek(TENANT, "g", queue, null, java.time.Instant.EPOCH);
     Await.until(
         "all of them are too old",
         () ->
             cell.groups().lagging(TENANT, 2).stream()
-                .anyMatch(place -> place.queue().equals(queue)));
+                .anyMatch(place -> place.group.queue.equals(queue)));
     cell.push(queue, "p", "young");
     assertEquals(List.of("young"), texts(pop(0)));
     cell.restart();
@@ -170,16 +169,16 @@ class EnginePopIT {
     cell.neighbour.push(queue, "p");
     configure("{\"ttl\":1}");
     cell.restart();
-    cell.groups().seek(TENANT, "g", queue, java.time.Instant.EPOCH);
+    cell.groups().seek(TENANT, "g", queue, null, java.time.Instant.EPOCH);
     Await.until(
         "the first of them are too old",
         () ->
             cell.groups().lagging(TENANT, 2).stream()
-                .anyMatch(place -> place.queue().equals(queue)));
+                .anyMatch(place -> place.group.queue.equals(queue)));
     assertEquals(List.of(), pop(0));
     var place =
-        cell.groups().positions(TENANT, "g").stream()
-            .filter(view -> view.queue().equals(queue))
+        cell.groups().list(TENANT, "g").stream()
+            .filter(view -> view.queue.equals(queue))
             .findFirst()
             .orElseThrow();
     assertEquals(10, place.lag());
@@ -240,7 +239,7 @@ class EnginePopIT {
     cell.push(queue, "q", "2");
     assertEquals(List.of("2"), texts(pop(0)));
     // A seek, like a change of options, ends the rest.
-    cell.groups().seekPartition(TENANT, "g", queue, "p", java.time.Instant.EPOCH);
+    cell.groups().seek(TENANT, "g", queue, "p", java.time.Instant.EPOCH);
     assertEquals(List.of("1"), texts(pop(0)));
   }
 

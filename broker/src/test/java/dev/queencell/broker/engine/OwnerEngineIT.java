@@ -14,6 +14,7 @@ import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitProbe;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.traces.TraceBody;
 import dev.queencell.broker.traces.Traces;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
@@ -137,7 +138,7 @@ class OwnerEngineIT {
   @Test
   void ofACommitThatOnlyTracedItIsKnownWhetherItHappened() throws Exception {
     var message = UUID.randomUUID();
-    var trace = new Traces.NewTrace(message, Slice.utf8("t"), "g", "info", "{}", List.of());
+    var trace = new TraceBody(Slice.utf8("t"), message.toString(), "g", "info", "{}", List.of());
     var id = new Traces(cell.engine.calls()).record(TENANT, trace, false).orElseThrow();
     try (var connection = DATABASE.connect()) {
       for (var probed : List.of(id, message)) {

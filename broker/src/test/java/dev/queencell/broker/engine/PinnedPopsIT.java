@@ -123,7 +123,7 @@ class PinnedPopsIT {
     cell.push(queue, PARTITION, "a");
     cell.ackAll(got(park(PARTITION, LEASE_SECONDS)));
     var waiting = park(PARTITION, LEASE_SECONDS);
-    cell.groups().seekPartition(TENANT, PopRequest.QUEUE_MODE, queue, PARTITION, Instant.EPOCH);
+    cell.groups().seek(TENANT, PopRequest.QUEUE_MODE, queue, PARTITION, Instant.EPOCH);
     assertBrings("a", waiting);
   }
 

@@ -102,13 +102,13 @@ class StandstillIT {
 
   @Test
   void theSeriesAreBoundedAndGoWithTheirQueue() {
-    for (int i = 0; i <= Backlogs.GROUPS_MAX; i++) {
+    for (int i = 0; i <= Backlog.GROUPS_MAX; i++) {
       client.pop("q", "consumerGroup=g" + i);
     }
     client.push("q", "p", "a");
     var page = pageWith(text -> text.contains("group=\"other\""));
     assertEquals(
-        Backlogs.GROUPS_MAX + 1,
+        Backlog.GROUPS_MAX + 1,
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());
     client.delete("/api/v1/resources/queues/q");
     pageWith(text -> !text.contains("group=\"g1"));

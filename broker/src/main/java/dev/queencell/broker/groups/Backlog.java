@@ -4,6 +4,7 @@ import dev.queencell.broker.writer.Group;
 import dev.queencell.broker.writer.GroupCursor;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Writer;
+import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,13 +12,12 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * The backlogs of all tenants' groups, from the writer's watermarks.
+ * The backlog of a group, from the writer's watermarks.
  *
- * @param largest at most {@link #GROUPS_MAX}
- * @param others the messages of all further groups
+ * @param group with the cursors that lag most; null for a queue that no group reads, and for the
+ *     sum of the groups beyond {@link #GROUPS_MAX}
  */
-record Backlogs(List<Backlog> largest, long others) {
-
+record Backlog(Tags tags, long messages, GroupView group) {
   static final int GROUPS_MAX = 500;
 
   /**
@@ -25,27 +25,27 @@ record Backlogs(List<Backlog> largest, long others) {
    */
   private static final int AGES_MAX = 2_000;
 
-  /**
-   * The backlog of a group.
-   *
-   * @param state with the positions that lag most; null for a queue that no group reads
-   */
-  record Backlog(Queue.Key queue, long messages, GroupTasks.State state) {}
-
   private record Count(Queue queue, Group group, long messages) {}
 
-  /** On the writer's thread. */
-  static Backlogs of(Writer writer) {
+  /** The largest backlogs of all tenants, then the sum of the others. On the writer's thread. */
+  static List<Backlog> largest(Writer writer) {
     var counts = new ArrayList<Count>();
     writer.directory.queues().forEach(queue -> count(queue, counts));
     counts.sort(Comparator.comparingLong(Count::messages).reversed());
     var largest = counts.subList(0, Math.min(GROUPS_MAX, counts.size()));
-    long lagging = largest.stream().filter(count -> count.messages() > 0).count();
-    return new Backlogs(
-        largest.stream()
-            .map(count -> backlog(writer, count, AGES_MAX / Math.max(1, lagging)))
-            .toList(),
-        counts.stream().skip(GROUPS_MAX).mapToLong(Count::messages).sum());
+    long lagging = largest.stream().filter(count -> count.messages > 0).count();
+    var backlogs = new ArrayList<Backlog>();
+    for (var count : largest) {
+      var key = count.queue.key;
+      var group = count.group == null ? null : view(writer, count, AGES_MAX / Math.max(1, lagging));
+      var tags = labels(key.tenant().toString(), key.name(), group == null ? "" : group.name);
+      backlogs.add(new Backlog(tags, count.messages, group));
+    }
+    long others = counts.stream().skip(GROUPS_MAX).mapToLong(Count::messages).sum();
+    if (others > 0) {
+      backlogs.add(new Backlog(labels("other", "other", "other"), others, null));
+    }
+    return backlogs;
   }
 
   private static void count(Queue queue, List<Count> into) {
@@ -67,24 +67,22 @@ record Backlogs(List<Backlog> largest, long others) {
     }
   }
 
-  private static Backlog backlog(Writer writer, Count count, long positionsMax) {
-    if (count.group() == null) {
-      return new Backlog(count.queue().key, count.messages(), null);
-    }
+  private static GroupView view(Writer writer, Count count, long cursorsMax) {
     var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
-    if (count.messages() > 0) {
-      for (var partition : count.queue().partitions.values()) {
-        var cursor = partition.cursor(count.group());
-        if (cursor != null && cursor.hasPending()) {
+    if (count.messages > 0) {
+      for (var cursor : Groups.cursors(count.group)) {
+        if (cursor.hasPending()) {
           longest.add(cursor);
         }
-        if (longest.size() > positionsMax) {
+        if (longest.size() > cursorsMax) {
           longest.remove();
         }
       }
     }
-    var positions = longest.stream().map(cursor -> GroupTasks.position(writer, cursor)).toList();
-    return new Backlog(
-        count.queue().key, count.messages(), GroupTasks.state(writer, count.group(), positions));
+    return new GroupView(writer, count.group, longest);
+  }
+
+  private static Tags labels(String tenant, String queue, String group) {
+    return Tags.of("tenant", tenant, "queue", queue, "group", group);
   }
 }

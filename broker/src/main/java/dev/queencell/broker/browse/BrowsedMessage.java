@@ -1,0 +1,92 @@
+package dev.queencell.broker.browse;
+
+import dev.queencell.broker.browse.Readers.Position;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Slice;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * A message and its fate, which follows from its offset alone. Its documents carry the payload,
+ * opened where it is sealed.
+ */
+record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, boolean dead) {
+  static final List<String> STATUSES = List.of("pending", "processing", "completed", "dead_letter");
+
+  /** The status for any reader. */
+  String status() {
+    return dead ? "dead_letter" : statusAmong(readers.positions());
+  }
+
+  /** Only the queue mode completes a message; a lease of any of the groups holds it. */
+  private String statusAmong(List<Position> groups) {
+    if (groups.stream().filter(Position::isQueueMode).anyMatch(this::isConsumedBy)) {
+      return "completed";
+    }
+    return groups.stream().anyMatch(this::isLeasedBy) ? "processing" : "pending";
+  }
+
+  private boolean isConsumedBy(Position group) {
+    return offset <= group.committed();
+  }
+
+  private boolean isLeasedBy(Position group) {
+    return !isConsumedBy(group) && offset <= group.leaseEnd();
+  }
+
+  /** The fields that a list and a single message have in common. */
+  Document document(Segment segment, Frames.Reader frame, PayloadCipher cipher) {
+    var lease =
+        readers.positions().stream()
+            .filter(this::isLeasedBy)
+            .max(Comparator.comparing(Position::isQueueMode));
+    var opened = cipher.open(frame.array(), frame.payloadOffset(), frame.payloadLength());
+    var payload = opened == null ? frame.payload() : Slice.of(opened);
+    return Document.of("id", frame.id())
+        .put("transactionId", frame.transactionId().text())
+        .put("partitionId", partition.uuid())
+        .put("queuePath", partition.queue() + '/' + partition.name())
+        .put("queue", partition.queue())
+        .put("partition", partition.name())
+        .put("namespace", partition.namespace())
+        .put("task", partition.task())
+        .put("status", status())
+        .put("traceId", frame.traceId())
+        .put("producerSub", frame.producer() == null ? null : frame.producer().text())
+        .put("offset", offset)
+        .put("createdAt", Times.instant(segment.createdAtMicros()))
+        .put("leaseExpiresAt", lease.map(Position::leaseExpiresAt))
+        .put("isEncrypted", opened != null)
+        .put("data", payload)
+        .put("payload", payload);
+  }
+
+  Document listRow(Segment segment, Frames.Reader frame, PayloadCipher cipher) {
+    var key = TransactionKey.of(frame);
+    var queueMode = readers.positions().stream().filter(Position::isQueueMode).toList();
+    var groups = readers.positions().stream().filter(position -> !position.isQueueMode());
+    var busStatus =
+        Document.of("consumedBy", groups.filter(this::isConsumedBy).count())
+            .put("totalGroups", readers.mode().busGroupsCount());
+    return document(segment, frame, cipher)
+        .put("txnHash", new UUID(key.high(), key.low()))
+        .put("queueStatus", statusAmong(queueMode))
+        .put("busStatus", busStatus)
+        .put("payloadAvailable", true)
+        .put("segment", Document.of("seq", segment.base()).put("frameIdx", offset - segment.base()))
+        .put("queuePriority", partition.options().priority());
+  }
+
+  Document seenBy(Position group) {
+    return Document.of("name", group.group())
+        .put("group", group.group())
+        .put("consumed", isConsumedBy(group))
+        .put("leaseExpiresAt", isLeasedBy(group) ? group.leaseExpiresAt() : null);
+  }
+}

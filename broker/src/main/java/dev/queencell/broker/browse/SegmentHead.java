@@ -1,0 +1,21 @@
+package dev.queencell.broker.browse;
+
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/** A segment without its frames. */
+record SegmentHead(BrowsedPartition partition, long base, int count, long createdAtMicros) {
+  long end() {
+    return base + count;
+  }
+
+  /** Reads the frames; empty when retention has taken the segment since. */
+  Optional<Segment> read(Connection session) throws SQLException {
+    var source = SegmentReader.Source.of(partition.id());
+    var found = new SegmentReader(session).forward(source, base, end(), 1, Long.MAX_VALUE);
+    return found.stream().filter(segment -> segment.base() == base).findFirst();
+  }
+}

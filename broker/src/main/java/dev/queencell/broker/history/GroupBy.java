@@ -1,0 +1,39 @@
+package dev.queencell.broker.history;
+
+import dev.queencell.broker.http.Query;
+import dev.queencell.http.HttpProblem;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The name of a queue under which its counts are summed. */
+enum GroupBy {
+  ALL,
+  QUEUE,
+  NAMESPACE,
+  TASK;
+
+  static Optional<GroupBy> of(Query query) {
+    return Optional.ofNullable(query.text("groupBy")).map(GroupBy::named);
+  }
+
+  private static GroupBy named(String word) {
+    return Stream.of(values())
+        .filter(groupBy -> groupBy.word().equals(word))
+        .findFirst()
+        .orElseThrow(() -> HttpProblem.badRequest("bad groupBy"));
+  }
+
+  String word() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  String key(String queue, String namespace, String task) {
+    return switch (this) {
+      case ALL -> "";
+      case QUEUE -> queue;
+      case NAMESPACE -> namespace;
+      case TASK -> task;
+    };
+  }
+}

@@ -1,0 +1,71 @@
+package dev.queencell.broker.history;
+
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.MessageCounts;
+import dev.queencell.broker.writer.Queue;
+import dev.queencell.broker.writer.QueueTasks;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/**
+ * The contents of some queues at this moment, by watermark arithmetic. Summed on the writer's
+ * thread, then only read.
+ */
+final class QueueSums {
+  final List<QueueView> queues = new ArrayList<>();
+
+  /** Live leases of all groups. */
+  long leases;
+
+  /** Consumers that wait. */
+  long parked;
+
+  void add(Queue queue) {
+    queues.add(QueueTasks.view(queue, null, false));
+    parked += queue.waiting().size();
+    for (var partition : queue.partitions.values()) {
+      for (var cursor : partition.cursors()) {
+        leases += cursor.lease != null ? 1 : 0;
+      }
+    }
+  }
+
+  long partitions() {
+    return sum(QueueView::partitionCount);
+  }
+
+  MessageCounts messages() {
+    return new MessageCounts(
+        sum(QueueView::retained),
+        sum(QueueView::pending),
+        sum(QueueView::processing),
+        sum(QueueView::deadLetters));
+  }
+
+  /** Counts the names that are there; the empty name is none. */
+  long distinct(Function<QueueView, String> nameOf) {
+    return queues.stream().map(nameOf).filter(name -> !name.isEmpty()).distinct().count();
+  }
+
+  Document sizes() {
+    return Document.of("queues", queues.size()).put("partitions", partitions());
+  }
+
+  Document backlog() {
+    return Document.of("total", sum(QueueView::retained)).put("pending", sum(QueueView::pending));
+  }
+
+  Document workload() {
+    return Document.of("partitions", partitions())
+        .putAll(backlog())
+        .put("processing", sum(QueueView::processing))
+        .put("parked", parked);
+  }
+
+  private long sum(ToLongFunction<QueueView> value) {
+    return queues.stream().mapToLong(value).sum();
+  }
+}

@@ -1,0 +1,104 @@
+package dev.queencell.broker.http;
+
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.Utf8;
+import dev.queencell.http.Json;
+import io.javalin.http.Context;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * A request to a management route. Each part is read, and may be refused, when a handler first asks
+ * for it. Used by one thread.
+ */
+public final class ApiRequest {
+  /** The cap of a body of a few fields. */
+  public static final int BODY_BYTES_MAX = 64 * 1024;
+
+  private final Context ctx;
+  private final ApiRoutes api;
+  private UUID tenant;
+  private Query query;
+
+  ApiRequest(Context ctx, ApiRoutes api) {
+    this.ctx = ctx;
+    this.api = api;
+  }
+
+  public UUID tenant() {
+    if (tenant == null) {
+      tenant = api.tenancy().of(ctx);
+    }
+    return tenant;
+  }
+
+  /**
+   * Whose sums the request may see: null, which is everybody's, for the operator, whose requests
+   * name no tenant; else the tenant.
+   */
+  public UUID cellWide() {
+    return tenant().equals(Tenancy.DEFAULT_TENANT) ? null : tenant();
+  }
+
+  public Query query() {
+    if (query == null) {
+      query = Query.of(ctx);
+    }
+    return query;
+  }
+
+  public String path(String parameter) {
+    return ctx.pathParam(parameter);
+  }
+
+  /** The name of the queue in the path, whether the queue exists or not. */
+  public String queueName() {
+    return QueueInPath.of(ctx, api.engine(), tenant());
+  }
+
+  /**
+   * The queue in the path, counted for one group or, with null, for all; 404 when it is missing.
+   */
+  public QueueView queue(String group) {
+    return Optional.of(queueName())
+        .filter(name -> Names.textProblemOf(name) == null)
+        .flatMap(name -> api.engine().queue(tenant(), name, group))
+        .orElseThrow(() -> Refusals.notFound("Queue"));
+  }
+
+  /** Hands the body to a function, which runs while the body holds its share of the budget. */
+  public <T> T body(int bytesMax, Function<byte[], T> reader) {
+    try (var body = api.bodies().read(ctx, bytesMax)) {
+      return reader.apply(body.bytes());
+    }
+  }
+
+  /** The body, a small JSON object. */
+  public ObjectNode json() {
+    return body(BODY_BYTES_MAX, Json::readObject);
+  }
+
+  /** The body, a JSON object whose encoding is checked first. */
+  public ObjectNode utf8Json(int bytesMax) {
+    return body(bytesMax, ApiRequest::utf8Json);
+  }
+
+  private static ObjectNode utf8Json(byte[] body) {
+    int invalid = Utf8.firstInvalid(body);
+    if (invalid >= 0) {
+      throw BodyScan.bad("invalid UTF-8 at byte " + invalid);
+    }
+    return Json.readObject(body);
+  }
+
+  /** A field of a body that must be a string; null when it is absent or null. */
+  public static String text(ObjectNode body, String field) {
+    if (body.hasNonNull(field) && !body.get(field).isString()) {
+      throw BodyScan.bad(field + " must be a string");
+    }
+    return body.path(field).stringValue(null);
+  }
+}

@@ -1,0 +1,113 @@
+package dev.queencell.broker.http;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonValue;
+import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Json;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TimeZone;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * A JSON object in an answer, for the contract's shapes that are not those of a record. Fields keep
+ * their order. Jackson writes their values: nulls, ids, records, lists, and instants in the form of
+ * {@link Times}.
+ */
+public final class Document {
+  private static final JsonFormat.Value TIME =
+      JsonFormat.Value.forPattern(Times.PATTERN).withTimeZone(TimeZone.getTimeZone("UTC"));
+  private static final JsonMapper MAPPER =
+      Json.mapper()
+          .rebuild()
+          .withConfigOverride(Instant.class, instants -> instants.setFormat(TIME))
+          .build();
+
+  @JsonValue private final Map<String, Object> fields = new LinkedHashMap<>();
+  private int status = 200;
+
+  public static Document of(String name, Object value) {
+    return new Document().put(name, value);
+  }
+
+  /** Begins the contract's answer to a change that was made. */
+  public static Document success() {
+    return of("success", true);
+  }
+
+  /** Begins the contract's answer to a change that was not made. */
+  public static Document failure(int status) {
+    return of("success", false).withStatus(status);
+  }
+
+  public Document put(String name, Object value) {
+    fields.put(name, value);
+    return this;
+  }
+
+  public Document putAll(Document more) {
+    fields.putAll(more.fields);
+    return this;
+  }
+
+  /** Adds an array with one element for each row. */
+  public <T> Document rows(String name, Collection<T> rows, Function<T, ?> element) {
+    return put(name, rows.stream().map(element).toList());
+  }
+
+  /** Adds an array with one element for each entry. */
+  public <K, V> Document rows(String name, Map<K, V> rows, BiFunction<K, V, ?> element) {
+    return rows(name, rows.entrySet(), row -> element.apply(row.getKey(), row.getValue()));
+  }
+
+  /** Sets the HTTP status of the answer. */
+  public Document withStatus(int status) {
+    this.status = status;
+    return this;
+  }
+
+  int status() {
+    return status;
+  }
+
+  static byte[] bytes(Object value) {
+    return MAPPER.writeValueAsBytes(value);
+  }
+
+  /**
+   * Writes the document as a pop's answer is written: a {@link Slice} is a payload, whose JSON text
+   * is copied byte for byte.
+   */
+  public JsonOut withPayloads() {
+    return write(new JsonOut(4096), this);
+  }
+
+  private static JsonOut write(JsonOut out, Object value) {
+    return switch (value) {
+      case Slice payload -> out.raw(payload.array(), payload.offset(), payload.length());
+      case String text -> out.string(text);
+      case Document document -> {
+        int begin = out.raw('{').size();
+        document.fields.forEach(
+            (name, field) -> write(next(out, begin).string(name).raw(':'), field));
+        yield out.raw('}');
+      }
+      case List<?> elements -> {
+        int begin = out.raw('[').size();
+        elements.forEach(element -> write(next(out, begin), element));
+        yield out.raw(']');
+      }
+      case null, default -> out.raw(bytes(value));
+    };
+  }
+
+  private static JsonOut next(JsonOut out, int begin) {
+    return out.size() == begin ? out : out.raw(',');
+  }
+}

@@ -1,0 +1,21 @@
+package dev.queencell.broker.http;
+
+import java.util.UUID;
+
+/** The queues that a query asks about. Null fits all; a null tenant means the whole cell. */
+public record Scope(UUID tenant, String queue, String namespace, String task) {
+  public static Scope of(UUID tenant) {
+    return new Scope(tenant, null, null, null);
+  }
+
+  public static Scope of(UUID tenant, Query query) {
+    return new Scope(tenant, query.text("queue"), query.text("namespace"), query.text("task"));
+  }
+
+  public boolean holds(UUID itsTenant, String itsName, String itsNamespace, String itsTask) {
+    return (tenant == null || tenant.equals(itsTenant))
+        && (queue == null || queue.equals(itsName))
+        && (namespace == null || namespace.equals(itsNamespace))
+        && (task == null || task.equals(itsTask));
+  }
+}
