@@ -31,6 +31,9 @@ final class Outbox {
   /** Lanes with waiting messages that no push holds. */
   private final ArrayDeque<Lane> ready = new ArrayDeque<>();
 
+  /** Threads that run the callbacks of a push, whose lanes they hold meanwhile. */
+  private final Set<Thread> answering = new HashSet<>();
+
   private long readyMessages;
   private long usedBytes;
   private int pushes;
@@ -74,16 +77,26 @@ final class Outbox {
   private void awaitRoom(Message message) throws InterruptedException {
     long leftNanos = MILLISECONDS.toNanos(options.deliveryTimeoutMs());
     while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
+      if (answering.contains(Thread.currentThread())) {
+        // Only the lanes that this thread holds may be able to free room, so it can't wait.
+        if (usedBytes + message.sizeBytes - options.bufferBytes() > options.bufferBytes()) {
+          throw noRoom(message, "the buffer and its reserve for callbacks are full");
+        }
+        return;
+      }
       if (leftNanos <= 0) {
-        var text = "the buffer had no room for " + options.deliveryTimeoutMs() + " ms";
-        throw new SendException(
-            SendException.Reason.TIMED_OUT, text, null, message.transactionId, false);
+        throw noRoom(message, "the buffer had no room for " + options.deliveryTimeoutMs() + " ms");
       }
       leftNanos = hurry(leftNanos);
     }
     if (closed) {
       throw new IllegalStateException("the producer is closed");
     }
+  }
+
+  private static SendException noRoom(Message message, String text) {
+    return new SendException(
+        SendException.Reason.TIMED_OUT, text, null, message.transactionId, false);
   }
 
   @SuppressWarnings("WaitNotInLoop") // the callers loop
@@ -141,11 +154,14 @@ final class Outbox {
             && bytes + lane.waiting.getFirst().sizeBytes <= options.batchBytes());
   }
 
-  /** Frees a push's place, and the memory of its settled messages. */
+  /**
+   * Frees a push's place and the memory of its settled messages, which this thread answers next.
+   */
   void pushEnded(List<Message> batch) {
     lock.lock();
     try {
       pushes--;
+      answering.add(Thread.currentThread());
       for (var message : batch) {
         usedBytes -= message.settled() ? message.sizeBytes : 0;
       }
@@ -160,8 +176,8 @@ final class Outbox {
   void giveBack(List<Message> messages) {
     lock.lock();
     try {
-      for (int i = messages.size() - 1; i >= 0; i--) {
-        var message = messages.get(i);
+      answering.remove(Thread.currentThread());
+      for (var message : messages.reversed()) {
         if (message.settled()) {
           message.lane.answered++;
         } else {
@@ -203,10 +219,13 @@ final class Outbox {
     }
   }
 
-  /** Waits for the answers to all messages that were added before the call. */
-  void flush() throws InterruptedException {
+  /** Waits for the answers to all earlier messages; false in a callback, which can't wait. */
+  boolean flush() throws InterruptedException {
     lock.lock();
     try {
+      if (answering.contains(Thread.currentThread())) {
+        return false;
+      }
       var owed = new HashMap<Lane, Long>();
       unanswered.forEach(lane -> owed.put(lane, lane.sent));
       for (var entry : owed.entrySet()) {
@@ -214,6 +233,7 @@ final class Outbox {
           hurry(Long.MAX_VALUE);
         }
       }
+      return true;
     } finally {
       lock.unlock();
     }

@@ -16,8 +16,9 @@ import java.util.function.Function;
  * later ones fail too, until {@link #resume}. Other partitions go on.
  *
  * <p>Futures complete on the producer's threads, and hold up their partitions meanwhile. Code that
- * blocks, {@link #flush} and {@link #close} above all, belongs in a future's {@code Async} methods.
- * So does {@link #send}: it may wait for room that only the partitions it holds up can free.
+ * blocks belongs in a future's {@code Async} methods. The producer itself never waits in a
+ * callback: {@link #send} takes up to a second {@code bufferBytes} there, and {@link #close}
+ * returns at once.
  */
 public final class Producer implements AutoCloseable {
   private static final String DEFAULT_PARTITION = "Default";
@@ -51,7 +52,8 @@ public final class Producer implements AutoCloseable {
    *     not take the message back
    * @throws IllegalArgumentException when the payload is not one value, or larger than the buffer
    * @throws IllegalStateException when the producer is closed
-   * @throws SendException when the buffer stays full for the delivery timeout
+   * @throws SendException when the buffer stays full for the delivery timeout, or a callback finds
+   *     twice the buffer in use
    */
   public CompletableFuture<Receipt> send(
       String queue, String partition, String transactionId, byte[] payload)
@@ -76,9 +78,15 @@ public final class Producer implements AutoCloseable {
     outbox.resume(key(queue, partition));
   }
 
-  /** Pushes without lingering, and waits until the futures of all earlier sends are complete. */
+  /**
+   * Pushes without lingering, and waits until the futures of all earlier sends are complete.
+   *
+   * @throws IllegalStateException in a callback of this producer
+   */
   public void flush() throws InterruptedException {
-    outbox.flush();
+    if (!outbox.flush()) {
+      throw new IllegalStateException("flush in a callback would wait for itself");
+    }
   }
 
   /** Push requests so far, the repeated ones included. */

@@ -283,4 +283,28 @@ class ProducerIT {
     }
     assertEquals(numbers(1), stored("a"));
   }
+
+  @Test
+  void aCallbackSendsIntoAFullBufferAndNeverWaitsForItself() throws Exception {
+    // The buffer takes three messages, and so does the reserve.
+    var producer = client.producer(UNTIL_FLUSH.withBatch(500, 1).withBufferBytes(1000));
+    var callback =
+        new FutureTask<>(
+            () -> {
+              for (int i = 3; i < 7; i++) {
+                assertFalse(send(producer, "a", i).isDone());
+              }
+              assertThrows(SendException.class, () -> send(producer, "a", 7).join());
+              assertThrows(IllegalStateException.class, producer::flush);
+              producer.close();
+              return null;
+            });
+    var _ = send(producer, "a", 0).thenRun(callback);
+    assertFalse(send(producer, "a", 1).isDone());
+    assertFalse(send(producer, "a", 2).isDone());
+    producer.flush();
+    callback.get();
+    producer.close();
+    assertEquals(numbers(7), stored("a"));
+  }
 }
