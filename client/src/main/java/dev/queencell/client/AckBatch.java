@@ -47,11 +47,11 @@ public final class AckBatch extends Batch {
   /** Writes an item up to, without, its closing brace. */
   static void writeItem(JsonBytes json, PoppedMessage message, AckStatus status, String error) {
     json.raw(TRANSACTION);
-    message.writeRaw(json, PopResult.TRANSACTION_ID);
+    message.writeRaw(json, PoppedMessage.TRANSACTION_ID);
     json.raw(PARTITION_ID);
-    message.writeRaw(json, PopResult.PARTITION_ID);
+    message.writeRaw(json, PoppedMessage.PARTITION_ID);
     json.raw(LEASE_ID);
-    message.writeRaw(json, PopResult.LEASE_ID);
+    message.writeRaw(json, PoppedMessage.LEASE_ID);
     json.raw(STATUS).asciiText(status.word()).raw('"');
     if (error != null) {
       json.raw(ERROR).string(error);

@@ -14,9 +14,10 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
   /** The reason of an ack that came after its lease had ended. */
   public static final String LEASE_EXPIRED = "invalid or expired lease";
 
-  private static final byte[] SUCCESS = JsonBytes.ascii("success");
-  private static final byte[] DLQ = JsonBytes.ascii("dlq");
-  private static final byte[] ERROR = JsonBytes.ascii("error");
+  private static final byte[][] COLUMNS = Rows.columns("success", "dlq", "error");
+  private static final int SUCCESS = 0;
+  private static final int DLQ = 1;
+  private static final int ERROR = 2;
   private static final byte[] TRUE = JsonBytes.ascii("true");
 
   /**
@@ -27,55 +28,23 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
   public record Refused(int index, String error) {}
 
   static AckResult parse(byte[] body, int expected) {
-    var counts = new Counts();
-    var json = new JsonCursor("ack", body);
-    if (json.take('{')) {
-      counts.readRow(json);
-    } else {
-      json.expect('[');
-      while (json.nextRow()) {
-        counts.readRow(json);
+    var rows = new Rows("ack", body, Rows.Shape.ARRAY_OR_ONE_ROW, COLUMNS);
+    if (rows.size() != expected) {
+      throw BadAnswer.of("ack", "%d rows for %d acks".formatted(rows.size(), expected));
+    }
+    var refused = new ArrayList<Refused>();
+    int deadLettered = 0;
+    for (int i = 0; i < expected; i++) {
+      if (!rows.is(i, SUCCESS, TRUE)) {
+        refused.add(new Refused(i, rows.string(i, ERROR)));
+      } else if (rows.is(i, DLQ, TRUE)) {
+        deadLettered++;
       }
     }
-    if (counts.rows != expected) {
-      throw BadAnswer.of("ack", "%d rows for %d acks".formatted(counts.rows, expected));
-    }
-    return new AckResult(counts.succeeded, counts.deadLettered, List.copyOf(counts.refused));
+    return new AckResult(expected - refused.size(), deadLettered, List.copyOf(refused));
   }
 
   public boolean allSucceeded() {
     return refused.isEmpty();
-  }
-
-  /** Folds the rows as they are read. */
-  private static final class Counts {
-    private final List<Refused> refused = new ArrayList<>();
-    private int rows;
-    private int succeeded;
-    private int deadLettered;
-
-    void readRow(JsonCursor json) {
-      boolean success = false;
-      boolean dlq = false;
-      var error = "";
-      while (json.nextName()) {
-        if (json.is(SUCCESS)) {
-          success = json.value().is(TRUE);
-        } else if (json.is(DLQ)) {
-          dlq = json.value().is(TRUE);
-        } else if (json.is(ERROR)) {
-          error = json.value().string();
-        } else {
-          json.value();
-        }
-      }
-      if (success) {
-        succeeded++;
-        deadLettered += dlq ? 1 : 0;
-      } else {
-        refused.add(new Refused(rows, error));
-      }
-      rows++;
-    }
   }
 }

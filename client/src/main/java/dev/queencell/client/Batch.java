@@ -41,8 +41,7 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
   }
 
   final void empty() {
-    json.clear();
-    json.raw(opening);
+    json.truncate(opening.length);
     size = 0;
   }
 

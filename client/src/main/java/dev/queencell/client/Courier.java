@@ -2,12 +2,10 @@ package dev.queencell.client;
 
 import dev.queencell.client.Lane.Message;
 import dev.queencell.client.SendException.Reason;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,8 +35,7 @@ final class Courier {
 
   private final Function<PushBatch, PushResult> push;
   private final long timeoutMs;
-  private final long idRandomBits;
-  private final AtomicLong idCounter;
+
   private final AtomicLong requests = new AtomicLong();
 
   /** Most messages in a request, as far as refusals have told the tenant's burst. */
@@ -47,9 +44,6 @@ final class Courier {
   Courier(Function<PushBatch, PushResult> push, long timeoutMs) {
     this.push = push;
     this.timeoutMs = timeoutMs;
-    var random = new SecureRandom();
-    idRandomBits = random.nextInt(1 << 12);
-    idCounter = new AtomicLong(random.nextLong());
   }
 
   long requests() {
@@ -186,21 +180,15 @@ final class Courier {
     }
     var body = new PushBatch();
     body.reserve(Math.toIntExact(bytes));
-    // UUIDv7 (RFC 9562): the broker rules out old duplicates by the time in the id.
-    long high = (System.currentTimeMillis() << 16) | 0x7000 | idRandomBits;
-    long count = idCounter.getAndAdd(batch.size());
+
+    var ids = new TransactionIds();
     for (var message : batch) {
       if (message.transactionId == null) {
-        message.transactionId = new UUID(high, Long.MIN_VALUE | (count++ & (-1L >>> 2))).toString();
+        message.transactionId = ids.next();
       }
       var key = message.lane.key;
-      body.add(
-          key.queue(),
-          key.partition(),
-          message.transactionId,
-          message.payload,
-          0,
-          message.payload.length);
+      var payload = message.payload;
+      body.add(key.queue(), key.partition(), message.transactionId, payload, 0, payload.length);
     }
     return body;
   }

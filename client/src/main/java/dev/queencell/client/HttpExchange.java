@@ -60,10 +60,6 @@ final class HttpExchange implements AutoCloseable {
       }
       return this;
     }
-
-    private void writeTo(JsonBytes request) {
-      request.raw(lines.buffer(), 0, lines.length());
-    }
   }
 
   HttpExchange(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
@@ -126,9 +122,9 @@ final class HttpExchange implements AutoCloseable {
     var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
     writeLine(request, method, path);
     if (!headers.hasHost) {
-      ownHost.writeTo(request);
+      request.raw(ownHost.lines);
     }
-    headers.writeTo(request);
+    request.raw(headers.lines);
     if (body != null || !method.equals("GET")) {
       request.raw(LENGTH).asciiText(Integer.toString(bodyLength)).raw(LINE_END);
     }

@@ -2,13 +2,13 @@ package dev.queencell.client;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 
 /**
  * A growing buffer that JSON text is written into as bytes, without a tree and without strings in
  * between. Writes what it is told; the caller keeps the document well formed. Not thread-safe.
  */
 final class JsonBytes {
-  private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
   private byte[] buffer;
   private int length;
@@ -30,13 +30,14 @@ final class JsonBytes {
     return Arrays.copyOf(buffer, length);
   }
 
-  void clear() {
-    length = 0;
+  /** Takes back everything after this length. */
+  JsonBytes truncate(int newLength) {
+    length = newLength;
+    return this;
   }
 
-  /** Takes back everything after this length. */
-  void truncate(int newLength) {
-    length = newLength;
+  JsonBytes raw(JsonBytes source) {
+    return raw(source.buffer, 0, source.length);
   }
 
   JsonBytes raw(byte[] source, int offset, int count) {
@@ -76,10 +77,7 @@ final class JsonBytes {
         raw(utf8, from, i - from).raw('\\');
         from = i;
       } else if (b >= 0 && b < ' ') {
-        raw(utf8, from, i - from)
-            .asciiText("\\u00")
-            .raw((char) HEX[b >> 4])
-            .raw((char) HEX[b & 15]);
+        raw(utf8, from, i - from).asciiText("\\u00").asciiText(HexFormat.of().toHexDigits(b));
         from = i + 1;
       }
     }

@@ -5,7 +5,18 @@ import java.util.concurrent.CompletableFuture;
 
 /** A producer's messages for one partition. The {@link Outbox}'s lock guards the lane. */
 final class Lane {
-  record Key(String queue, String partition) {}
+  /** Every send looks one up; with the quick compiler, a record's own methods are slow. */
+  record Key(String queue, String partition) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key && queue.equals(key.queue) && partition.equals(key.partition);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * queue.hashCode() + partition.hashCode();
+    }
+  }
 
   final Key key;
   final ArrayDeque<Message> waiting = new ArrayDeque<>();

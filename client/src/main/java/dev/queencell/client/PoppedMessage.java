@@ -4,56 +4,76 @@ import java.util.Arrays;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
 public final class PoppedMessage {
-  private final PopResult result;
-  private final int base;
+  static final byte[][] COLUMNS =
+      Rows.columns(
+          "transactionId",
+          "partitionId",
+          "partition",
+          "leaseId",
+          "id",
+          "createdAt",
+          "data",
+          "deliveryAttempt");
+  static final int TRANSACTION_ID = 0;
+  static final int PARTITION_ID = 1;
+  static final int PARTITION = 2;
+  static final int LEASE_ID = 3;
+  static final int ID = 4;
+  static final int CREATED_AT = 5;
+  static final int PAYLOAD = 6;
+  static final int ATTEMPT = 7;
+  private static final byte[] NULL = JsonBytes.ascii("null");
 
-  PoppedMessage(PopResult result, int base) {
-    this.result = result;
-    this.base = base;
+  private final Rows rows;
+  private final int row;
+
+  PoppedMessage(Rows rows, int row) {
+    this.rows = rows;
+    this.row = row;
   }
 
   public String id() {
-    return text(PopResult.ID);
+    return rows.string(row, ID);
   }
 
   public String transactionId() {
-    return text(PopResult.TRANSACTION_ID);
+    return rows.string(row, TRANSACTION_ID);
   }
 
   public String partition() {
-    return text(PopResult.PARTITION);
+    return rows.string(row, PARTITION);
   }
 
   public String partitionId() {
-    return text(PopResult.PARTITION_ID);
+    return rows.string(row, PARTITION_ID);
   }
 
   public String leaseId() {
-    return text(PopResult.LEASE_ID);
+    return rows.string(row, LEASE_ID);
   }
 
   /** When it was stored, in the broker's own notation (ISO-8601, microseconds). */
   public String createdAt() {
-    return text(PopResult.CREATED_AT);
+    return rows.string(row, CREATED_AT);
   }
 
   /** 1 on the first delivery of the batch that it came in. */
   public int deliveryAttempt() {
-    return result.field(base + PopResult.ATTEMPT);
+    return rows.number(row, ATTEMPT);
   }
 
   /** The bytes that hold the payload, shared with the other messages: never change them. */
   public byte[] payloadBuffer() {
-    return result.body();
+    return rows.bytes;
   }
 
   /** Where the payload starts in {@link #payloadBuffer()}. */
   public int payloadOffset() {
-    return result.field(base + PopResult.PAYLOAD);
+    return rows.start(row, PAYLOAD);
   }
 
   public int payloadLength() {
-    return result.field(base + PopResult.PAYLOAD + 1) - payloadOffset();
+    return rows.end(row, PAYLOAD) - payloadOffset();
   }
 
   /** A copy of the payload's JSON. */
@@ -64,27 +84,22 @@ public final class PoppedMessage {
   /** Whether it lies in the same partition as the other one, by id. */
   public boolean samePartition(PoppedMessage other) {
     return Arrays.equals(
-        result.body(),
-        result.field(base + PopResult.PARTITION_ID),
-        result.field(base + PopResult.PARTITION_ID + 1),
-        other.result.body(),
-        other.result.field(other.base + PopResult.PARTITION_ID),
-        other.result.field(other.base + PopResult.PARTITION_ID + 1));
+        rows.bytes,
+        rows.start(row, PARTITION_ID),
+        rows.end(row, PARTITION_ID),
+        other.rows.bytes,
+        other.rows.start(other.row, PARTITION_ID),
+        other.rows.end(other.row, PARTITION_ID));
   }
 
   /** Writes a field's JSON as it came, quotes and escapes included; {@code ""} when absent. */
   void writeRaw(JsonBytes json, int field) {
-    int start = result.field(base + field);
-    int end = result.field(base + field + 1);
-    if (start == end) {
+    int start = rows.start(row, field);
+    int end = rows.end(row, field);
+    if (start == end || rows.is(row, field, NULL)) {
       json.raw('"').raw('"');
     } else {
-      json.raw(result.body(), start, end - start);
+      json.raw(rows.bytes, start, end - start);
     }
-  }
-
-  private String text(int field) {
-    return JsonCursor.string(
-        result.body(), result.field(base + field), result.field(base + field + 1));
   }
 }

@@ -66,7 +66,8 @@ public final class Producer implements AutoCloseable {
           "the message takes %d bytes; bufferBytes is %d"
               .formatted(message.sizeBytes, bufferBytes));
     }
-    if (!isOneValue(message.payload)) {
+    // An open quote or bracket would reach into the next message; the server checks the rest.
+    if (!new JsonText("send", message.payload).isOneValue()) {
       throw new IllegalArgumentException("the payload is not one JSON value");
     }
     outbox.add(key, message);
@@ -109,15 +110,6 @@ public final class Producer implements AutoCloseable {
     return new Lane.Key(
         Objects.requireNonNull(queue, "queue"),
         partition == null || partition.isEmpty() ? DEFAULT_PARTITION : partition);
-  }
-
-  /** An open quote or bracket would reach into the next message; the server checks the rest. */
-  private static boolean isOneValue(byte[] payload) {
-    try {
-      return new JsonCursor("send", payload).value().atEnd();
-    } catch (QueenTransportException e) {
-      return false;
-    }
   }
 
   private void dispatch() {

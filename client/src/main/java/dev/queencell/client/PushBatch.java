@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import java.util.Objects;
+
 /**
  * The body of one push, written straight into bytes. Reusable after {@link #clear()}; not
  * thread-safe.
@@ -10,6 +12,12 @@ public final class PushBatch extends Batch {
   private static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
   private static final byte[] TRANSACTION = JsonBytes.ascii(",\"transactionId\":");
   private static final byte[] PAYLOAD = JsonBytes.ascii(",\"payload\":");
+
+  /** The start of the last item, which most items share with the one before. */
+  private final JsonBytes address = new JsonBytes(64);
+
+  private String lastQueue;
+  private String lastPartition;
 
   public PushBatch() {
     super(OPEN);
@@ -30,10 +38,15 @@ public final class PushBatch extends Batch {
       byte[] payload,
       int payloadOffset,
       int payloadLength) {
-    var json = next().raw(QUEUE).string(queue);
-    if (partition != null) {
-      json.raw(PARTITION).string(partition);
+    if (!queue.equals(lastQueue) || !Objects.equals(partition, lastPartition)) {
+      lastQueue = queue;
+      lastPartition = partition;
+      address.truncate(0).raw(QUEUE).string(queue);
+      if (partition != null) {
+        address.raw(PARTITION).string(partition);
+      }
     }
+    var json = next().raw(address);
     if (transactionId != null) {
       json.raw(TRANSACTION).string(transactionId);
     }

@@ -3,13 +3,14 @@ package dev.queencell.client;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The answer to a push: a status per item in request order, read at once; ids only on demand, since
  * most producers never look at them. Immutable.
  */
 public final class PushResult {
-  private static final byte[] STATUS = JsonBytes.ascii("status");
+  private static final byte[][] STATUS = Rows.columns("status");
   private static final byte[] QUEUED = JsonBytes.ascii("\"queued\"");
 
   private final byte[] body;
@@ -28,26 +29,16 @@ public final class PushResult {
   }
 
   static PushResult parse(byte[] body, int expected) {
-    var statuses = new PushStatus[expected];
-    int count = 0;
-    var json = new JsonCursor("push", body);
-    json.expect('[');
-    while (json.nextRow()) {
-      if (count == expected) {
-        throw BadAnswer.of("push", "more rows than the " + expected + " items sent");
-      }
-      var status = PushStatus.FAILED;
-      while (json.nextName()) {
-        if (json.is(STATUS)) {
-          status = json.value().is(QUEUED) ? PushStatus.QUEUED : PushStatus.of(json.string());
-        } else {
-          json.value();
-        }
-      }
-      statuses[count++] = status;
+    var rows = new Rows("push", body, Rows.Shape.ARRAY, STATUS);
+    if (rows.size() > expected) {
+      throw BadAnswer.of("push", "more rows than the " + expected + " items sent");
     }
-    if (count < expected) {
-      throw BadAnswer.of("push", "%d rows for %d items".formatted(count, expected));
+    if (rows.size() < expected) {
+      throw BadAnswer.of("push", "%d rows for %d items".formatted(rows.size(), expected));
+    }
+    var statuses = new PushStatus[expected];
+    for (int i = 0; i < expected; i++) {
+      statuses[i] = rows.is(i, 0, QUEUED) ? PushStatus.QUEUED : PushStatus.of(rows.string(i, 0));
     }
     return new PushResult(body, statuses);
   }
@@ -67,24 +58,18 @@ public final class PushResult {
 
   /** All rows with their ids. */
   public List<Item> items() {
-    var items = new ArrayList<Item>(statuses.length);
-    int index = 0;
-    for (var row : Json.MAPPER.readTree(body)) {
-      items.add(
-          new Item(
-              row.path("message_id").asString(""),
-              row.path("transaction_id").asString(""),
-              statuses[index++]));
+    var ids =
+        new Rows("push", body, Rows.Shape.ARRAY, Rows.columns("message_id", "transaction_id"));
+    var items = new ArrayList<Item>(size());
+    for (int i = 0; i < size(); i++) {
+      items.add(new Item(ids.string(i, 0), ids.string(i, 1), statuses[i]));
     }
     return items;
   }
 
   /** Why each row failed; empty for the others. */
   List<String> errors() {
-    return Json.MAPPER
-        .readTree(body)
-        .valueStream()
-        .map(row -> row.path("error").asString(""))
-        .toList();
+    var errors = new Rows("push", body, Rows.Shape.ARRAY, Rows.columns("error"));
+    return IntStream.range(0, size()).mapToObj(i -> errors.string(i, 0)).toList();
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -10,6 +11,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
 class PopResultTest {
@@ -50,5 +52,15 @@ class PopResultTest {
             .map(m -> new String(m.payload(), StandardCharsets.UTF_8))
             .toList());
     popped.messages().forEach(m -> assertEquals("ü", m.id()));
+  }
+
+  @Test
+  void anAnswerThatIsCutAnywhereIsABadAnswer() {
+    var answer = "{\"n\":1,\"messages\":[{\"id\":\"a long \\\"name\",\"data\":{\"a\":[1]}}]}";
+    for (int length = 0; length < answer.length(); length++) {
+      var cut = answer.substring(0, length).getBytes(StandardCharsets.UTF_8);
+      assertEquals(
+          "bad_answer", assertThrows(QueenException.class, () -> PopResult.parse(cut)).kind());
+    }
   }
 }

@@ -1,0 +1,137 @@
+package dev.queencell.client;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * An answer that has an object for each message, as a table of slices of its bytes. One pass finds
+ * where the wanted values lie, and nothing is decoded before it is asked for. Names are compared as
+ * they are written. Immutable once read.
+ */
+final class Rows {
+  private static final int CAPACITY_ROWS = 16;
+  private static final byte[] MESSAGES = JsonBytes.ascii("messages\"");
+
+  final byte[] bytes;
+  private final JsonText text;
+  private final byte[][] columns;
+
+  /** Start and end of each value, row by row; both are 0 for a value that is absent. */
+  private int[] bounds;
+
+  private int size;
+
+  /** Where the rows stand in an answer. */
+  enum Shape {
+    ARRAY,
+    ARRAY_OR_ONE_ROW,
+    UNDER_MESSAGES
+  }
+
+  /** Reads an answer; one of another shape is a {@link BadAnswer} to the named request. */
+  Rows(String request, byte[] body, Shape shape, byte[][] columns) {
+    this.columns = columns;
+    bytes = body;
+    text = new JsonText(request, body);
+    bounds = new int[2 * columns.length * CAPACITY_ROWS];
+    try {
+      if (shape == Shape.UNDER_MESSAGES) {
+        readMessages();
+      } else if (shape == Shape.ARRAY_OR_ONE_ROW && bytes[text.afterSpace(0)] == '{') {
+        readRow(0);
+      } else {
+        readArray(0);
+      }
+    } catch (IndexOutOfBoundsException e) {
+      throw BadAnswer.of(request, "the text ends early");
+    }
+  }
+
+  /** The names of the wanted values, which are numbered from 0. */
+  static byte[][] columns(String... names) {
+    return Arrays.stream(names).map(JsonBytes::ascii).toArray(byte[][]::new);
+  }
+
+  private void readMessages() {
+    int at = text.afterSpace(text.after('{', 0));
+    while (bytes[at] != '}') {
+      int name = text.after('"', text.afterComma(at));
+      int start = text.afterSpace(text.after(':', text.afterString(name)));
+      boolean found = text.startsWith(MESSAGES, name) && bytes[start] == '[';
+      at = text.afterSpace(found ? readArray(start) : text.afterValue(start));
+    }
+  }
+
+  private int readArray(int from) {
+    int at = text.afterSpace(text.after('[', from));
+    while (bytes[at] != ']') {
+      at = text.afterSpace(readRow(text.afterComma(at)));
+    }
+    return at + 1;
+  }
+
+  private int readRow(int from) {
+    int base = 2 * columns.length * size++;
+    if (base == bounds.length) {
+      bounds = Arrays.copyOf(bounds, 2 * base);
+    }
+    int at = text.afterSpace(text.after('{', from));
+    while (bytes[at] != '}') {
+      int name = text.after('"', text.afterComma(at));
+      int afterName = text.afterString(name);
+      int start = text.afterSpace(text.after(':', afterName));
+      int end = text.afterValue(start);
+      for (int i = 0; i < columns.length; i++) {
+        if (columns[i].length == afterName - 1 - name && text.startsWith(columns[i], name)) {
+          bounds[base + 2 * i] = start;
+          bounds[base + 2 * i + 1] = end;
+          break;
+        }
+      }
+      at = text.afterSpace(end);
+    }
+    return at + 1;
+  }
+
+  int size() {
+    return size;
+  }
+
+  /** Where a value begins, with its quote or bracket. */
+  int start(int row, int column) {
+    return bounds[2 * (row * columns.length + column)];
+  }
+
+  int end(int row, int column) {
+    return bounds[2 * (row * columns.length + column) + 1];
+  }
+
+  /** Whether a value is written as these bytes. */
+  boolean is(int row, int column, byte[] token) {
+    int start = start(row, column);
+    return end(row, column) - start == token.length && text.startsWith(token, start);
+  }
+
+  /** A whole number without a sign; 0 when the value is something else. */
+  int number(int row, int column) {
+    int number = 0;
+    for (int i = start(row, column); i < end(row, column); i++) {
+      if (bytes[i] < '0' || bytes[i] > '9') {
+        return 0;
+      }
+      number = number * 10 + bytes[i] - '0';
+    }
+    return number;
+  }
+
+  /** A string; empty when the value is absent or something else. */
+  String string(int row, int column) {
+    int start = start(row, column);
+    int length = end(row, column) - start;
+    if (length == 0 || bytes[start] != '"') {
+      return "";
+    }
+    var plain = new String(bytes, start + 1, length - 2, StandardCharsets.UTF_8);
+    return plain.contains("\\") ? Json.MAPPER.readTree(bytes, start, length).asString() : plain;
+  }
+}
