@@ -1,10 +1,10 @@
 package dev.queencell.client;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,23 +63,17 @@ public final class Consumption implements AutoCloseable {
   private final Settings settings;
   private final PopRequest request;
   private final Handler handler;
-  private final List<Worker> workers = new ArrayList<>();
+  private final List<Worker> workers;
   private volatile boolean closed;
 
-  private Consumption(QueenClient client, Settings settings, Handler handler) {
+  /** Starts the loop. */
+  Consumption(QueenClient client, Settings settings, Handler handler) {
     this.client = client;
     this.settings = settings;
     this.request = settings.request().leaseSeconds(settings.leaseSeconds());
     this.handler = handler;
-  }
-
-  static Consumption start(QueenClient client, Settings settings, Handler handler) {
-    var consumption = new Consumption(client, settings, handler);
-    for (int i = 0; i < settings.threads(); i++) {
-      consumption.workers.add(consumption.new Worker());
-    }
-    consumption.workers.forEach(w -> w.thread.start());
-    return consumption;
+    workers = Stream.generate(Worker::new).limit(settings.threads()).toList();
+    workers.forEach(worker -> worker.thread.start());
   }
 
   @Override
@@ -88,10 +82,9 @@ public final class Consumption implements AutoCloseable {
     workers.forEach(Worker::cutPoll);
     for (var worker : workers) {
       boolean interrupted = false;
-      while (true) {
+      while (worker.thread.isAlive()) {
         try {
           worker.thread.join();
-          break;
         } catch (InterruptedException e) {
           interrupted = true;
           worker.thread.interrupt();
@@ -173,9 +166,8 @@ public final class Consumption implements AutoCloseable {
     private void work(PopResult batch) {
       var status = AckStatus.COMPLETED;
       String error = null;
-      var renewal = new LeaseRenewal(client, batch.leaseId(), settings);
-      try (renewal) {
-        handler.handle(batch.messages());
+      try {
+        handleUnderLease(batch);
       } catch (Exception e) {
         status = AckStatus.FAILED;
         error = e.toString();
@@ -235,41 +227,32 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
-  /** Renews one batch's lease until closed. */
-  private static final class LeaseRenewal implements AutoCloseable {
-    private final CountDownLatch done = new CountDownLatch(1);
-    private final QueenClient client;
-    private final String leaseId;
-    private final Settings settings;
-
-    LeaseRenewal(QueenClient client, String leaseId, Settings settings) {
-      this.client = client;
-      this.leaseId = leaseId;
-      this.settings = settings;
-      if (!leaseId.isEmpty()) {
-        Thread.ofVirtual().name("queen-lease-renewal").start(this::run);
-      }
+  /** Runs the handler, and renews the batch's lease meanwhile. */
+  private void handleUnderLease(PopResult batch) throws Exception {
+    var done = new CountDownLatch(1);
+    if (!batch.leaseId().isEmpty()) {
+      Thread.ofVirtual().name("queen-lease-renewal").start(() -> renew(batch.leaseId(), done));
     }
-
-    private void run() {
-      try {
-        while (!done.await(settings.leaseSeconds() * 1000L / 3, TimeUnit.MILLISECONDS)) {
-          try {
-            if (!client.extendLease(leaseId, settings.leaseSeconds()).alive()) {
-              return;
-            }
-          } catch (QueenException e) {
-            settings.onFailure().accept(e);
-          }
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
-
-    @Override
-    public void close() {
+    try {
+      handler.handle(batch.messages());
+    } finally {
       done.countDown();
+    }
+  }
+
+  private void renew(String leaseId, CountDownLatch done) {
+    int seconds = settings.leaseSeconds();
+    boolean alive = true;
+    while (alive) {
+      try {
+        alive =
+            !done.await(seconds * 1000L / 3, TimeUnit.MILLISECONDS)
+                && client.extendLease(leaseId, seconds).alive();
+      } catch (QueenException e) {
+        report(e);
+      } catch (InterruptedException e) {
+        return;
+      }
     }
   }
 }

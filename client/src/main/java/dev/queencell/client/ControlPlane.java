@@ -35,14 +35,9 @@ public final class ControlPlane {
    * @param keyName a key of this name is created when there is none yet
    */
   public Tenant bootstrap(String slug, String plan, String cell, String keyName) {
-    var request = new LinkedHashMap<String, Object>();
-    request.put("tenant_slug", slug);
-    request.put("plan", plan);
-    request.put("key_name", keyName);
-    if (!cell.isEmpty()) {
-      request.put("cell", cell);
-    }
-    var answer = post("/api/cp/bootstrap", request);
+    var request = Json.MAPPER.createObjectNode();
+    request.put("tenant_slug", slug).put("plan", plan).put("key_name", keyName);
+    var answer = post("/api/cp/bootstrap", cell.isEmpty() ? request : request.put("cell", cell));
     return new Tenant(
         answer.path("tenant_id").asString(""),
         answer.path("cluster_id").asString(""),
@@ -84,6 +79,6 @@ public final class ControlPlane {
   private JsonNode post(String path, Object request) {
     var body = Json.MAPPER.writeValueAsBytes(request);
     var answer = exchange.send("POST", path, headers, body, body.length, timeoutMs);
-    return Json.MAPPER.readTree(answer.body());
+    return Json.tree(path, answer.body());
   }
 }

@@ -68,7 +68,7 @@ final class Documents {
     try {
       return MAPPER.readerFor(type).withAttribute(BODY, body).readValue(body);
     } catch (JacksonException e) {
-      throw BadAnswer.of(request, e);
+      throw BadAnswer.of(request, e.getOriginalMessage());
     }
   }
 
@@ -92,10 +92,8 @@ final class Documents {
       int start = (int) parser.currentTokenLocation().getByteOffset();
       parser.skipChildren();
       parser.finishToken();
-      return Arrays.copyOfRange(
-          (byte[]) context.getAttribute(BODY),
-          start,
-          (int) parser.currentLocation().getByteOffset());
+      int end = (int) parser.currentLocation().getByteOffset();
+      return Arrays.copyOfRange((byte[]) context.getAttribute(BODY), start, end);
     }
 
     @Override

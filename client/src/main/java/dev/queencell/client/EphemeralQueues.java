@@ -74,10 +74,8 @@ public final class EphemeralQueues {
    */
   public int push(String queue, String partition, List<byte[]> payloads) {
     var messages = payloads.stream().map(payload -> Map.of("payload", payload)).toList();
-    return post(
-            "push",
-            Documents.with(Map.of("queue", queue, "messages", messages), "partition", partition))
-        .pushed();
+    Map<String, Object> request = Map.of("queue", queue, "messages", messages);
+    return post("push", Documents.with(request, "partition", partition)).pushed();
   }
 
   public List<Message> pop(Pop pop) {
@@ -127,15 +125,8 @@ public final class EphemeralQueues {
 
   /** The messages that a group has yet to complete; for an empty group, all that are kept. */
   public long depth(String queue, String group) {
-    return documents
-        .get(
-            PATH
-                + "queues/"
-                + PopRequest.encode(queue)
-                + "/depth?group="
-                + PopRequest.encode(group),
-            Answer.class)
-        .pending();
+    var route = "queues/" + PopRequest.encode(queue) + "/depth?group=" + PopRequest.encode(group);
+    return documents.get(PATH + route, Answer.class).pending();
   }
 
   private Answer post(String route, Object request) {

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import dev.queencell.client.Connection.Answer;
+import dev.queencell.client.QueenTransportException.Failure;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -112,12 +113,7 @@ final class HttpExchange implements AutoCloseable {
    * @throws QueenTransportException when no complete answer came
    */
   Answer send(
-      String method,
-      String path,
-      Headers headers,
-      byte[] body,
-      int bodyLength,
-      long responseTimeoutMs) {
+      String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
     int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
     var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
     writeLine(request, method, path);
@@ -136,9 +132,9 @@ final class HttpExchange implements AutoCloseable {
     Answer answer;
     Connection connection = null;
     try {
-      connection = pool.lease(responseTimeoutMs);
+      connection = pool.lease(timeoutMs);
       try {
-        answer = connection.exchange(request, body, bodyLength - joined, responseTimeoutMs);
+        answer = connection.exchange(request, body, bodyLength - joined, timeoutMs);
       } finally {
         pool.release(connection);
       }
@@ -164,26 +160,18 @@ final class HttpExchange implements AutoCloseable {
     request.raw(bytes, from, bytes.length - from).raw(VERSION);
   }
 
-  private static QueenTransportException.Failure failureOf(IOException e) {
+  private static Failure failureOf(IOException e) {
     if (Thread.currentThread().isInterrupted()) {
-      return QueenTransportException.Failure.INTERRUPTED;
+      return Failure.INTERRUPTED;
     }
-    if (e instanceof ConnectionRequestTimeoutException) {
-      return QueenTransportException.Failure.POOL_EXHAUSTED;
-    }
-    if (e instanceof ConnectTimeoutException) {
-      return QueenTransportException.Failure.CONNECT_TIMEOUT;
-    }
-    if (e instanceof SocketTimeoutException) {
-      return QueenTransportException.Failure.TIMEOUT;
-    }
-    if (e instanceof InterruptedIOException) {
-      return QueenTransportException.Failure.INTERRUPTED;
-    }
-    if (e instanceof ConnectException) {
-      return QueenTransportException.Failure.REFUSED;
-    }
-    return QueenTransportException.Failure.RESET;
+    return switch (e) {
+      case ConnectionRequestTimeoutException full -> Failure.POOL_EXHAUSTED;
+      case ConnectTimeoutException late -> Failure.CONNECT_TIMEOUT;
+      case SocketTimeoutException silent -> Failure.TIMEOUT;
+      case InterruptedIOException cut -> Failure.INTERRUPTED;
+      case ConnectException refused -> Failure.REFUSED;
+      default -> Failure.RESET;
+    };
   }
 
   /** Turns a non-success answer into its exception, with the body's {@code error} and code. */

@@ -55,14 +55,8 @@ public final class OffsetReads {
 
   /** Reads from up to 1,024 places, and waits up to {@code waitMs} while all are at their ends. */
   public List<Fetched> fetch(List<From> places, long waitMs) {
-    return documents
-        .call(
-            "POST",
-            "/api/v1/fetch",
-            Map.of("entries", places, "maxWaitMs", waitMs),
-            waitMs,
-            FetchAnswer.class)
-        .entries();
+    var request = Map.of("entries", places, "maxWaitMs", waitMs);
+    return documents.call("POST", "/api/v1/fetch", request, waitMs, FetchAnswer.class).entries();
   }
 
   /**

@@ -11,32 +11,30 @@ import java.nio.charset.StandardCharsets;
 public final class PopRequest {
   private static final String ROOT = "/api/v1/pop";
 
-  private final String path;
-  private final String query;
+  private final String target;
   private final String group;
   private final long waitMs;
 
-  private PopRequest(String path, String query, String group, long waitMs) {
-    this.path = path;
-    this.query = query;
+  private PopRequest(String target, String group, long waitMs) {
+    this.target = target;
     this.group = group;
     this.waitMs = waitMs;
   }
 
   /** Any partitions of one queue, as the broker chooses. */
   public static PopRequest fromQueue(String queue) {
-    return new PopRequest(ROOT + "/queue/" + encode(queue), "", "", 0);
+    return new PopRequest(ROOT + "/queue/" + encode(queue), "", 0);
   }
 
   /** Exactly one partition. */
   public static PopRequest fromPartition(String queue, String partition) {
     return new PopRequest(
-        ROOT + "/queue/" + encode(queue) + "/partition/" + encode(partition), "", "", 0);
+        ROOT + "/queue/" + encode(queue) + "/partition/" + encode(partition), "", 0);
   }
 
   /** All queues with this namespace and task; one of the two may be empty, meaning any. */
   public static PopRequest discover(String namespace, String task) {
-    var request = new PopRequest(ROOT, "", "", 0);
+    var request = new PopRequest(ROOT, "", 0);
     if (!namespace.isEmpty()) {
       request = request.with("namespace", namespace);
     }
@@ -45,8 +43,7 @@ public final class PopRequest {
 
   /** For a consumer group; without one the shared queue-mode group is meant. */
   public PopRequest group(String name) {
-    var request = with("consumerGroup", name);
-    return new PopRequest(request.path, request.query, name, request.waitMs);
+    return new PopRequest(with("consumerGroup", name).target, name, waitMs);
   }
 
   /** At most this many messages over all partitions. */
@@ -62,7 +59,7 @@ public final class PopRequest {
   /** Waits up to this long for a message; the HTTP timeout grows with it. */
   public PopRequest waitUpTo(long timeoutMs) {
     var request = with("wait", "true").with("timeout", Long.toString(timeoutMs));
-    return new PopRequest(request.path, request.query, request.group, timeoutMs);
+    return new PopRequest(request.target, group, timeoutMs);
   }
 
   /** Commits inside the pop: at most once, nothing to ack. */
@@ -96,7 +93,7 @@ public final class PopRequest {
   }
 
   String target() {
-    return query.isEmpty() ? path : path + "?" + query;
+    return target;
   }
 
   long waitMs() {
@@ -104,9 +101,8 @@ public final class PopRequest {
   }
 
   private PopRequest with(String name, String value) {
-    var parameter = name + "=" + encode(value);
-    return new PopRequest(
-        path, query.isEmpty() ? parameter : query + "&" + parameter, group, waitMs);
+    var separator = target.contains("?") ? "&" : "?";
+    return new PopRequest(target + separator + name + "=" + encode(value), group, waitMs);
   }
 
   /** Percent-encodes for a path segment and for a query value alike. */

@@ -124,11 +124,8 @@ public final class QueenClient {
 
   /** Renews a lease: it ends no earlier than this many seconds from now. */
   public LeaseExtension extendLease(String leaseId, int seconds) {
-    var node =
-        document(
-            "POST",
-            "/api/v1/lease/" + PopRequest.encode(leaseId) + "/extend",
-            Map.of("seconds", seconds));
+    var path = "/api/v1/lease/" + PopRequest.encode(leaseId) + "/extend";
+    var node = document("POST", path, Map.of("seconds", seconds));
     return new LeaseExtension(
         node.path("renewed").asInt(0), node.path("newExpiresAt").asString(""));
   }
@@ -183,7 +180,7 @@ public final class QueenClient {
 
   /** Starts consuming in the background until the returned handle is closed. */
   public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
-    return Consumption.start(this, settings, handler);
+    return new Consumption(this, settings, handler);
   }
 
   private byte[] send(String path, Batch batch) {
@@ -192,7 +189,7 @@ public final class QueenClient {
 
   private JsonNode document(String method, String path, Object request) {
     var body = request == null ? null : Json.MAPPER.writeValueAsBytes(request);
-    return Json.MAPPER.readTree(request(method, path, body, 0));
+    return Json.tree(path, request(method, path, body, 0));
   }
 
   private byte[] request(String method, String path, byte[] body, long waitMs) {

@@ -14,17 +14,12 @@ public final class StreamCycle {
   private final List<Object> state = new ArrayList<>();
   private final List<Object> pushes = new ArrayList<>();
 
+  private record Ack(String transactionId, String leaseId, int count) {}
+
   public StreamCycle(String queryId, String partitionId) {
-    fields.putAll(
-        Map.of(
-            "query_id",
-            queryId,
-            "partition_id",
-            partitionId,
-            "state_ops",
-            state,
-            "push_items",
-            pushes));
+    fields.putAll(Map.of("query_id", queryId, "partition_id", partitionId));
+    fields.put("state_ops", state);
+    fields.put("push_items", pushes);
   }
 
   /** Stores one JSON value. */
@@ -64,15 +59,7 @@ public final class StreamCycle {
 
   private StreamCycle ack(String group, List<PoppedMessage> messages, boolean release) {
     var last = messages.getLast();
-    fields.put(
-        "ack",
-        Map.of(
-            "transactionId",
-            last.transactionId(),
-            "leaseId",
-            last.leaseId(),
-            "count",
-            messages.size()));
+    fields.put("ack", new Ack(last.transactionId(), last.leaseId(), messages.size()));
     fields.put("release_lease", release);
     if (!group.isEmpty()) {
       fields.put("consumer_group", group);

@@ -1,8 +1,8 @@
 package dev.queencell.client;
 
 import java.util.List;
-import java.util.Map;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Queries that keep state for each partition of their source, exactly once by cycle. Thread-safe.
@@ -31,41 +31,29 @@ public final class Streams {
    */
   public String register(
       String name, String sourceQueue, String sinkQueue, String configHash, boolean reset) {
-    var request =
-        Documents.with(
-            Map.of(
-                "name",
-                name,
-                "source_queue",
-                sourceQueue,
-                "config_hash",
-                configHash,
-                "reset",
-                reset),
-            "sink_queue",
-            sinkQueue);
+    var request = Json.MAPPER.createObjectNode().put("name", name).put("source_queue", sourceQueue);
+    request.put("config_hash", configHash).put("reset", reset);
+    if (sinkQueue != null) {
+      request.put("sink_queue", sinkQueue);
+    }
     return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asString("");
   }
 
   /** The state of a partition by key; an empty list of keys asks for all. */
   public List<Row> state(String queryId, String partitionId, List<String> keys) {
-    return rows(Map.of("query_id", queryId, "partition_id", partitionId, "keys", keys));
+    return rows(partition(queryId, partitionId).putPOJO("keys", keys));
   }
 
   /**
    * The rows under a prefix whose value has a number {@code windowEnd} of at most {@code endMs}.
    */
   public List<Row> ripe(String queryId, String partitionId, String keyPrefix, long endMs) {
-    return rows(
-        Map.of(
-            "query_id",
-            queryId,
-            "partition_id",
-            partitionId,
-            "key_prefix",
-            keyPrefix,
-            "ripe_at_or_before",
-            endMs));
+    var request = partition(queryId, partitionId);
+    return rows(request.put("key_prefix", keyPrefix).put("ripe_at_or_before", endMs));
+  }
+
+  private static ObjectNode partition(String queryId, String partitionId) {
+    return Json.MAPPER.createObjectNode().put("query_id", queryId).put("partition_id", partitionId);
   }
 
   private List<Row> rows(Object request) {

@@ -18,19 +18,9 @@ public final class TimerOperation {
    * @param payload holds one JSON value
    */
   public static TimerOperation schedule(String queue, String key, long delayMs, byte[] payload) {
-    var encoded = Base64.getEncoder().encodeToString(payload);
-    return new TimerOperation(
-            Map.of(
-                "op",
-                "schedule",
-                "queue",
-                queue,
-                "timerKey",
-                key,
-                "delayMs",
-                delayMs,
-                "payload",
-                encoded))
+    return new TimerOperation(Map.of("op", "schedule", "queue", queue, "timerKey", key))
+        .with("delayMs", delayMs)
+        .with("payload", Base64.getEncoder().encodeToString(payload))
         .transactionId(UUID.randomUUID().toString());
   }
 
@@ -39,11 +29,15 @@ public final class TimerOperation {
   }
 
   public TimerOperation partition(String name) {
-    return new TimerOperation(Documents.with(fields, "partition", name));
+    return with("partition", name);
   }
 
   public TimerOperation transactionId(String id) {
-    return new TimerOperation(Documents.with(fields, "txn", id));
+    return with("txn", id);
+  }
+
+  private TimerOperation with(String name, Object value) {
+    return new TimerOperation(Documents.with(fields, name, value));
   }
 
   Map<String, Object> fields() {

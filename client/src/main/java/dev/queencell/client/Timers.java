@@ -71,12 +71,8 @@ public final class Timers {
    * @param after {@code nextAfter} of the page before; null for the first page
    */
   public Page list(String queue, String after, int limit) {
-    return documents.get(
-        path(queue)
-            + "?limit="
-            + limit
-            + (after == null ? "" : "&after=" + PopRequest.encode(after)),
-        Page.class);
+    var query = "?limit=" + limit + (after == null ? "" : "&after=" + PopRequest.encode(after));
+    return documents.get(path(queue) + query, Page.class);
   }
 
   /** Counts the pending timers whose keys have a prefix. */

@@ -1,7 +1,5 @@
 package dev.queencell.client;
 
-import tools.jackson.core.JacksonException;
-
 /**
  * The answer to a transaction.
  *
@@ -11,17 +9,13 @@ import tools.jackson.core.JacksonException;
  */
 public record TransactionResult(boolean committed, String reason, String error) {
   static TransactionResult parse(byte[] body) {
-    try {
-      var node = Json.MAPPER.readTree(body);
-      if (!node.path("success").isBoolean()) {
-        throw BadAnswer.of("transaction", "expected a boolean under success");
-      }
-      return new TransactionResult(
-          node.path("success").asBoolean(),
-          node.path("reason").asString(""),
-          node.path("error").asString(""));
-    } catch (JacksonException e) {
-      throw BadAnswer.of("transaction", e);
+    var node = Json.tree("transaction", body);
+    if (!node.path("success").isBoolean()) {
+      throw BadAnswer.of("transaction", "expected a boolean under success");
     }
+    return new TransactionResult(
+        node.path("success").asBoolean(),
+        node.path("reason").asString(""),
+        node.path("error").asString(""));
   }
 }

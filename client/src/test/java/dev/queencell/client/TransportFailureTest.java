@@ -183,4 +183,13 @@ class TransportFailureTest {
       release.complete(null);
     }
   }
+
+  @Test
+  void aDocumentThatIsNoJsonIsABadAnswer() throws Exception {
+    try (var server = new ScriptedServer(_ -> ScriptedServer.Reply.json(200, "<html>"));
+        var transport = new QueenTransport(server.url())) {
+      var failure = assertThrows(QueenException.class, transport.client(Caller.ANONYMOUS)::queues);
+      assertEquals("bad_answer", failure.kind());
+    }
+  }
 }
