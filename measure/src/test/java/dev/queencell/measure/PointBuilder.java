@@ -4,7 +4,6 @@ import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Interval;
 import dev.queencell.measure.point.Latencies;
 import dev.queencell.measure.point.Point;
-import dev.queencell.measure.point.Shape;
 import dev.queencell.measure.sample.Sample;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +82,7 @@ public final class PointBuilder {
         waits,
         intervals,
         new Latencies(Double.NaN, List.of(), Map.of()),
-        new Shape(Map.of()),
+        Json.object(),
         Map.of(),
         problems);
   }

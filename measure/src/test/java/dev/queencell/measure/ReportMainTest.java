@@ -165,6 +165,17 @@ class ReportMainTest {
   }
 
   @Test
+  void aStrangeFileOrAnInfiniteMetricCostsTheReportNothing() throws IOException {
+    Recorded.copy("br-2000", folder);
+    Files.write(folder.resolve("notes.json"), new byte[] {'"', (byte) 0xE9, '"'});
+    Files.writeString(
+        folder.resolve("br-2000.metrics.csv"),
+        "series,value\nlimit,+Inf\nqueen_db_pool_size,977\n");
+    assertEquals(0, run(folder.toString()), err::toString);
+    assertTrue(Files.readString(folder.resolve("report.html")).contains(">977</td>"));
+  }
+
+  @Test
   void theMarkdownHasVerdictAndTables() throws IOException {
     Recorded.copy("br-2000", folder);
     assertEquals(

@@ -25,9 +25,6 @@ final class Timeline {
 
   private static final int POINTS_MAX = 600;
 
-  /** Under this part of the time sampled, an increase says nothing. */
-  private static final double COVERAGE_MIN = 0.5;
-
   private static final double MS_PER_SECOND = 1000;
 
   private final Point point;
@@ -91,10 +88,7 @@ final class Timeline {
         new Window(
             startMonotonicMs + fromSeconds * MS_PER_SECOND,
             startMonotonicMs + toSeconds * MS_PER_SECOND);
-    var total = window.total(samples, column);
-    return total.coveredMs() >= COVERAGE_MIN * window.seconds() * MS_PER_SECOND
-        ? total.perSecond() * window.seconds()
-        : Double.NaN;
+    return window.rate(samples, column) * window.seconds();
   }
 
   /** Samples that are drawn as one point. */

@@ -40,7 +40,8 @@ final class Identity {
     identity.add("one disk sync", Identity::diskSync);
     identity.add("caps in force", Identity::caps);
     identity.add(
-        "load average before", point -> point.shape().text("machine", "load average before"));
+        "load average before",
+        point -> point.shape().path("machine").path("load average before").asString(""));
     identity.add("loader’s configuration", point -> recorded(point, "/config"));
     return identity.table;
   }
@@ -49,9 +50,11 @@ final class Identity {
   static Table settings(List<Point> points) {
     var identity = new Identity(points, "PostgreSQL setting");
     var names = new TreeSet<String>();
-    points.forEach(point -> names.addAll(point.shape().section("PostgreSQL").keySet()));
+    points.forEach(point -> names.addAll(point.shape().path("PostgreSQL").propertyNames()));
     names.remove("version");
-    names.forEach(name -> identity.add(name, point -> point.shape().text("PostgreSQL", name)));
+    names.forEach(
+        name ->
+            identity.add(name, point -> point.shape().path("PostgreSQL").path(name).asString("")));
     return identity.table;
   }
 
@@ -97,7 +100,7 @@ final class Identity {
 
   private static String kernel(Point point) {
     var kernel = recorded(point, "/host/kernel");
-    return kernel.isEmpty() ? point.shape().text("machine", "kernel") : kernel;
+    return kernel.isEmpty() ? point.shape().path("machine").path("kernel").asString("") : kernel;
   }
 
   private static String processor(Point point) {

@@ -32,10 +32,6 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
           "errors",
           "gcMs");
 
-  public Interval {
-    counts = Map.copyOf(counts);
-  }
-
   /** A number of the line; NaN when it has none of that name. */
   public double value(String column) {
     return counts.getOrDefault(column, Double.NaN);
@@ -64,13 +60,7 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
     CsvFile.each(
         file,
         row -> {
-          var counts = new HashMap<String, Double>();
-          for (var column : row.columns()) {
-            double value = row.decimal(column);
-            if (!Double.isNaN(value)) {
-              counts.put(column, value);
-            }
-          }
+          var counts = row.decimals();
           var end = counts.remove("seconds");
           if (end == null) {
             throw new IllegalArgumentException("a line has no seconds");

@@ -36,16 +36,12 @@ public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, 
 
   static final Latencies NONE = new Latencies(Double.NaN, List.of(), Map.of());
 
-  /**
-   * What one interval held.
-   *
-   * @param endSeconds since the load began
-   */
-  public record Slice(String tag, double startSeconds, double endSeconds, Histogram histogram) {
+  /** The histogram of an interval that ended so many seconds after the load began. */
+  public record Slice(String tag, double endSeconds, Histogram histogram) {
     private Slice and(Slice next) {
       histogram.setAutoResize(true);
       histogram.add(next.histogram);
-      return new Slice(tag, startSeconds, next.endSeconds, histogram);
+      return new Slice(tag, next.endSeconds, histogram);
     }
   }
 
@@ -70,14 +66,10 @@ public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, 
         // Null for a line that a crash cut short.
         if (log.nextIntervalHistogram() instanceof Histogram one && one.getTag() != null) {
           double base = log.getStartTimeSec() * 1000;
+          double to = (one.getEndTimeStamp() - base) / 1000;
           slices
               .computeIfAbsent(one.getTag(), tag -> new Thinning<>(SLICES_MAX, Slice::and))
-              .add(
-                  new Slice(
-                      one.getTag(),
-                      (one.getStartTimeStamp() - base) / 1000,
-                      (one.getEndTimeStamp() - base) / 1000,
-                      one));
+              .add(new Slice(one.getTag(), to, one));
         }
       }
       double start = log.getStartTimeSec() * 1000;

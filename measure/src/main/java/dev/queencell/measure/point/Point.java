@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -22,6 +23,7 @@ import tools.jackson.databind.JsonNode;
  * @param summary empty when there is none
  * @param record the loader's; empty when there is none
  * @param sampler what the sampler says of itself; empty when it left nothing
+ * @param shape the lines of {@code RUN-ID.shape.txt}, by section and name
  * @param metrics the largest value of each series of the services' own metrics
  * @param problems what could not be read, in words
  */
@@ -37,7 +39,7 @@ public record Point(
     List<Sample> waits,
     List<Interval> intervals,
     Latencies latencies,
-    Shape shape,
+    JsonNode shape,
     Map<String, Double> metrics,
     List<String> problems) {
 
@@ -62,7 +64,7 @@ public record Point(
         waits,
         List.of(),
         Latencies.NONE,
-        Shape.NONE,
+        Json.object(),
         Map.of(),
         List.of());
   }
@@ -162,5 +164,15 @@ public record Point(
   /** How often samples were meant to be taken. */
   public long intervalMs() {
     return Math.max(1, sampler.path("intervalMs").asLong(1000));
+  }
+
+  /** How many backends were seen at each wait event among some lines, the commonest first. */
+  public List<Map.Entry<String, Long>> waitEvents(Predicate<Sample> among) {
+    var seen = new LinkedHashMap<String, Long>();
+    for (var line : waits.stream().filter(among).toList()) {
+      seen.merge(line.waitEvent(), Math.max(0, line.value("backends")), Long::sum);
+    }
+    var byCount = Map.Entry.<String, Long>comparingByValue();
+    return seen.entrySet().stream().sorted(byCount.reversed()).toList();
   }
 }

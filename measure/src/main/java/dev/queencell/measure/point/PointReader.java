@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.zip.DataFormatException;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -31,6 +30,9 @@ public final class PointReader {
 
   /** Files that every point leaves. */
   private static final int EXPECTED = 8;
+
+  /** Files whose absence is no news. */
+  private static final Set<String> OPTIONAL = Set.of(".waits.csv", ".metrics.csv");
 
   private static final String UNKNOWN = "; what it would tell is unknown";
 
@@ -76,11 +78,11 @@ public final class PointReader {
     return runs;
   }
 
-  private static boolean isRecord(Path file) throws IOException {
+  private static boolean isRecord(Path file) {
     try {
-      var node = Json.mapper().readTree(Files.readString(file));
+      var node = object(file);
       return node.path("runId").isString() && node.path("config").isString();
-    } catch (JacksonException e) {
+    } catch (IOException | JacksonException e) {
       return false;
     }
   }
@@ -91,21 +93,20 @@ public final class PointReader {
   }
 
   private Point point(String label) {
-    var summary = json(".summary.json");
-    var record = json(".json");
-    var sampler = json(".sample.json");
+    var summary = attempt(".summary.json", Json.object(), PointReader::object);
+    var record = attempt(".json", Json.object(), PointReader::object);
+    var sampler = attempt(".sample.json", Json.object(), PointReader::object);
     var usage = samples(SampleFile.USAGE);
     var database = samples(SampleFile.DATABASE);
-    // Nobody waited: no line, and that is no news.
-    var waits = attempt(".waits.csv", false, List.<Sample>of(), file -> rows(SampleFile.WAITS));
-    var intervals = attempt("-interval.csv", true, List.<Interval>of(), Interval::read);
-    var log = attempt(".hlog", true, Latencies.NONE, Latencies::readLog);
+    var waits = samples(SampleFile.WAITS);
+    var intervals = attempt("-interval.csv", List.<Interval>of(), Interval::read);
+    var log = attempt(".hlog", Latencies.NONE, Latencies::readLog);
     var latencies =
         record.path("histograms").isObject()
-            ? attempt(".json", true, log, file -> log.withSteady(record.path("histograms")))
+            ? attempt(".json", log, file -> log.withSteady(record.path("histograms")))
             : log;
-    var shape = attempt(".shape.txt", true, Shape.NONE, file -> Shape.of(Files.readAllLines(file)));
-    var metrics = attempt(".metrics.csv", false, Map.<String, Double>of(), PointReader::largest);
+    var shape = attempt(".shape.txt", Json.object(), PointReader::shape);
+    var metrics = attempt(".metrics.csv", Map.<String, Double>of(), PointReader::largest);
     if (missing.size() == EXPECTED - 1 && !summary.isEmpty()) {
       problems.add("only its summary is here: nothing of it is drawn over time");
     } else if (!missing.isEmpty()) {
@@ -128,25 +129,30 @@ public final class PointReader {
         problems);
   }
 
-  private JsonNode json(String suffix) {
-    return attempt(
-        suffix,
-        true,
-        (JsonNode) Json.object(),
-        file -> {
-          if (Json.mapper().readTree(Files.readString(file)) instanceof ObjectNode node) {
-            return node;
-          }
-          throw new IOException("it holds no JSON object");
-        });
+  private static ObjectNode object(Path file) throws IOException {
+    if (Json.mapper().readTree(Files.readString(file)) instanceof ObjectNode node) {
+      return node;
+    }
+    throw new IOException("it holds no JSON object");
+  }
+
+  /** Sections of {@code name: value} lines, each under a {@code # title}. */
+  private static ObjectNode shape(Path file) throws IOException {
+    var sections = Json.object();
+    var section = Json.object();
+    for (var line : Files.readAllLines(file)) {
+      int colon = line.indexOf(": ");
+      if (line.startsWith("# ")) {
+        section = sections.putObject(line.substring(2));
+      } else if (colon > 0) {
+        section.put(line.substring(0, colon), line.substring(colon + 2));
+      }
+    }
+    return sections;
   }
 
   private List<Sample> samples(SampleFile file) {
-    return attempt(file.suffix(), true, List.<Sample>of(), path -> rows(file));
-  }
-
-  private List<Sample> rows(SampleFile file) throws IOException {
-    return file.read(folder, runId);
+    return attempt(file.suffix(), List.of(), _ -> file.read(folder, runId));
   }
 
   private static Map<String, Double> largest(Path file) throws IOException {
@@ -154,17 +160,28 @@ public final class PointReader {
     CsvFile.each(
         file,
         row -> {
-          if (!row.text("value").isEmpty()) {
-            largest.merge(row.text("series"), row.decimal("value"), Math::max);
+          double value = metric(row);
+          if (!Double.isNaN(value)) {
+            largest.merge(row.text("series"), value, Math::max);
           }
         });
     return largest;
   }
 
-  private <T> T attempt(String suffix, boolean expected, T otherwise, Reading<T> reading) {
+  /** The value of a line of {@code RUN-ID.metrics.csv}; NaN when it is no number. */
+  public static double metric(CsvFile.Row row) {
+    try {
+      return row.decimal("value");
+    } catch (IllegalArgumentException e) {
+      // The services write infinity in a way of their own.
+      return Double.NaN;
+    }
+  }
+
+  private <T> T attempt(String suffix, T otherwise, Reading<T> reading) {
     var file = folder.resolve(runId + suffix);
     if (!Files.exists(file)) {
-      if (expected) {
+      if (!OPTIONAL.contains(suffix)) {
         missing.add(file.getFileName().toString());
       }
       return otherwise;

@@ -1,6 +1,8 @@
 package dev.queencell.measure.point;
 
 import dev.queencell.measure.sample.Sample;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -11,6 +13,12 @@ import java.util.List;
  */
 public record Window(double startMs, double endMs) {
   private static final double MS_PER_SECOND = 1000.0;
+
+  /** Under this part of the window sampled, a rate says nothing about the window. */
+  private static final double COVERAGE_MIN = 0.5;
+
+  /** The window of a run without samples: it contains nothing, and its length is not known. */
+  public static final Window NONE = new Window(Double.NaN, Double.NaN);
 
   /** How much of one counter fell into a window. */
   public record Total(double amount, double coveredMs) {
@@ -38,12 +46,8 @@ public record Window(double startMs, double endMs) {
    * wall clock is nearest.
    */
   public static double monotonicMs(List<Sample> samples, double epochMs) {
-    var nearest = samples.getFirst();
-    for (var sample : samples) {
-      if (Math.abs(sample.epochMs() - epochMs) < Math.abs(nearest.epochMs() - epochMs)) {
-        nearest = sample;
-      }
-    }
+    var byDistance = Comparator.comparingDouble((Sample one) -> Math.abs(one.epochMs() - epochMs));
+    var nearest = Collections.min(samples, byDistance);
     return nearest.monotonicMs() + epochMs - nearest.epochMs();
   }
 
@@ -70,7 +74,7 @@ public record Window(double startMs, double endMs) {
     double coveredMs = 0;
     for (var sample : samples) {
       long value = sample.value(column);
-      double insideMs = insideMs(sample);
+      double insideMs = insideMs(sample.monotonicMs() - sample.spanMs(), sample.monotonicMs());
       if (value != Sample.UNKNOWN && insideMs > 0) {
         amount += value * insideMs / sample.spanMs();
         coveredMs += insideMs;
@@ -88,9 +92,14 @@ public record Window(double startMs, double endMs) {
         .orElse(Sample.UNKNOWN);
   }
 
-  private double insideMs(Sample sample) {
-    double toMs = sample.monotonicMs();
-    double fromMs = toMs - sample.spanMs();
-    return Math.max(0, Math.min(toMs, endMs) - Math.max(fromMs, startMs));
+  /** A counter's increase per second; NaN when too little of the window was sampled. */
+  public double rate(List<Sample> samples, String column) {
+    var total = total(samples, column);
+    return total.coveredMs() >= COVERAGE_MIN * (endMs - startMs) ? total.perSecond() : Double.NaN;
+  }
+
+  /** How much of a span lies inside the window. */
+  public double insideMs(long fromMs, long toMs) {
+    return Math.max(0, Math.min((double) toMs, endMs) - Math.max((double) fromMs, startMs));
   }
 }

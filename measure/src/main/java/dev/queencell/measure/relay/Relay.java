@@ -1,7 +1,7 @@
 package dev.queencell.measure.relay;
 
+import java.io.Closeable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -9,8 +9,6 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Carries TCP connections from a port of this machine to another one, in the {@link Mode} that it
@@ -25,36 +23,26 @@ final class Relay implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MS = 5_000;
 
   /**
-   * What the way between is like.
+   * The state of the way between.
    *
-   * @param delayMs for which every chunk is held, in {@link Kind#DELAY}
+   * @param stalled connections stay and nothing arrives, as when every packet is lost
+   * @param cut connections are reset, new ones too
+   * @param delayMs for which every chunk is held
    */
-  record Mode(Kind kind, long delayMs) {
-    static final Mode PASS = new Mode(Kind.PASS, 0);
-    static final Mode STALL = new Mode(Kind.STALL, 0);
-    static final Mode CUT = new Mode(Kind.CUT, 0);
+  record Mode(boolean stalled, boolean cut, long delayMs) {
+    static final Mode PASS = delay(0);
+    static final Mode STALL = new Mode(true, false, 0);
+    static final Mode CUT = new Mode(false, true, 0);
 
     static Mode delay(long delayMs) {
-      return new Mode(Kind.DELAY, delayMs);
-    }
-
-    enum Kind {
-      PASS,
-      /** Each chunk arrives later. */
-      DELAY,
-      /** Connections stay, nothing arrives: as when every packet is lost. */
-      STALL,
-      /** Connections are reset, new ones too. */
-      CUT
+      return new Mode(false, false, delayMs);
     }
   }
 
   private final ServerSocket listener;
   private final InetSocketAddress to;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private Mode mode = Mode.PASS;
+  private volatile Mode mode = Mode.PASS;
 
   private Relay(ServerSocket listener, InetSocketAddress to) {
     this.listener = listener;
@@ -80,15 +68,10 @@ final class Relay implements AutoCloseable {
   }
 
   /** Takes effect for all connections before it returns. */
-  void set(Mode wanted) {
-    lock.lock();
-    try {
-      mode = wanted;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
-    if (wanted.kind() == Mode.Kind.CUT) {
+  synchronized void set(Mode wanted) {
+    mode = wanted;
+    notifyAll();
+    if (wanted.cut()) {
       open.forEach(Relay::reset);
     }
   }
@@ -103,7 +86,7 @@ final class Relay implements AutoCloseable {
     while (!listener.isClosed()) {
       try {
         var client = listener.accept();
-        if (mode().kind() == Mode.Kind.CUT || open.size() >= CONNECTIONS_MAX) {
+        if (mode.cut() || open.size() >= CONNECTIONS_MAX) {
           reset(client);
         } else {
           Thread.ofVirtual().name("relay-connection").start(() -> connect(client));
@@ -128,7 +111,7 @@ final class Relay implements AutoCloseable {
         throw new IOException("connected to itself");
       }
       // A cut between the accept and here must not leave one connection over.
-      if (mode().kind() == Mode.Kind.CUT) {
+      if (mode.cut()) {
         throw new IOException("cut");
       }
       var back = Thread.ofVirtual().name("relay-back").start(() -> carry(server, client));
@@ -152,11 +135,9 @@ final class Relay implements AutoCloseable {
     try {
       var in = from.getInputStream();
       var out = into.getOutputStream();
-      int read = in.read(chunk);
-      while (read >= 0) {
+      for (int read = in.read(chunk); read >= 0; read = in.read(chunk)) {
         awaitPassage();
         out.write(chunk, 0, read);
-        read = in.read(chunk);
       }
       awaitPassage();
       into.shutdownOutput();
@@ -170,49 +151,30 @@ final class Relay implements AutoCloseable {
 
   /** Waits for as long as the mode says; its end by a cut is the connection's, which is reset. */
   private void awaitPassage() throws InterruptedException {
-    long delayMs;
-    lock.lock();
-    try {
-      while (mode.kind() == Mode.Kind.STALL) {
-        changed.await();
+    synchronized (this) {
+      while (mode.stalled()) {
+        wait();
       }
-      delayMs = mode.delayMs();
-    } finally {
-      lock.unlock();
     }
-    if (delayMs > 0) {
-      TimeUnit.MILLISECONDS.sleep(delayMs);
-    }
-  }
-
-  private Mode mode() {
-    lock.lock();
-    try {
-      return mode;
-    } finally {
-      lock.unlock();
-    }
+    TimeUnit.MILLISECONDS.sleep(mode.delayMs());
   }
 
   /**
    * Ends a connection the hard way: no FIN that would let the other end think that all was said.
    */
   private static void reset(Socket socket) {
-    try {
+    try (socket) {
       socket.setSoLinger(true, 0);
     } catch (IOException e) {
       // It is closed already.
     }
-    quietly(socket);
   }
 
-  private static void quietly(AutoCloseable closeable) {
+  private static void quietly(Closeable closeable) {
     try {
       closeable.close();
-    } catch (IOException | UncheckedIOException e) {
+    } catch (IOException e) {
       // There is nothing left to do with it.
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
     }
   }
 }

@@ -1,43 +1,26 @@
 package dev.queencell.measure.sample;
 
-import java.util.function.LongSupplier;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * The two clocks of a record: spans and the schedule go by the monotonic one, the wall clock is
  * written beside it so that a line can be found in a log. Thread-safe.
  */
-final class Clock {
-  private final LongSupplier nanos;
-  private final LongSupplier epochMs;
-  private final long startNanos;
-
-  Clock(LongSupplier nanos, LongSupplier epochMs) {
-    this.nanos = nanos;
-    this.epochMs = epochMs;
-    this.startNanos = nanos.getAsLong();
-  }
-
-  static Clock system() {
-    return new Clock(System::nanoTime, System::currentTimeMillis);
-  }
-
-  long nanos() {
-    return nanos.getAsLong();
-  }
-
-  long startNanos() {
-    return startNanos;
-  }
-
+record Clock(long startNanos) {
   Instant now() {
-    return new Instant((nanos.getAsLong() - startNanos) / 1_000_000, epochMs.getAsLong());
+    return new Instant((System.nanoTime() - startNanos) / 1_000_000, System.currentTimeMillis());
   }
 
-  /**
-   * One instant by both clocks.
-   *
-   * @param monotonicMs since the sampler started
-   * @param epochMs wall clock
-   */
-  record Instant(long monotonicMs, long epochMs) {}
+  /** One instant: since the sampler started, and by the wall clock. */
+  record Instant(long monotonicMs, long epochMs) {
+    /** A line of a sample file, whose span began at {@code since}; null for a line without one. */
+    Map<String, Object> line(Instant since, Map<String, ?> cells) {
+      var line = new HashMap<String, Object>(cells);
+      line.put("monotonicMs", monotonicMs);
+      line.put("epochMs", epochMs);
+      line.put("spanMs", since == null ? 0 : monotonicMs - since.monotonicMs);
+      return line;
+    }
+  }
 }

@@ -1,13 +1,15 @@
 package dev.queencell.measure.sample;
 
+import dev.queencell.cell.output.Resource;
 import dev.queencell.measure.file.CsvFile;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Writes what PostgreSQL did since the last sample, and what its backends wait for right now. The
@@ -16,15 +18,18 @@ import java.util.Map;
  */
 final class DatabaseProbe implements Sampling.Probe {
   private static final int TABLES_EVERY_SAMPLES = 5;
-  private static final String GENERATION = "Generation";
+  private static final int OLDEST_RELEASE = 14;
+  private static final Set<String> STATES = Set.of("databaseBytes", "liveTuples", "deadTuples");
+  private static final String TABLES = Resource.text(Postgres.class, "tables.sql");
+  private static final String WAITS = Resource.text(Postgres.class, "waits.sql");
 
   private final Postgres postgres;
   private final CsvFile.Writer counters;
   private final CsvFile.Writer waits;
-  private final Increases increases = new Increases();
-  private Queries query;
+  private final Counters totals = new Counters();
+  private String query;
   private long samples;
-  private long lastMonotonicMs = Sample.UNKNOWN;
+  private Clock.Instant last;
   private long ownSubtracted;
 
   DatabaseProbe(Postgres postgres, Path folder, String runId) throws IOException {
@@ -35,8 +40,23 @@ final class DatabaseProbe implements Sampling.Probe {
 
   @Override
   public void sample(Clock.Instant now) throws SQLException, IOException {
-    writeCounters(now);
-    writeWaits(now);
+    if (query == null) {
+      query = Resource.text(Postgres.class, queryOf(postgres.server().getDatabaseMajorVersion()));
+    }
+    var rows = postgres.outside(query, postgres.database());
+    if (rows.isEmpty()) {
+      throw new SQLException("there is no database " + postgres.database());
+    }
+    var values = values(rows.getFirst());
+    values.computeIfPresent("commits", (column, commits) -> commits - ownAmong(commits));
+    if (samples % TABLES_EVERY_SAMPLES == 0) {
+      values.putAll(values(postgres.inside(TABLES).getFirst()));
+    }
+    counters.row(now.line(last, values));
+    last = now;
+    for (var wait : postgres.outside(WAITS, Postgres.APPLICATION_NAME)) {
+      waits.row(now.line(null, wait));
+    }
     samples++;
   }
 
@@ -47,25 +67,18 @@ final class DatabaseProbe implements Sampling.Probe {
     waits.close();
   }
 
-  private void writeCounters(Clock.Instant now) throws SQLException, IOException {
-    if (query == null) {
-      query = Queries.counters(postgres.release());
+  /** Release 17 gave the checkpoint counters a view; 18 moved the WAL's IO into pg_stat_io. */
+  private static String queryOf(int release) {
+    if (release < OLDEST_RELEASE) {
+      throw new IllegalArgumentException(
+          "PostgreSQL %d can't be sampled; it takes %d or newer"
+              .formatted(release, OLDEST_RELEASE));
     }
-    var values = new HashMap<String, Long>();
-    boolean found =
-        postgres.outside(query, rows -> increases.read(rows, values), postgres.database());
-    if (!found) {
-      throw new SQLException("there is no database " + postgres.database());
-    }
-    values.computeIfPresent("commits", (column, commits) -> commits - ownAmong(commits));
-    if (samples % TABLES_EVERY_SAMPLES == 0) {
-      postgres.inside(Queries.TABLES, rows -> increases.read(rows, values));
-    }
-    long spanMs = lastMonotonicMs == Sample.UNKNOWN ? 0 : now.monotonicMs() - lastMonotonicMs;
-    lastMonotonicMs = now.monotonicMs();
-    counters.row(
-        SampleFile.DATABASE.row(
-            new Sample(now.monotonicMs(), now.epochMs(), spanMs, Map.of(), values)));
+    return switch (release) {
+      case 14, 15, 16 -> "counters-14.sql";
+      case 17 -> "counters-17.sql";
+      default -> "counters-18.sql";
+    };
   }
 
   /**
@@ -78,64 +91,20 @@ final class DatabaseProbe implements Sampling.Probe {
     return own;
   }
 
-  private void writeWaits(Clock.Instant now) throws SQLException, IOException {
-    var found =
-        postgres.outside(
-            Queries.WAITS,
-            rows -> {
-              var list = new ArrayList<Sample>();
-              while (rows.next()) {
-                list.add(wait(now, rows));
-              }
-              return list;
-            },
-            Postgres.APPLICATION_NAME);
-    for (var wait : found) {
-      waits.row(SampleFile.WAITS.row(wait));
-    }
-  }
-
-  private static Sample wait(Clock.Instant now, ResultSet row) throws SQLException {
-    var labels = new HashMap<String, String>();
-    for (var label : new String[] {"database", "backendType", "waitEventType", "waitEvent"}) {
-      labels.put(label, row.getString(label));
-    }
-    return new Sample(
-        now.monotonicMs(), now.epochMs(), 0, labels, Map.of("backends", row.getLong("backends")));
-  }
-
-  /** The counters of all columns, by name, across samples. */
-  private static final class Increases {
-    private final Map<String, Counter> counters = new HashMap<>();
-
-    /**
-     * Takes the single row of a query: counters as increases, states as they are.
-     *
-     * @return false when the query has no row
-     */
-    private boolean read(ResultSet row, Map<String, Long> values) throws SQLException {
-      if (!row.next()) {
-        return false;
+  /** Counters as increases, states as they are. A generation holds for the columns behind it. */
+  private Map<String, Long> values(Map<String, Object> row) {
+    var values = new HashMap<String, Long>();
+    var generation = "";
+    for (var column : row.keySet()) {
+      if (column.endsWith("Generation")) {
+        generation = Objects.toString(row.get(column), "");
+      } else if (row.get(column) instanceof Number number) {
+        long read = number.longValue();
+        var value =
+            STATES.contains(column) ? Optional.of(read) : totals.increase(column, generation, read);
+        value.ifPresent(known -> values.put(column, known));
       }
-      var generation = "";
-      var columns = row.getMetaData();
-      for (int i = 1; i <= columns.getColumnCount(); i++) {
-        var column = columns.getColumnLabel(i);
-        if (column.endsWith(GENERATION)) {
-          generation = row.getString(i) == null ? "" : row.getString(i);
-          continue;
-        }
-        long reading = row.getLong(i);
-        long value = row.wasNull() ? Sample.UNKNOWN : reading;
-        if (!DatabaseColumns.STATES.contains(column)) {
-          value =
-              counters.computeIfAbsent(column, name -> new Counter()).increase(generation, value);
-        }
-        if (value != Sample.UNKNOWN) {
-          values.put(column, value);
-        }
-      }
-      return true;
     }
+    return values;
   }
 }

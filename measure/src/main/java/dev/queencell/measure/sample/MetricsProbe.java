@@ -68,13 +68,8 @@ final class MetricsProbe implements Sampling.Probe {
       var key = source + ' ' + one.getKey();
       if ((last.containsKey(key) || last.size() < SERIES_MAX)
           && !one.getValue().equals(last.put(key, one.getValue()))) {
-        out.row(
-            List.of(
-                Long.toString(now.monotonicMs()),
-                Long.toString(now.epochMs()),
-                source,
-                one.getKey(),
-                one.getValue()));
+        var cells = Map.of("source", source, "series", one.getKey(), "value", one.getValue());
+        out.row(now.line(null, cells));
       }
     }
   }

@@ -1,15 +1,14 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.cell.output.Json;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.StringJoiner;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -33,20 +32,8 @@ record Neighbours(
   private static final String POINT_SCRIPT = "runpt.sh";
   private static final double NANOS_PER_MICRO = 1_000.0;
 
-  /**
-   * One look.
-   *
-   * @param cell the processes of the cell
-   * @param cellMicros CPU that the cell has used so far; {@link Sample#UNKNOWN} without any reading
-   * @param own the point's own processes
-   */
-  record Look(
-      long nanos,
-      ProcFs processes,
-      long machineMicros,
-      Set<Long> cell,
-      long cellMicros,
-      List<Long> own) {}
+  /** One look: the CPU time so far of machine and cell, and the processes of the cell. */
+  record Look(long nanos, ProcFs processes, long machineMicros, long cellMicros, Set<Long> cell) {}
 
   /** A process and the CPUs it used. */
   record Busy(long pid, String name, double cpus) {}
@@ -55,26 +42,18 @@ record Neighbours(
   record Point(long pid, String command) {}
 
   /** Looks now. The total and its instant come first: on a busy machine the rest takes its time. */
-  static Look look(Path proc, SampledCell cell, Groups groups, long pointPid, long nanos) {
-    long machineMicros = ProcFs.machineMicros(proc);
-    var processes = ProcFs.read(proc);
+  static Look look(SampledCell cell, long nanos) throws IOException {
+    long machineMicros = ProcFs.machineMicros(cell.proc());
+    var processes = ProcFs.read(cell.proc());
     var pids = new HashSet<Long>();
-    for (var unit : cell.units()) {
-      var group = cell.group(unit);
-      if (!group.isEmpty()) {
-        pids.addAll(groups.processes(group));
-      }
-      cell.pid(unit).ifPresent(pid -> pids.addAll(processes.tree(pid)));
+    for (var unit : cell.home().units()) {
+      pids.addAll(cell.groupProcesses(unit));
+      cell.pid(unit).map(processes::tree).ifPresent(pids::addAll);
     }
     pids.removeIf(pid -> !processes.has(pid));
-    var slice = cell.group(UsageProbe.SLICE);
-    long cellMicros =
-        Optional.of(slice)
-            .filter(name -> !name.isEmpty())
-            .flatMap(groups::usage)
-            .map(usage -> usage.counters().get(Usage.CPU_MICROS))
-            .orElseGet(() -> processes.cpuMicros(List.copyOf(pids)));
-    return new Look(nanos, processes, machineMicros, pids, cellMicros, processes.tree(pointPid));
+    var ofSlice = cell.groupUsage(SampledCell.SLICE).cpuMicros();
+    long cellMicros = ofSlice.orElse(processes.cpuMicros(pids));
+    return new Look(nanos, processes, machineMicros, cellMicros, pids);
   }
 
   /**
@@ -85,55 +64,42 @@ record Neighbours(
    */
   static Neighbours between(Look before, Look after, int cpus, long pointPid) {
     double micros = (after.nanos() - before.nanos()) / NANOS_PER_MICRO;
-    long ownMicros =
-        after.processes().cpuMicros(after.own()) - before.processes().cpuMicros(before.own());
+    var then = before.processes();
+    var now = after.processes();
     // Counters that began again in between (the cell restarted a process) count as nothing.
-    long others =
-        after.machineMicros()
-            - before.machineMicros()
-            - Math.max(0, after.cellMicros() - before.cellMicros())
-            - Math.max(0, ownMicros);
-    var known = new HashSet<>(after.cell());
-    known.addAll(after.own());
-    return new Neighbours(
-        micros / TimeUnit.SECONDS.toMicros(1),
-        cpus,
-        Math.max(0, others) / micros,
-        busiest(before.processes(), after.processes(), known, micros),
-        points(after.processes(), after.own(), pointPid));
+    long own = Math.max(0, now.cpuMicros(now.tree(pointPid)) - then.cpuMicros(then.tree(pointPid)));
+    long cell = Math.max(0, after.cellMicros() - before.cellMicros());
+    long others = Math.max(0, after.machineMicros() - before.machineMicros() - cell - own);
+    var strangers = new ArrayList<>(now.processes().keySet());
+    strangers.removeAll(now.tree(pointPid));
+    var busiest =
+        strangers.stream()
+            .filter(pid -> !after.cell().contains(pid))
+            .map(pid -> busy(pid, then, now, micros))
+            .filter(one -> one.cpus() >= NAMED_CPUS_MIN)
+            .sorted(Comparator.comparingDouble(Busy::cpus).reversed())
+            .limit(NAMED_MAX)
+            .toList();
+    var points = points(now, strangers, pointPid);
+    return new Neighbours(micros / 1e6, cpus, others / micros, busiest, points);
   }
 
-  private static List<Busy> busiest(
-      ProcFs before, ProcFs after, Set<Long> known, double spanMicros) {
-    var all = new ArrayList<Busy>();
-    for (var pid : after.pids()) {
-      if (!known.contains(pid)) {
-        long earlier = after.isSame(before, pid) ? before.ownCpuMicros(pid) : 0;
-        double used = (after.ownCpuMicros(pid) - earlier) / spanMicros;
-        if (used >= NAMED_CPUS_MIN) {
-          all.add(new Busy(pid, after.name(pid), used));
-        }
-      }
-    }
-    all.sort(Comparator.comparingDouble(Busy::cpus).reversed());
-    return List.copyOf(all.subList(0, Math.min(NAMED_MAX, all.size())));
+  private static Busy busy(long pid, ProcFs then, ProcFs now, double micros) {
+    boolean wasThere = then.has(pid) && then.generation(pid).equals(now.generation(pid));
+    long earlier = wasThere ? then.stat(pid).ownCpuMicros() : 0;
+    return new Busy(pid, now.stat(pid).name(), (now.stat(pid).ownCpuMicros() - earlier) / micros);
   }
 
   /**
    * Points that began before the asking one: of two that look at each other, the earlier goes on. A
    * subshell has its script's command line and is no point of its own.
    */
-  private static List<Point> points(ProcFs processes, List<Long> own, long pointPid) {
-    var found = new ArrayList<Point>();
-    for (var pid : processes.pids()) {
-      if (!own.contains(pid)
-          && isPoint(processes, pid)
-          && !isPoint(processes, processes.parent(pid))
-          && processes.isOlder(pid, pointPid)) {
-        found.add(new Point(pid, String.join(" ", processes.arguments(pid))));
-      }
-    }
-    return List.copyOf(found);
+  private static List<Point> points(ProcFs processes, List<Long> strangers, long pointPid) {
+    return strangers.stream()
+        .filter(pid -> isPoint(processes, pid) && !isPoint(processes, processes.stat(pid).parent()))
+        .filter(pid -> processes.isOlder(pid, pointPid))
+        .map(pid -> new Point(pid, String.join(" ", processes.arguments(pid))))
+        .toList();
   }
 
   private static boolean isPoint(ProcFs processes, long pid) {
@@ -161,24 +127,18 @@ record Neighbours(
     }
     if (othersCpus > limitCpus()) {
       reasons.add(
-          "the machine is not quiet enough to measure: others use %s of its %.0f CPUs, over %s%s"
-              .formatted(two(othersCpus), cpus, two(limitCpus()), names()));
+          "the machine is not quiet enough to measure: others use %.2f of its %.0f CPUs, over %.2f (%s)"
+              .formatted(othersCpus, cpus, limitCpus(), names()));
     }
     return reasons.isEmpty()
-        ? "quiet: others use %s of %.0f CPUs".formatted(two(othersCpus), cpus)
+        ? "quiet: others use %.2f of %.0f CPUs".formatted(othersCpus, cpus)
         : String.join("; ", reasons);
   }
 
   private String names() {
-    if (busiest.isEmpty()) {
-      return " (no process that can be seen from here)";
-    }
-    var names = new StringBuilder(" (");
-    for (var one : busiest) {
-      names.append(names.length() > 2 ? ", " : "");
-      names.append("%s %d: %s".formatted(one.name(), one.pid(), two(one.cpus())));
-    }
-    return names.append(')').toString();
+    var names = new StringJoiner(", ").setEmptyValue("no process that can be seen from here");
+    busiest.forEach(one -> names.add("%s %d: %.2f".formatted(one.name(), one.pid(), one.cpus())));
+    return names.toString();
   }
 
   /** For the record. */
@@ -189,11 +149,8 @@ record Neighbours(
     json.put("othersCpus", rounded(othersCpus)).put("limitCpus", rounded(limitCpus()));
     var named = json.putArray("busiest");
     for (var one : busiest) {
-      named
-          .addObject()
-          .put("pid", one.pid())
-          .put("name", one.name())
-          .put("cpus", rounded(one.cpus()));
+      var entry = named.addObject();
+      entry.put("pid", one.pid()).put("name", one.name()).put("cpus", rounded(one.cpus()));
     }
     var others = json.putArray("otherPoints");
     points.forEach(point -> others.addObject().put("pid", point.pid()));
@@ -202,9 +159,5 @@ record Neighbours(
 
   private static double rounded(double value) {
     return Math.round(value * 1_000) / 1_000.0;
-  }
-
-  private static String two(double value) {
-    return String.format(Locale.ROOT, "%.2f", value);
   }
 }

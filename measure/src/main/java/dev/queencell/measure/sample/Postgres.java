@@ -1,15 +1,16 @@
 package dev.queencell.measure.sample;
 
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.EnumMap;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.postgresql.PGConnection;
 
@@ -32,11 +33,11 @@ final class Postgres implements AutoCloseable {
   private final String urlStart;
   private final String urlEnd;
   private final String database;
-  private final Properties properties;
-  private Session outside;
-  private Session inside;
+  private final Properties properties = new Properties();
+  private Connection outside;
+  private Connection inside;
   private long commitsInside;
-  private volatile Set<Long> sessionPids = Set.of();
+  private final Set<Long> sessionPids = ConcurrentHashMap.newKeySet();
 
   /**
    * Keeps the way in; connects at the first use.
@@ -53,7 +54,7 @@ final class Postgres implements AutoCloseable {
     this.urlStart = parts.group(1);
     this.database = parts.group(2);
     this.urlEnd = parts.group(3) == null ? "" : parts.group(3);
-    this.properties = new Properties();
+
     properties.setProperty("user", user);
     properties.setProperty("password", password);
     properties.setProperty("ApplicationName", APPLICATION_NAME);
@@ -81,65 +82,47 @@ final class Postgres implements AutoCloseable {
     return sessionPids;
   }
 
-  int release() throws SQLException {
-    return outside().connection.getMetaData().getDatabaseMajorVersion();
-  }
-
-  String version() throws SQLException {
-    return outside().connection.getMetaData().getDatabaseProductVersion();
-  }
-
-  /** Takes the rows of one query. */
-  interface Rows<T> {
-    T take(ResultSet rows) throws SQLException;
+  DatabaseMetaData server() throws SQLException {
+    return ownSession().getMetaData();
   }
 
   /** Runs a query in the sampler's own database. */
-  <T> T outside(Queries query, Rows<T> rows, String... parameters) throws SQLException {
-    try {
-      return outside().run(query, rows, parameters);
-    } catch (SQLException e) {
-      close();
-      throw e;
-    }
+  List<Map<String, Object>> outside(String sql, String... parameters) throws SQLException {
+    return rows(ownSession(), sql, parameters);
   }
 
   /** Runs a query in the broker's database. */
-  <T> T inside(Queries query, Rows<T> rows, String... parameters) throws SQLException {
-    try {
-      if (inside == null) {
-        inside = open(database);
-        leaveStatements(inside.connection);
-      }
-      commitsInside++;
-      return inside.run(query, rows, parameters);
-    } catch (SQLException e) {
-      close();
-      throw e;
+  List<Map<String, Object>> inside(String sql, String... parameters) throws SQLException {
+    if (inside == null) {
+      inside = open(database);
+      leaveStatements(inside);
     }
+    commitsInside++;
+    return rows(inside, sql, parameters);
   }
 
   @Override
   public void close() {
-    closeQuietly(outside);
-    closeQuietly(inside);
-    outside = null;
-    inside = null;
-    sessionPids = Set.of();
+    try (var _ = outside;
+        var _ = inside) {
+      outside = null;
+      inside = null;
+      sessionPids.clear();
+    } catch (SQLException e) {
+      // The session is broken, which is why it is closed.
+    }
   }
 
-  private Session outside() throws SQLException {
+  private Connection ownSession() throws SQLException {
     if (outside == null) {
       outside = open(OWN_DATABASE);
     }
     return outside;
   }
 
-  private Session open(String name) throws SQLException {
-    var session = new Session(DriverManager.getConnection(urlStart + name + urlEnd, properties));
-    var pids = new HashSet<>(sessionPids);
-    pids.add((long) session.connection.unwrap(PGConnection.class).getBackendPID());
-    sessionPids = Set.copyOf(pids);
+  private Connection open(String name) throws SQLException {
+    var session = DriverManager.getConnection(urlStart + name + urlEnd, properties);
+    sessionPids.add((long) session.unwrap(PGConnection.class).getBackendPID());
     return session;
   }
 
@@ -153,37 +136,27 @@ final class Postgres implements AutoCloseable {
     }
   }
 
-  private static void closeQuietly(Session session) {
-    if (session != null) {
-      try {
-        session.connection.close();
-      } catch (SQLException e) {
-        // It is broken, which is why it is closed.
-      }
-    }
-  }
-
-  /** A connection with its prepared statements. */
-  private static final class Session {
-    private final Connection connection;
-    private final Map<Queries, PreparedStatement> prepared = new EnumMap<>(Queries.class);
-
-    private Session(Connection connection) {
-      this.connection = connection;
-    }
-
-    private <T> T run(Queries query, Rows<T> rows, String... parameters) throws SQLException {
-      var statement = prepared.get(query);
-      if (statement == null) {
-        statement = connection.prepareStatement(query.sql());
-        prepared.put(query, statement);
-      }
+  /** Each row by its columns' names, in their order. The driver keeps statements prepared. */
+  private List<Map<String, Object>> rows(Connection session, String sql, String... parameters)
+      throws SQLException {
+    try (var statement = session.prepareStatement(sql)) {
       for (int i = 0; i < parameters.length; i++) {
         statement.setString(i + 1, parameters[i]);
       }
-      try (var result = statement.executeQuery()) {
-        return rows.take(result);
+      var result = statement.executeQuery();
+      var columns = result.getMetaData();
+      var rows = new ArrayList<Map<String, Object>>();
+      while (result.next()) {
+        var row = new LinkedHashMap<String, Object>();
+        for (int i = 1; i <= columns.getColumnCount(); i++) {
+          row.put(columns.getColumnLabel(i), result.getObject(i));
+        }
+        rows.add(row);
       }
+      return rows;
+    } catch (SQLException e) {
+      close();
+      throw e;
     }
   }
 }

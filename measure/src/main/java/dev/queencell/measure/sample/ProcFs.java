@@ -3,18 +3,16 @@ package dev.queencell.measure.sample;
 import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.kernel.ProcessStat;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The processes of this machine at one instant, as {@code /proc} shows them. Where there is no
@@ -23,37 +21,21 @@ import java.util.Set;
  * <p>CPU time counts exited children too, once their parent has waited for them, so that the sum
  * over a tree does not go down when PostgreSQL ends a backend. Immutable.
  */
-final class ProcFs {
+record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>> children) {
   /** Fields of the first line of {@code /proc/stat} that are not idle: all but 4 and 5. */
   private static final int[] BUSY_FIELDS = {1, 2, 3, 6, 7, 8};
 
-  private final Path root;
-  private final Map<Long, ProcessStat> processes;
-  private final Map<Long, List<Long>> children;
-
-  private ProcFs(Path root, Map<Long, ProcessStat> processes) {
-    this.root = root;
-    this.processes = processes;
-    this.children = new HashMap<>();
-    processes.forEach(
-        (pid, process) ->
-            children.computeIfAbsent(process.parent(), parent -> new ArrayList<>()).add(pid));
-  }
-
   /** Reads the state of now. A process that ends meanwhile is left out. */
-  static ProcFs read(Path root) {
+  static ProcFs read(Path root) throws IOException {
     var processes = new HashMap<Long, ProcessStat>();
     try (var entries = Files.newDirectoryStream(root, "[0-9]*")) {
       for (var entry : entries) {
         long pid = Long.parseLong(entry.getFileName().toString());
         ProcessStat.readAlsoZombie(root, pid).ifPresent(process -> processes.put(pid, process));
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (DirectoryIteratorException e) {
-      throw new UncheckedIOException(e.getCause());
     }
-    return new ProcFs(root, processes);
+    var byParent = Collectors.groupingBy((Long pid) -> processes.get(pid).parent());
+    return new ProcFs(root, processes, processes.keySet().stream().collect(byParent));
   }
 
   /**
@@ -70,28 +52,9 @@ final class ProcFs {
     return ticks * ProcessStat.MICROS_PER_TICK;
   }
 
-  Set<Long> pids() {
-    return processes.keySet();
-  }
-
-  /** The command's name, at most 15 characters. */
-  String name(long pid) {
-    return processes.get(pid).name();
-  }
-
-  /** Without its children. */
-  long ownCpuMicros(long pid) {
-    return processes.get(pid).ownCpuMicros();
-  }
-
-  /** The parent's pid; 0 when it can't be seen from here. */
-  long parent(long pid) {
-    return processes.get(pid).parent();
-  }
-
-  /** Whether a process was there at another instant too. */
-  boolean isSame(ProcFs other, long pid) {
-    return has(pid) && other.has(pid) && generation(pid).equals(other.generation(pid));
+  /** A process that is there. */
+  ProcessStat stat(long pid) {
+    return processes.get(pid);
   }
 
   /** Whether the first of two processes started first; of two in one tick, the lower pid did. */
@@ -119,32 +82,22 @@ final class ProcFs {
   }
 
   /** The process among these that started first; nothing when all are gone. */
-  OptionalLong oldest(List<Long> pids) {
+  Optional<Long> oldest(List<Long> pids) {
     return pids.stream()
         .filter(this::has)
-        .min(Comparator.comparingLong(pid -> processes.get(pid).startTicks()))
-        .stream()
-        .mapToLong(Long::longValue)
-        .findFirst();
+        .min(Comparator.comparingLong(pid -> stat(pid).startTicks()));
   }
 
   /** A process with all its descendants, itself first; empty when it is gone. */
   List<Long> tree(long pid) {
-    if (!has(pid)) {
-      return List.of();
-    }
-    var found = new ArrayList<Long>();
-    var open = new ArrayDeque<Long>();
-    open.add(pid);
-    while (!open.isEmpty()) {
-      var next = open.remove();
-      found.add(next);
-      open.addAll(children.getOrDefault(next, List.of()));
+    var found = new ArrayList<Long>(has(pid) ? List.of(pid) : List.of());
+    for (int i = 0; i < found.size(); i++) {
+      found.addAll(children.getOrDefault(found.get(i), List.of()));
     }
     return found;
   }
 
-  long cpuMicros(List<Long> tree) {
+  long cpuMicros(Collection<Long> tree) {
     return tree.stream().mapToLong(pid -> processes.get(pid).cpuMicros()).sum();
   }
 
@@ -152,7 +105,7 @@ final class ProcFs {
    * Memory of a tree without counting a shared page once per process: the private pages of all, and
    * of the pages that they share the largest part that one of them has mapped.
    */
-  long memoryBytes(List<Long> tree) {
+  Optional<Long> memoryBytes(List<Long> tree) {
     long own = 0;
     long files = 0;
     long shared = 0;
@@ -164,7 +117,7 @@ final class ProcFs {
       files = Math.max(files, status.getOrDefault("RssFile", 0L));
       shared = Math.max(shared, status.getOrDefault("RssShmem", 0L));
     }
-    return known ? (own + files + shared) * 1024 : Sample.UNKNOWN;
+    return known ? Optional.of((own + files + shared) * 1024) : Optional.empty();
   }
 
   /** What one process read from and wrote to storage; empty when this user may not see it. */

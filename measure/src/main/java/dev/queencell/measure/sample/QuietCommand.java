@@ -1,7 +1,5 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.cgroup.Detection;
-import dev.queencell.cell.home.CellHome;
 import dev.queencell.measure.file.JsonFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +19,6 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true)
 public final class QuietCommand implements Callable<Integer> {
   private static final int NOT_QUIET = 3;
-  private static final Path PROC = Path.of("/proc");
 
   @Spec private CommandSpec spec;
 
@@ -42,11 +39,10 @@ public final class QuietCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var cell = new SampledCell(CellHome.read(home));
-    var groups = Detection.present().map(Groups::of).orElse(Groups.NONE);
-    var before = Neighbours.look(PROC, cell, groups, pointPid, System.nanoTime());
+    var cell = SampledCell.at(home);
+    var before = Neighbours.look(cell, System.nanoTime());
     Thread.sleep(lookMs);
-    var after = Neighbours.look(PROC, cell, groups, pointPid, System.nanoTime());
+    var after = Neighbours.look(cell, System.nanoTime());
     int cpus = Runtime.getRuntime().availableProcessors();
     var seen = Neighbours.between(before, after, cpus, pointPid);
     JsonFile.write(report, seen.json(forced));

@@ -1,7 +1,5 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.cgroup.Detection;
-import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,16 +49,9 @@ public final class SampleCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var sampler =
-        new Sampler(
-            new SampledCell(CellHome.read(home)),
-            Detection.present().map(Groups::of).orElse(Groups.NONE),
-            out,
-            runId,
-            intervalMs,
-            neighbours());
+    var sampler = new Sampler(SampledCell.at(home), out, runId);
     var starter = ProcessHandle.current().parent().orElseThrow();
-    sampler.start(loaderPidFile);
+    sampler.start(loaderPidFile, intervalMs, neighbours());
     // A signal ends the JVM once the hooks have run; so does the end of this command.
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(sampler)));
     Files.createFile(readyFile);

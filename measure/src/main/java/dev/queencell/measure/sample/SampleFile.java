@@ -7,112 +7,102 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
- * The sample files of a point: {@code RUN-ID} + suffix in the point's folder.
- *
- * @param labels the columns that say what a line is about
- * @param counters the columns that hold increases over the line's span
- * @param states the columns that hold what was at the line's instant
+ * The sample files of a point: {@code RUN-ID} + suffix in the point's folder. A column of a counter
+ * holds the increase over the line's span, one of a state the value at the line's instant.
  */
-public record SampleFile(
-    String suffix, List<String> labels, List<String> counters, List<String> states) {
-
-  /** One line per unit and second. */
+public record SampleFile(String suffix, List<String> labels, List<String> numbers) {
+  /** One line per unit and second. {@code GroupUsage} explains the kernel's numbers. */
   public static final SampleFile USAGE =
       new SampleFile(
           ".cpu.csv",
           List.of("unit", "source"),
           List.of(
-              Usage.CPU_MICROS,
-              Usage.THROTTLED_MICROS,
-              Usage.PERIODS,
-              Usage.THROTTLED_PERIODS,
-              Usage.CPU_PRESSURE_MICROS,
-              Usage.MEMORY_PRESSURE_MICROS,
-              Usage.IO_PRESSURE_MICROS,
-              Usage.IO_READ_BYTES,
-              Usage.IO_WRITE_BYTES),
-          List.of(
-              Usage.PROCESSES, Usage.MEMORY_BYTES, Usage.MEMORY_PEAK_BYTES, UsageProbe.RESTARTED));
+              "cpuMicros",
+              "throttledMicros",
+              "periods",
+              "throttledPeriods",
+              "cpuPressureMicros",
+              "memoryPressureMicros",
+              "ioPressureMicros",
+              "ioReadBytes",
+              "ioWriteBytes",
+              "processes",
+              "memoryBytes",
+              "memoryPeakBytes",
+              "restarted"));
 
-  /** One line per second about the PostgreSQL that holds the messages. */
+  /** One line per second about the PostgreSQL that holds the messages, as the SQL names it. */
   public static final SampleFile DATABASE =
-      new SampleFile(".pg.csv", List.of(), DatabaseColumns.COUNTERS, DatabaseColumns.STATES);
+      new SampleFile(
+          ".pg.csv",
+          List.of(),
+          List.of(
+              "commits",
+              "rollbacks",
+              "blocksRead",
+              "blocksHit",
+              "tuplesReturned",
+              "tuplesFetched",
+              "tuplesInserted",
+              "tuplesUpdated",
+              "tuplesDeleted",
+              "tempBytes",
+              "walRecords",
+              "walFullPageImages",
+              "walBytes",
+              "walBuffersFull",
+              "walWrites",
+              "walWriteMicros",
+              "walFsyncs",
+              "walFsyncMicros",
+              "checkpointsTimed",
+              "checkpointsRequested",
+              "checkpointWriteMs",
+              "checkpointSyncMs",
+              "checkpointBuffers",
+              "autovacuums",
+              "autoanalyzes",
+              "databaseBytes",
+              "liveTuples",
+              "deadTuples"));
 
   /** One line per second and thing that working backends waited for. */
   public static final SampleFile WAITS =
       new SampleFile(
           ".waits.csv",
           List.of("database", "backendType", "waitEventType", "waitEvent"),
-          List.of(),
           List.of("backends"));
-
-  public SampleFile {
-    labels = List.copyOf(labels);
-    counters = List.copyOf(counters);
-    states = List.copyOf(states);
-  }
-
-  /** Where the file of a run lies. */
-  public Path in(Path folder, String runId) {
-    return folder.resolve(runId + suffix);
-  }
 
   /** Reads the file; nothing when there is none. */
   public List<Sample> read(Path folder, String runId) throws IOException {
     var samples = new ArrayList<Sample>();
-    var columns = values();
-    // Few labels, and many lines of each.
-    var shared = new HashMap<List<String>, Map<String, String>>();
-    CsvFile.each(
-        in(folder, runId),
-        row ->
-            samples.add(
-                new Sample(
-                    row.whole("monotonicMs"),
-                    row.whole("epochMs"),
-                    row.whole("spanMs"),
-                    shared.computeIfAbsent(
-                        labels.stream().map(row::text).toList(), texts -> labelled(texts)),
-                    ColumnValues.of(columns, row))));
+    var shared = new HashMap<Map<String, String>, Map<String, String>>();
+    CsvFile.each(folder.resolve(runId + suffix), row -> samples.add(sample(row, shared)));
     return samples;
   }
 
-  private Map<String, String> labelled(List<String> texts) {
-    var byName = new HashMap<String, String>();
-    for (int i = 0; i < texts.size(); i++) {
-      byName.put(labels.get(i), texts.get(i));
-    }
-    return Map.copyOf(byName);
-  }
-
-  private List<String> values() {
-    return Stream.concat(counters.stream(), states.stream()).toList();
+  /** A long run has millions of lines: they share their labels and hold numbers in an array. */
+  private Sample sample(CsvFile.Row row, Map<Map<String, String>, Map<String, String>> shared) {
+    var about = labels.stream().collect(Collectors.toMap(label -> label, row::text));
+    long[] values =
+        numbers.stream()
+            .mapToLong(column -> row.text(column).isEmpty() ? Sample.UNKNOWN : row.whole(column))
+            .toArray();
+    return new Sample(
+        row.whole("monotonicMs"),
+        row.whole("epochMs"),
+        row.whole("spanMs"),
+        shared.computeIfAbsent(about, Map::copyOf),
+        column -> numbers.contains(column) ? values[numbers.indexOf(column)] : null);
   }
 
   CsvFile.Writer create(Path folder, String runId) throws IOException {
-    return new CsvFile.Writer(in(folder, runId), header());
-  }
-
-  List<String> header() {
-    return Stream.of(
-            Stream.of("monotonicMs", "epochMs", "spanMs"), labels.stream(), values().stream())
-        .flatMap(columns -> columns)
-        .toList();
-  }
-
-  List<String> row(Sample sample) {
-    var cells = new ArrayList<String>();
-    cells.add(Long.toString(sample.monotonicMs()));
-    cells.add(Long.toString(sample.epochMs()));
-    cells.add(Long.toString(sample.spanMs()));
-    labels.forEach(label -> cells.add(sample.label(label)));
-    for (var column : values()) {
-      long value = sample.value(column);
-      cells.add(value == Sample.UNKNOWN ? "" : Long.toString(value));
-    }
-    return cells;
+    var header = new ArrayList<>(List.of("monotonicMs", "epochMs", "spanMs"));
+    header.addAll(labels);
+    header.addAll(numbers);
+    return new CsvFile.Writer(folder.resolve(runId + suffix), header);
   }
 }

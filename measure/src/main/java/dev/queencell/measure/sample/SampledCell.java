@@ -1,5 +1,8 @@
 package dev.queencell.measure.sample;
 
+import dev.queencell.cell.cgroup.Caps;
+import dev.queencell.cell.cgroup.Detection;
+import dev.queencell.cell.cgroup.GroupUsage;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.home.PasswordFile;
 import java.io.IOException;
@@ -9,35 +12,52 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 
-/**
- * The ways into a cell that the sampler takes: groups, processes, PostgreSQL, metrics.
- *
- * @param home where all of them are named
- */
-record SampledCell(CellHome home) {
-  /** The processes that this cell runs itself. */
-  List<String> units() {
-    return home.units();
+/** The ways into a cell that the sampler takes: groups, processes, PostgreSQL, metrics. */
+record SampledCell(CellHome home, Groups groups, Path proc) {
+  /** The whole cell as a unit. */
+  static final String SLICE = "slice";
+
+  /** The cell of a home on this machine. */
+  static SampledCell at(Path home) {
+    var groups = Detection.present().map(Groups::of).orElse(Groups.NONE);
+    return new SampledCell(CellHome.read(home), groups, Path.of("/proc"));
   }
 
   /** The control group of a unit or of the slice, below the hierarchy's root; empty without one. */
   String group(String unit) {
-    return unit.equals(UsageProbe.SLICE) ? home.cgroup() : home.cgroup(unit);
+    return unit.equals(SLICE) ? home.cgroup() : home.cgroup(unit);
+  }
+
+  GroupUsage groupUsage(String unit) {
+    return group(unit).isEmpty() ? GroupUsage.UNKNOWN : groups.usage().apply(group(unit));
+  }
+
+  List<Long> groupProcesses(String unit) {
+    return group(unit).isEmpty() ? List.of() : groups.processes().apply(group(unit));
+  }
+
+  /** The caps in force on the slice; none where they can't be read. */
+  Caps caps() {
+    try {
+      return home.cgroup().isEmpty() ? Caps.NONE : groups.caps().apply(home.cgroup());
+    } catch (IllegalStateException e) {
+      return Caps.NONE;
+    }
   }
 
   /** The process of a unit that the scripts started last; it may be gone since. */
-  OptionalLong pid(String unit) {
+  Optional<Long> pid(String unit) {
     return pidIn(home.folder().resolve("run").resolve(unit + ".pid"));
   }
 
   /** The pid that a file holds; nothing when there is no such file yet. */
-  static OptionalLong pidIn(Path file) {
+  static Optional<Long> pidIn(Path file) {
     try {
-      return OptionalLong.of(Long.parseLong(Files.readString(file).strip().split("\\s", 2)[0]));
+      return Optional.of(Long.parseLong(Files.readString(file).strip().split("\\s", 2)[0]));
     } catch (IOException | NumberFormatException e) {
-      return OptionalLong.empty();
+      return Optional.empty();
     }
   }
 

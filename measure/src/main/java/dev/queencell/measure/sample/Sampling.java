@@ -1,10 +1,15 @@
 package dev.queencell.measure.sample;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * One thread that takes samples of one kind on the fixed schedule until it is told to stop. Each
@@ -18,91 +23,64 @@ final class Sampling {
   private final String name;
   private final Clock clock;
   private final Ticker ticker;
-  private final Probe probe;
-  private final CountDownLatch stop;
   private final Thread thread;
-  private final List<String> problems = new ArrayList<>();
-  private long taken;
-  private long failed;
+  private final List<String> problems = new CopyOnWriteArrayList<>();
+  private final AtomicLong taken = new AtomicLong();
+  private final AtomicLong failed = new AtomicLong();
 
   /** What takes one sample and writes it. */
   interface Probe extends AutoCloseable {
-    void sample(Clock.Instant now) throws Exception;
+    void sample(Clock.Instant now) throws IOException, SQLException, InterruptedException;
 
     @Override
     void close() throws IOException;
   }
 
+  /** Starts the thread, which closes the probe at its end. */
   Sampling(String name, Clock clock, long intervalMs, Probe probe, CountDownLatch stop) {
     this.name = name;
     this.clock = clock;
     this.ticker = new Ticker(clock.startNanos(), TimeUnit.MILLISECONDS.toNanos(intervalMs));
-    this.probe = probe;
-    this.stop = stop;
-    this.thread = Thread.ofPlatform().name("sample-" + name).unstarted(this::run);
+    this.thread = Thread.ofPlatform().name("sample-" + name).start(() -> run(probe, stop));
   }
 
-  Sampling start() {
-    thread.start();
-    return this;
+  /** Waits for the last sample; says the problem when it does not come in time. */
+  Optional<String> join(Duration timeout) throws InterruptedException {
+    return thread.join(timeout)
+        ? Optional.empty()
+        : Optional.of("the %s thread did not end in time".formatted(name));
   }
 
-  /** Waits until the thread has written its last sample, for at most the given time. */
-  boolean join(long timeoutMs) throws InterruptedException {
-    thread.join(timeoutMs);
-    return !thread.isAlive();
+  /** Adds the counts and the problems to the sampler's report; call it after {@link #join}. */
+  void reportTo(ObjectNode report) {
+    var counts = report.withObject("samples").putObject(name);
+    counts.put("taken", taken.get()).put("failed", failed.get()).put("skipped", ticker.skipped());
+    problems.forEach(report.withArray("problems")::add);
   }
 
-  String name() {
-    return name;
-  }
-
-  /** How it went; to be read after {@link #join}. */
-  synchronized Outcome outcome() {
-    return new Outcome(taken, failed, ticker.skipped(), List.copyOf(problems));
-  }
-
-  /**
-   * How a kind of sample went.
-   *
-   * @param skipped ticks that passed while the sample before them still ran
-   */
-  record Outcome(long taken, long failed, long skipped, List<String> problems) {}
-
-  private void run() {
+  private void run(Probe probe, CountDownLatch stop) {
     try (probe) {
       boolean stopping = false;
       while (!stopping) {
         // The last sample is taken after the wish to stop, so that the run's end is covered.
-        stopping = stop.await(ticker.waitNanos(clock.nanos()), TimeUnit.NANOSECONDS);
-        ticker.take(clock.nanos());
-        sampleOnce();
+        stopping = stop.await(ticker.waitNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
+        ticker.take(System.nanoTime());
+        try {
+          probe.sample(clock.now());
+          taken.incrementAndGet();
+        } catch (IOException | SQLException | RuntimeException e) {
+          failed.incrementAndGet();
+          note(e);
+        }
       }
-    } catch (Exception e) {
+    } catch (IOException | InterruptedException e) {
       note(e);
     }
   }
 
-  private void sampleOnce() throws InterruptedException {
-    try {
-      probe.sample(clock.now());
-      count(true);
-    } catch (InterruptedException e) {
-      throw e;
-    } catch (Exception e) {
-      count(false);
-      note(e);
-    }
-  }
-
-  private synchronized void count(boolean good) {
-    taken += good ? 1 : 0;
-    failed += good ? 0 : 1;
-  }
-
-  private synchronized void note(Exception e) {
+  private void note(Exception e) {
     if (problems.size() < PROBLEMS_MAX) {
-      problems.add("%d ms: %s".formatted(clock.now().monotonicMs(), e.getMessage()));
+      problems.add("%s %d ms: %s".formatted(name, clock.now().monotonicMs(), e.getMessage()));
     }
   }
 }

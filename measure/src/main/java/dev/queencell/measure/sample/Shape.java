@@ -1,9 +1,8 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.cell.kernel.KernelFile;
-import java.nio.file.Path;
+import dev.queencell.cell.output.Resource;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.TreeMap;
 
 /**
@@ -16,16 +15,10 @@ final class Shape {
   private static final int COMMAND_CHARACTERS_MAX = 2_000;
 
   private final SampledCell cell;
-  private final Groups groups;
-  private final Path proc;
-  private final String neighbours;
   private final StringBuilder text = new StringBuilder();
 
-  Shape(SampledCell cell, Groups groups, Path proc, String neighbours) {
-    this.neighbours = neighbours;
+  Shape(SampledCell cell) {
     this.cell = cell;
-    this.groups = groups;
-    this.proc = proc;
   }
 
   /**
@@ -33,13 +26,13 @@ final class Shape {
    *
    * @param postgres null when it can't be asked
    */
-  String begin(Postgres postgres) {
+  String begin(String neighbours, Postgres postgres) {
     title("machine");
-    line("kernel", KernelFile.firstLine(proc.resolve("version")));
+    line("kernel", proc("version"));
     line("cpus", Integer.toString(Runtime.getRuntime().availableProcessors()));
-    line("cpu model", keyed(proc.resolve("cpuinfo"), "model name"));
-    line("memory", keyed(proc.resolve("meminfo"), "MemTotal"));
-    line("load average before", KernelFile.firstLine(proc.resolve("loadavg")));
+    line("cpu model", keyed("cpuinfo", "model name"));
+    line("memory", keyed("meminfo", "MemTotal"));
+    line("load average before", proc("loadavg"));
     line("neighbours before", neighbours);
     caps();
     units();
@@ -52,18 +45,18 @@ final class Shape {
   /** The whole text, with the state after the run. */
   String end() {
     title("after the run");
-    line("load average after", KernelFile.firstLine(proc.resolve("loadavg")));
+    line("load average after", proc("loadavg"));
     return text.toString();
   }
 
   private void caps() {
     title("caps in force, read from the kernel");
-    var slice = cell.group(UsageProbe.SLICE);
+    var slice = cell.home().cgroup();
     if (slice.isEmpty()) {
       line("slice", "none: the cell is not capped");
       return;
     }
-    var caps = groups.caps(slice);
+    var caps = cell.caps();
     line("slice", slice);
     line("CPUs", caps.cpus() > 0 ? Double.toString(caps.cpus()) : "no cap");
     line("memory bytes", caps.memoryBytes() > 0 ? Long.toString(caps.memoryBytes()) : "no cap");
@@ -71,10 +64,10 @@ final class Shape {
 
   private void units() {
     title("processes");
-    for (var unit : cell.units()) {
+    for (var unit : cell.home().units()) {
       var group = cell.group(unit);
-      var inGroup = group.isEmpty() ? List.<Long>of() : groups.processes(group);
-      var pids = inGroup.isEmpty() ? cell.pid(unit).stream().boxed().toList() : inGroup;
+      var inGroup = cell.groupProcesses(unit);
+      var pids = inGroup.isEmpty() ? cell.pid(unit).stream().toList() : inGroup;
       line(unit + " group", group.isEmpty() ? "none" : group);
       for (var pid : pids) {
         line(unit + " pid " + pid, command(pid));
@@ -89,24 +82,17 @@ final class Shape {
       return;
     }
     try {
-      line("version", postgres.version());
-      postgres.outside(
-          Queries.SETTINGS,
-          rows -> {
-            while (rows.next()) {
-              line(rows.getString("name"), rows.getString("setting"));
-            }
-            return null;
-          });
+      line("version", postgres.server().getDatabaseProductVersion());
+      for (var row : postgres.outside(Resource.text(Postgres.class, "settings.sql"))) {
+        line(row.get("name"), row.get("setting"));
+      }
     } catch (SQLException e) {
       line("settings", "unknown: " + e.getMessage());
     }
   }
 
   private String command(long pid) {
-    var command =
-        KernelFile.firstLine(proc.resolve(Long.toString(pid)).resolve("cmdline"))
-            .replace('\0', ' ');
+    var command = proc(pid + "/cmdline").replace('\0', ' ');
     return command.substring(0, Math.min(command.length(), COMMAND_CHARACTERS_MAX)).strip();
   }
 
@@ -114,16 +100,20 @@ final class Shape {
     text.append(text.isEmpty() ? "" : "\n").append("# ").append(title).append('\n');
   }
 
-  private void line(String name, String value) {
+  private void line(Object name, Object value) {
     text.append(name).append(": ").append(value).append('\n');
   }
 
-  private static String keyed(Path file, String key) {
-    for (var line : KernelFile.lines(file)) {
+  private String keyed(String file, String key) {
+    for (var line : KernelFile.lines(cell.proc().resolve(file))) {
       if (line.startsWith(key)) {
         return line.substring(line.indexOf(':') + 1).strip();
       }
     }
     return "unknown";
+  }
+
+  private String proc(String file) {
+    return KernelFile.firstLine(cell.proc().resolve(file));
   }
 }

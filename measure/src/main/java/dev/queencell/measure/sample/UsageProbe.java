@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Writes what every unit of the cell, the whole slice, the loader, this sampler and the whole
@@ -18,115 +16,41 @@ import java.util.stream.Collectors;
  * process and that one's descendants; the slice is its group, else the sum of the units.
  */
 final class UsageProbe implements Sampling.Probe {
-  static final String SLICE = "slice";
-  static final String LOADER = "loader";
-
-  /** This process: what it costs to record. */
-  static final String SAMPLER = "sampler";
-
-  /** Its sessions in the cell's PostgreSQL: what recording costs the cell itself. */
-  static final String SAMPLER_SESSIONS = "samplerSessions";
-
   private static final String POSTGRES = "pg";
-
-  /** All CPUs of the machine, whoever uses them. */
-  static final String MACHINE = "machine";
-
-  /** 1 on a line after which another process does the unit's work. */
-  static final String RESTARTED = "restarted";
 
   private final SampledCell cell;
   private final Path loaderPidFile;
-  private final long samplerPid;
-  private final Supplier<Set<Long>> sessionPids;
-  private final Groups groups;
-  private final Path proc;
+  private final long ownPid;
+  private final Set<Long> sessionPids;
   private final CsvFile.Writer out;
-  private final Map<String, Recorder> recorders = new HashMap<>();
-  private long lastSumMs = Sample.UNKNOWN;
+  private final Map<String, UnitMeter> meters = new HashMap<>();
+  private final UnitMeter sum = new UnitMeter(SampledCell.SLICE);
 
+  /** The set of the sampler's sessions changes while the probe runs. */
   UsageProbe(
-      SampledCell cell,
-      Path loaderPidFile,
-      long samplerPid,
-      Supplier<Set<Long>> sessionPids,
-      Groups groups,
-      Path proc,
-      Path folder,
-      String runId)
-      throws IOException {
+      SampledCell cell, Path loaderPidFile, long ownPid, Set<Long> sessions, CsvFile.Writer out) {
     this.cell = cell;
     this.loaderPidFile = loaderPidFile;
-    this.samplerPid = samplerPid;
-    this.sessionPids = sessionPids;
-    this.groups = groups;
-    this.proc = proc;
-    this.out = SampleFile.USAGE.create(folder, runId);
+    this.ownPid = ownPid;
+    this.sessionPids = sessions;
+    this.out = out;
   }
 
   @Override
   public void sample(Clock.Instant now) throws IOException {
-    var processes = ProcFs.read(proc);
-    var units = new ArrayList<Sample>();
-    for (var unit : cell.units()) {
-      units.add(recorder(unit).next(now, unitUsage(unit, processes)));
+    var processes = ProcFs.read(cell.proc());
+    var units = cell.home().units().stream().map(unit -> unit(unit, processes)).toList();
+    var read = new ArrayList<>(units);
+    read.addFirst(slice(units));
+    SampledCell.pidIn(loaderPidFile).ifPresent(pid -> read.add(tree("loader", pid, processes)));
+    read.add(tree("sampler", ownPid, processes));
+    samplerSessions(processes).ifPresent(read::add);
+    var machine = meter("machine");
+    machine.readCpu("proc", "boot", ProcFs.machineMicros(cell.proc()));
+    read.add(machine);
+    for (var line : read.stream().map(meter -> meter.takeLine(now)).toList()) {
+      out.row(line);
     }
-    var slice = group(SLICE).flatMap(groups::usage);
-    out.row(
-        SampleFile.USAGE.row(
-            slice.isPresent() ? recorder(SLICE).next(now, slice) : sum(now, units)));
-    for (var unit : units) {
-      out.row(SampleFile.USAGE.row(unit));
-    }
-    var loader = SampledCell.pidIn(loaderPidFile);
-    if (loader.isPresent()) {
-      tree(now, LOADER, loader.getAsLong(), processes);
-    }
-    tree(now, SAMPLER, samplerPid, processes);
-    var sessions = samplerSessions(processes);
-    if (sessions.isPresent()) {
-      out.row(SampleFile.USAGE.row(recorder(SAMPLER_SESSIONS).next(now, sessions)));
-    }
-    var machine = Map.of(Usage.CPU_MICROS, ProcFs.machineMicros(proc));
-    out.row(
-        SampleFile.USAGE.row(
-            recorder(MACHINE)
-                .next(now, Optional.of(new Usage("proc", "boot", machine, Map.of(), Map.of())))));
-  }
-
-  private void tree(Clock.Instant now, String unit, long pid, ProcFs processes) throws IOException {
-    var usage = treeUsage(recorder(unit), pid, processes);
-    out.row(SampleFile.USAGE.row(recorder(unit).next(now, usage)));
-  }
-
-  /**
-   * What the sampler's sessions use, which is the cell's own PostgreSQL at work; nothing where it
-   * is none of this cell.
-   */
-  private Optional<Usage> samplerSessions(ProcFs processes) {
-    if (!cell.units().contains(POSTGRES)) {
-      return Optional.empty();
-    }
-    var server =
-        group(POSTGRES)
-            .map(groups::processes)
-            .orElseGet(
-                () ->
-                    cell.pid(POSTGRES).stream()
-                        .mapToObj(processes::tree)
-                        .flatMap(List::stream)
-                        .toList());
-    var sessions = sessionPids.get();
-    var pids = server.stream().filter(pid -> sessions.contains(pid) && processes.has(pid)).toList();
-    if (pids.isEmpty()) {
-      return Optional.empty();
-    }
-    // Another session's counter begins anew.
-    var generation =
-        pids.stream().sorted().map(processes::generation).collect(Collectors.joining(" "));
-    var states = Map.of(Usage.PROCESSES, (long) pids.size());
-    var cpu = Map.of(Usage.CPU_MICROS, processes.cpuMicros(pids));
-    return Optional.of(new Usage("proc", generation, cpu, Map.of(), states));
   }
 
   @Override
@@ -134,132 +58,61 @@ final class UsageProbe implements Sampling.Probe {
     out.close();
   }
 
-  private Recorder recorder(String unit) {
-    return recorders.computeIfAbsent(unit, Recorder::new);
+  private UnitMeter meter(String unit) {
+    return meters.computeIfAbsent(unit, UnitMeter::new);
   }
 
-  private Optional<String> group(String unit) {
-    return Optional.of(cell.group(unit)).filter(name -> !name.isEmpty());
+  private UnitMeter tree(String unit, long pid, ProcFs processes) {
+    meter(unit).readTree(pid, processes);
+    return meter(unit);
   }
 
-  private Optional<Usage> unitUsage(String unit, ProcFs processes) {
-    var group = group(unit);
-    var usage = group.flatMap(groups::usage);
-    if (usage.isEmpty()) {
-      var pid = cell.pid(unit);
-      if (pid.isEmpty() && group.isPresent()) {
-        // Where cpu and cpuacct of version 1 are apart, systemd makes no group that counts CPU.
-        pid = processes.oldest(groups.processes(group.get()));
-      }
-      return pid.isPresent()
-          ? treeUsage(recorder(unit), pid.getAsLong(), processes)
-          : Optional.empty();
+  private UnitMeter slice(List<UnitMeter> units) {
+    var group = meter(SampledCell.SLICE);
+    if (group.readGroup(cell.groupUsage(SampledCell.SLICE), cell.groups().version())) {
+      return group;
     }
-    var seen = usage.get();
-    var pids = groups.processes(group.get());
+    sum.readSum(units);
+    return sum;
+  }
+
+  private UnitMeter unit(String unit, ProcFs processes) {
+    var meter = meter(unit);
+    var usage = cell.groupUsage(unit);
+    var pids = cell.groupProcesses(unit);
+    if (!meter.readGroup(usage, cell.groups().version())) {
+      // Where cpu and cpuacct of version 1 are apart, systemd makes no group that counts CPU.
+      var service = cell.pid(unit).or(() -> processes.oldest(pids));
+      service.ifPresent(pid -> meter.readTree(pid, processes));
+      return meter;
+    }
     // What the group does not know of bytes, /proc does.
-    var io =
-        seen.counters().containsKey(Usage.IO_WRITE_BYTES)
-            ? Map.<String, Long>of()
-            : recorder(unit).io.increases(pids, processes);
-    var states = new HashMap<>(seen.states());
-    states.put(Usage.PROCESSES, (long) pids.size());
+    if (cell.groups().version() == 1 || usage.ioWriteBytes().isEmpty()) {
+      meter.readIo(pids, processes);
+    }
+    meter.state("processes", pids.size());
     // The pid file names the service; its group also holds what supervises it, and that alone while
     // there is no service. Under systemd there is neither a pid file nor a supervisor in the group.
-    var main =
-        cell.home().runsUnderSystemd()
-            ? processes.oldest(pids).stream().boxed().findFirst()
-            : cell.pid(unit).stream().filter(processes::has).boxed().findFirst();
-    recorder(unit).main = main.map(processes::generation).orElse("");
-    return Optional.of(new Usage(seen.source(), seen.generation(), seen.counters(), io, states));
+    var service = cell.home().runsUnderSystemd() ? processes.oldest(pids) : cell.pid(unit);
+    service.filter(processes::has).map(processes::generation).ifPresent(meter::servedBy);
+    return meter;
   }
 
-  private static Optional<Usage> treeUsage(Recorder recorder, long pid, ProcFs processes) {
-    var tree = processes.tree(pid);
-    if (tree.isEmpty()) {
+  /** The cost of sampling inside the cell's own PostgreSQL; nothing for an external server. */
+  private Optional<UnitMeter> samplerSessions(ProcFs processes) {
+    List<Long> server =
+        cell.group(POSTGRES).isEmpty()
+            ? cell.pid(POSTGRES).map(processes::tree).orElse(List.of())
+            : cell.groupProcesses(POSTGRES);
+    var pids = server.stream().filter(sessionPids::contains).filter(processes::has).toList();
+    if (pids.isEmpty() || cell.home().isExternal(POSTGRES)) {
       return Optional.empty();
     }
-    var states = new HashMap<String, Long>();
-    states.put(Usage.PROCESSES, (long) tree.size());
-    recorder.main = processes.generation(pid);
-    long memory = processes.memoryBytes(tree);
-    if (memory != Sample.UNKNOWN) {
-      states.put(Usage.MEMORY_BYTES, memory);
-    }
-    return Optional.of(
-        new Usage(
-            "proc",
-            processes.generation(pid),
-            Map.of(Usage.CPU_MICROS, processes.cpuMicros(tree)),
-            recorder.io.increases(tree, processes),
-            states));
-  }
-
-  /** The slice of a cell without groups: it used what its units used. */
-  private Sample sum(Clock.Instant now, List<Sample> units) {
-    var values = new HashMap<String, Long>();
-    for (var unit : units) {
-      unit.values().forEach((column, value) -> values.merge(column, value, Long::sum));
-    }
-    long spanMs = lastSumMs == Sample.UNKNOWN ? 0 : now.monotonicMs() - lastSumMs;
-    lastSumMs = now.monotonicMs();
-    return new Sample(
-        now.monotonicMs(), now.epochMs(), spanMs, Map.of("unit", SLICE, "source", "sum"), values);
-  }
-
-  /** One unit's line of samples: turns readings into increases. */
-  private static final class Recorder {
-    private final String unit;
-    private final Map<String, Counter> counters = new HashMap<>();
-    private final IoIncreases io = new IoIncreases();
-    private String main = "";
-    private String mainBefore = "";
-    private long lastMs = Sample.UNKNOWN;
-
-    private Recorder(String unit) {
-      this.unit = unit;
-    }
-
-    /** A unit that can't be read now gets a line without numbers; the next span covers the gap. */
-    private Sample next(Clock.Instant now, Optional<Usage> reading) {
-      if (reading.isEmpty()) {
-        return new Sample(
-            now.monotonicMs(), now.epochMs(), 0, Map.of("unit", unit, "source", ""), Map.of());
-      }
-      var usage = reading.get();
-      var values = new HashMap<>(usage.states());
-      values.putAll(usage.increases());
-      usage
-          .counters()
-          .forEach(
-              (column, total) -> {
-                long increase =
-                    counters
-                        .computeIfAbsent(column, name -> new Counter())
-                        .increase(usage.generation(), total);
-                if (increase != Sample.UNKNOWN) {
-                  values.put(column, increase);
-                }
-              });
-      values.put(RESTARTED, isRestarted() ? 1L : 0L);
-      long spanMs = lastMs == Sample.UNKNOWN ? 0 : now.monotonicMs() - lastMs;
-      lastMs = now.monotonicMs();
-      return new Sample(
-          now.monotonicMs(),
-          now.epochMs(),
-          spanMs,
-          Map.of("unit", unit, "source", usage.source()),
-          values);
-    }
-
-    /** Whether another process does the unit's work than before. */
-    private boolean isRestarted() {
-      if (main.isEmpty() || main.equals(mainBefore)) {
-        return false;
-      }
-      boolean isFirst = mainBefore.isEmpty();
-      mainBefore = main;
-      return !isFirst;
-    }
+    // Another session's counter begins anew.
+    var generation = pids.stream().sorted().map(processes::generation).toList().toString();
+    var meter = meter("samplerSessions");
+    meter.readCpu("proc", generation, processes.cpuMicros(pids));
+    meter.state("processes", pids.size());
+    return Optional.of(meter);
   }
 }

@@ -1,16 +1,18 @@
 package dev.queencell.measure.soak;
 
 import dev.queencell.cell.home.CellHome;
+import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.file.Numbers;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
-/**
- * One look at the run: numbers by name, in the order of {@link #COLUMNS}. What is not known is
- * absent.
- */
+/** One look at the run: numbers by name. The record keeps those of {@link #COLUMNS}. */
 record Check(Map<String, Double> values) {
   static final String EPOCH_MS = "epochMs";
   static final String SECONDS = "seconds";
@@ -26,8 +28,41 @@ record Check(Map<String, Double> values) {
 
   static final List<String> COLUMNS = columns();
 
-  Check {
-    values = new LinkedHashMap<>(values);
+  /** Enough for the lines of one check, whatever the run's length. */
+  private static final int TAIL_BYTES = 512 * 1024;
+
+  /**
+   * Makes a check from the loader's intervals, the samples and the cell's status.
+   *
+   * @param sinceSeconds of the load, where the check before ended
+   * @param status the cell's own, as {@code status --json} says it
+   */
+  static Check now(Path folder, String runId, double sinceSeconds, JsonNode status)
+      throws IOException {
+    var values = new HashMap<String, Double>();
+    // Few lines have the size and the dead rows: the last value of each column stands.
+    for (var row : CsvFile.tail(folder.resolve(runId + ".pg.csv"), TAIL_BYTES)) {
+      values.putAll(row.decimals());
+    }
+    values.put(EPOCH_MS, (double) System.currentTimeMillis());
+    var intervals = CsvFile.tail(folder.resolve(runId + "-interval.csv"), TAIL_BYTES);
+    var fresh = intervals.stream().filter(row -> row.decimal(SECONDS) > sinceSeconds).toList();
+    if (!fresh.isEmpty()) {
+      double until = fresh.getLast().decimal(SECONDS);
+      double delivered = fresh.stream().mapToDouble(row -> row.decimal("delivered")).sum();
+      var latencies = fresh.stream().map(row -> row.decimal(P99_MS)).sorted().toList();
+      values.put(SECONDS, until);
+      values.put(DELIVERED_PER_SEC, delivered / (until - sinceSeconds));
+      values.put(P99_MS, latencies.get(latencies.size() / 2));
+    }
+    for (var process : status.path("processes")) {
+      var name = process.path("name").asString("");
+      if (!process.path("pid").isNull()) {
+        values.put(name + RESIDENT_BYTES, process.path("residentBytes").doubleValue(Double.NaN));
+      }
+      values.put(name + RESTARTS, process.path("restarts").doubleValue(Double.NaN));
+    }
+    return new Check(values);
   }
 
   /** The value; {@code NaN} when it is not known. */

@@ -1,13 +1,19 @@
 package dev.queencell.measure.soak;
 
+import dev.queencell.cell.output.Csv;
 import dev.queencell.cell.output.Json;
+import dev.queencell.measure.file.CsvFile;
+import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.file.Numbers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -56,34 +62,37 @@ public final class SoakCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var record = new SoakRecord(out, runId);
-    var checks = record.checks();
-    double since =
-        checks.stream()
-            .mapToDouble(check -> check.get(Check.SECONDS))
-            .filter(seconds -> !Double.isNaN(seconds))
-            .max()
-            .orElse(0);
-    var now =
-        new Look(out, runId)
-            .at(
-                System.currentTimeMillis(),
-                since,
-                Json.mapper().readTree(Files.readString(status)));
-    var findings = Watched.findings(checks, warmUp);
-    record.add(now);
+    var csv = out.resolve(runId + ".soak.csv");
+    var before = new ArrayList<Check>();
+    CsvFile.each(csv, line -> before.add(new Check(line.decimals())));
+    var seconds = before.stream().mapToDouble(check -> check.get(Check.SECONDS));
+    double since = seconds.filter(Double::isFinite).max().orElse(0);
+    var now = Check.now(out, runId, since, Json.mapper().readTree(Files.readString(status)));
+    // The row is appended whole and the document replaced at once: both are valid at any end.
+    var header = Files.exists(csv) ? "" : Csv.line(Check.COLUMNS);
+    var row = Csv.line(new ArrayList<>(now.json().values()));
+    Files.writeString(csv, header + row, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    var checks = new ArrayList<>(before);
     checks.add(now);
-    if (!last) {
-      findings = Watched.findings(checks, warmUp);
-    }
-    record.conclude(everySeconds, warmUp, checks, findings, last);
+    var findings = Watched.findings(last ? before : checks, warmUp);
+    conclude(checks, findings);
     print(checks, findings);
     return findings.isEmpty() || last ? 0 : EXIT_TREND;
+  }
+
+  private void conclude(List<Check> checks, List<Watched.Finding> findings) throws IOException {
+    var document = Json.object().put("runId", runId);
+    document.put("everySeconds", everySeconds).put("warmUpChecks", warmUp);
+    document.put("checks", checks.size()).put("ended", last).putPOJO("trends", findings);
+    document.putPOJO("first", checks.getFirst().json());
+    document.putPOJO("last", checks.getLast().json());
+    JsonFile.write(out.resolve(runId + ".soak.json"), document);
   }
 
   private void print(List<Check> checks, List<Watched.Finding> findings) {
     PrintWriter console = spec.commandLine().getOut();
     if (checks.size() == 1) {
+      var resident = "resident MiB (" + String.join(" ", Check.PROCESSES) + ")";
       console.printf(
           ROW,
           "check",
@@ -93,7 +102,7 @@ public final class SoakCommand implements Callable<Integer> {
           "db MiB",
           "dead rows",
           "restarts",
-          "resident MiB (" + String.join(" ", Check.PROCESSES) + ")");
+          resident);
     }
     var check = checks.getLast();
     console.printf(
@@ -105,11 +114,9 @@ public final class SoakCommand implements Callable<Integer> {
         Numbers.rounded(check.get(Check.DATABASE_BYTES) / MIB, 1),
         Numbers.rounded(check.get(Check.DEAD_TUPLES), 0),
         Numbers.rounded(check.restarts(), 0),
-        String.join(
-            " ",
-            Check.PROCESSES.stream()
-                .map(process -> Numbers.rounded(check.get(process + Check.RESIDENT_BYTES) / MIB, 0))
-                .toList()));
+        Check.PROCESSES.stream()
+            .map(process -> Numbers.rounded(check.get(process + Check.RESIDENT_BYTES) / MIB, 0))
+            .collect(Collectors.joining(" ")));
     findings.forEach(finding -> console.printf("trend: %s%n", finding.text()));
     console.flush();
   }

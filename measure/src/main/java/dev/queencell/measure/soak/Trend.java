@@ -2,6 +2,7 @@ package dev.queencell.measure.soak;
 
 import dev.queencell.measure.file.Numbers;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 
@@ -65,7 +66,7 @@ record Trend(double change, double perHour, double z) {
     long s = 0;
     for (int i = 0; i < values.length; i++) {
       for (int j = i + 1; j < values.length; j++) {
-        s += Double.compare(values[j], values[i]) > 0 ? 1 : values[j] < values[i] ? -1 : 0;
+        s += Integer.signum(Double.compare(values[j], values[i]));
       }
     }
     double n = values.length;
@@ -74,18 +75,9 @@ record Trend(double change, double perHour, double z) {
   }
 
   private static double tied(double[] values) {
-    var sorted = values.clone();
-    Arrays.sort(sorted);
-    double sum = 0;
-    for (int from = 0, to; from < sorted.length; from = to) {
-      to = from + 1;
-      while (to < sorted.length && sorted[to] == sorted[from]) {
-        to++;
-      }
-      double same = to - from;
-      sum += same * (same - 1) * (2 * same + 5);
-    }
-    return sum;
+    var counts = new HashMap<Double, Double>();
+    Arrays.stream(values).forEach(value -> counts.merge(value, 1.0, Double::sum));
+    return counts.values().stream().mapToDouble(same -> same * (same - 1) * (2 * same + 5)).sum();
   }
 
   private static double slope(List<At> series, double[] values) {

@@ -1,6 +1,7 @@
 package dev.queencell.measure.summary;
 
 import java.util.Locale;
+import tools.jackson.databind.JsonNode;
 
 /**
  * What kept a point from going faster. The first rule that holds decides:
@@ -66,14 +67,29 @@ enum Limit {
     if (seen.loaderSaturated()) {
       return LOADER;
     }
-    if (full) {
-      return CPU_CAP;
-    }
-    return COMMITS;
+    return full ? CPU_CAP : COMMITS;
   }
 
   /** As the summary spells it. */
   String word() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /**
+   * Messages refused by a quota, per second of the steady window: of those whose push failed in it,
+   * the part that the status 429 or 403 has among all failed pushes. 0 when nothing was refused.
+   */
+  static double refusedPerSec(JsonNode record) {
+    double refused = errors(record, "push.429") + errors(record, "push.403");
+    double failed = record.path("steadyTotals").path("pushFailed").asDouble(0);
+    double seconds = record.path("steadySeconds").asDouble(0);
+    return refused > 0 && seconds > 0 ? failed * refused / errors(record, "push.") / seconds : 0;
+  }
+
+  private static double errors(JsonNode record, String prefix) {
+    return record.path("errors").properties().stream()
+        .filter(kind -> kind.getKey().startsWith(prefix))
+        .mapToDouble(kind -> kind.getValue().doubleValue(0))
+        .sum();
   }
 }

@@ -2,9 +2,7 @@ package dev.queencell.measure.summary;
 
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.DoubleFunction;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,29 +26,9 @@ public final class PointTable {
 
   static String render(Point point) {
     var table = new PointTable(point);
-    var target = point.text("target");
-    var id = point.summary().path("runId").asString(UNKNOWN);
-    table.line(
-        "point", id + "  " + table.verdict() + (target.isEmpty() ? "" : "  through " + target));
-    table.line("rate", table.rate());
-    table.line(
-        "delivery",
-        "missing %s  duplicate %s  other tenant's %s"
-            .formatted(
-                table.number("missing", 0),
-                table.number("duplicate", 0),
-                table.number("crossTenant", 0)));
+    table.load();
     table.costs();
-    table.line(
-        "limited by",
-        "%s  (cores beside the cell: loader %s  sampler %s  others %s; in it: sampling %s)"
-            .formatted(
-                point.summary().path("limitedBy").asString(UNKNOWN),
-                table.number("loaderCores", 2),
-                table.number("samplerCores", 2),
-                table.number("othersCores", 2),
-                table.number("samplerSessionCores", 3)));
-    table.notes().forEach(note -> table.line("note", note));
+    table.notes();
     return table.text.toString();
   }
 
@@ -67,73 +45,78 @@ public final class PointTable {
             number("steadySeconds", 1));
   }
 
+  private void load() {
+    var target = point.text("target");
+    var id = point.summary().path("runId").asString(UNKNOWN);
+    row("point", id, verdict() + (target.isEmpty() ? "" : "  through " + target));
+    row("rate", rate());
+    row(
+        "delivery",
+        "missing " + number("missing", 0),
+        "duplicate " + number("duplicate", 0),
+        "other tenant's " + number("crossTenant", 0));
+  }
+
   private void costs() {
-    boolean capped = Double.isFinite(point.number("capCpus"));
-    boolean known = point.summary().path("capped").isBoolean();
-    line(
+    var noCap = point.summary().path("capped").isBoolean() ? " (not capped)" : "";
+    var cap = Double.isFinite(point.number("capCpus")) ? " of " + number("capCpus", 2) : noCap;
+    row(
         "cell",
-        "%s cores%s  throttled %s of periods  %s commits/msg  %s WAL bytes/msg"
-            .formatted(
-                number("cellCores", 2),
-                capped ? " of " + number("capCpus", 2) : known ? " (not capped)" : "",
-                percent("throttledShare"),
-                number("commitsPerMessage", 3),
-                number("walBytesPerMessage", 0)));
+        number("cellCores", 2) + " cores" + cap,
+        "throttled " + percent("throttledShare") + " of periods",
+        number("commitsPerMessage", 3) + " commits/msg",
+        number("walBytesPerMessage", 0) + " WAL bytes/msg");
     var cell = number("cellCpuMicrosPerMessage", 0);
-    line("CPU µs/msg", "%s  cell %s".formatted(perUnit("cpuMicrosPerMessage", 1), cell));
-    line("peak MiB", perUnit("memoryPeakBytes", MIB));
-    line(
+    row("CPU µs/msg", perUnit("cpuMicrosPerMessage", 1), "cell " + cell);
+    row("peak MiB", perUnit("memoryPeakBytes", MIB));
+    row(
         "latency ms",
         Stream.of("p50", "p90", "p99", "p999", "max")
             .map(key -> key + " " + number("latencyMs." + key, 1))
-            .collect(Collectors.joining("  ")));
-    line("waits", waits());
-    line(
-        "WAL syncs",
-        "%s µs each  %s/msg"
-            .formatted(number("walFsyncMicrosMean", 0), number("walFsyncsPerMessage", 3)));
+            .toArray(String[]::new));
+    row("waits", waits());
+    var sync = number("walFsyncMicrosMean", 0);
+    row("WAL syncs", sync + " µs each", number("walFsyncsPerMessage", 3) + "/msg");
+    row(
+        "limited by",
+        point.summary().path("limitedBy").asString(UNKNOWN),
+        "(cores beside the cell: loader " + number("loaderCores", 2),
+        "sampler " + number("samplerCores", 2),
+        "others %s; in it: sampling %s)"
+            .formatted(number("othersCores", 2), number("samplerSessionCores", 3)));
   }
 
-  private List<String> notes() {
-    var notes = new ArrayList<String>();
-    if (point.flag("loaderSaturated")) {
-      notes.add("the loader was saturated: this point measures the loader");
-    }
-    if (!point.text("window").equals("steady")) {
-      notes.add("no steady window on record: the numbers span the whole run");
-    }
-    if (point.flag("partial")) {
-      notes.add("the run was cut short");
-    }
-    if (!point.restarts().isEmpty()) {
-      notes.add(
-          point.restarts().entrySet().stream()
-              .map(unit -> unit.getKey() + " " + unit.getValue())
-              .collect(Collectors.joining("  ", "started again during the run: ", "")));
-    }
+  private void notes() {
+    noteIf(
+        point.flag("loaderSaturated"), "the loader was saturated: this point measures the loader");
+    boolean steady = point.text("window").equals("steady");
+    noteIf(!steady, "no steady window on record: the numbers span the whole run");
+    noteIf(point.flag("partial"), "the run was cut short");
+    var restarts = new StringJoiner("  ");
+    point.restarts().forEach((unit, times) -> restarts.add(unit + " " + times));
+    noteIf(restarts.length() > 0, "started again during the run: " + restarts);
     var neighbours = point.summary().path("neighbours");
-    if (!neighbours.path("quiet").asBoolean(true)) {
-      notes.add("measured all the same: " + neighbours.path("text").asString());
+    boolean quiet = neighbours.path("quiet").asBoolean(true);
+    noteIf(!quiet, "measured all the same: " + neighbours.path("text").asString(""));
+    noteIf(point.flag("samplerDied"), "the sampler died during the run");
+    noteIf(
+        !point.summary().path("sampleGaps").isEmpty() || point.number("sampleCoverage") < 1,
+        "samples cover %s of the window; see sampleGaps".formatted(percent("sampleCoverage")));
+    noteIf(
+        point.number("databaseCoverage") < 1,
+        "samples of PostgreSQL cover %s of the window; see samplerProblems"
+            .formatted(percent("databaseCoverage")));
+  }
+
+  private void noteIf(boolean holds, String note) {
+    if (holds) {
+      row("note", note);
     }
-    if (point.flag("samplerDied")) {
-      notes.add("the sampler died during the run");
-    }
-    if (!point.summary().path("sampleGaps").isEmpty() || point.number("sampleCoverage") < 1) {
-      var share = percent("sampleCoverage");
-      notes.add("samples cover %s of the window; see sampleGaps".formatted(share));
-    }
-    if (point.number("databaseCoverage") < 1) {
-      notes.add(
-          "samples of PostgreSQL cover %s of the window; see samplerProblems"
-              .formatted(percent("databaseCoverage")));
-    }
-    return notes;
   }
 
   private String perUnit(String key, double divisor) {
-    DoubleFunction<String> text = value -> Numbers.rounded(value / divisor, 0);
     return point.summary().path(key).propertyNames().stream()
-        .map(unit -> unit + " " + text.apply(point.number(key + "." + unit)))
+        .map(unit -> unit + " " + Numbers.rounded(point.number(key + "." + unit) / divisor, 0))
         .collect(Collectors.joining("  "));
   }
 
@@ -142,22 +125,18 @@ public final class PointTable {
     if (!events.isArray()) {
       return UNKNOWN;
     }
-    var shown =
-        events
-            .valueStream()
-            .limit(WAITS_SHOWN)
-            .map(
-                one ->
-                    one.path("event").asString()
-                        + " "
-                        + Numbers.percent(one.path("share").asDouble(Double.NaN)))
-            .collect(Collectors.joining("  "));
+    var shown = new StringJoiner("  ");
+    for (var one : events.valueStream().limit(WAITS_SHOWN).toList()) {
+      shown.add(one.path("event").asString() + " " + Numbers.percent(one.path("share").asDouble()));
+    }
     long seen = events.valueStream().mapToLong(one -> one.path("backends").asLong()).sum();
-    return shown.isEmpty() ? "no backend was seen working" : "%s  (seen %d)".formatted(shown, seen);
+    return events.isEmpty()
+        ? "no backend was seen working"
+        : "%s  (seen %d)".formatted(shown, seen);
   }
 
-  private void line(String subject, String value) {
-    text.append("%-12s%s%n".formatted(subject, value));
+  private void row(String subject, String... parts) {
+    text.append("%-12s%s%n".formatted(subject, String.join("  ", parts)));
   }
 
   private String number(String key, int decimals) {

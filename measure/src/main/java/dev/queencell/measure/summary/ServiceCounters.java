@@ -1,10 +1,13 @@
 package dev.queencell.measure.summary;
 
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.measure.point.PointReader;
 import dev.queencell.measure.point.Window;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -34,26 +37,17 @@ final class ServiceCounters {
   /** Reads {@code RUN-ID.metrics.csv}; there are no counters when there is no such file. */
   static ServiceCounters read(Path file) throws IOException {
     var counters = new ServiceCounters();
-    CsvFile.each(
-        file,
-        row ->
-            counters.add(
-                row.text("source"), row.whole("monotonicMs"), row.text("series"), number(row)));
+    CsvFile.each(file, counters::add);
     return counters;
+  }
+
+  private void add(CsvFile.Row row) {
+    add(row.text("source"), row.whole("monotonicMs"), row.text("series"), PointReader.metric(row));
   }
 
   /** Takes the next line of the record, which is in the order of time. */
   void add(String source, long atMs, String series, double value) {
     services.computeIfAbsent(source, name -> new Service(atMs)).add(atMs, series, value);
-  }
-
-  private static double number(CsvFile.Row row) {
-    try {
-      return row.decimal("value");
-    } catch (IllegalArgumentException e) {
-      // The services write infinity in a way of their own.
-      return Double.NaN;
-    }
   }
 
   /**
@@ -72,7 +66,17 @@ final class ServiceCounters {
     if (!scraped || lastMs <= firstMs) {
       return Double.NaN;
     }
-    return service.growth.get(name).inside(window) / (lastMs - firstMs) * MS_PER_SECOND;
+    double grown = service.growth.get(name).stream().mapToDouble(one -> one.inside(window)).sum();
+    return grown / (lastMs - firstMs) * MS_PER_SECOND;
+  }
+
+  /** A counter's increase between two scrapes. */
+  private record Growth(long fromMs, long toMs, double amount) {
+    /** Growth over the window's edge counts by its time inside. */
+    double inside(Window window) {
+      double insideMs = window.insideMs(fromMs, toMs);
+      return insideMs > 0 ? amount * insideMs / (toMs - fromMs) : 0;
+    }
   }
 
   /** What was scraped from one service: something of it changes with every scrape. */
@@ -81,7 +85,7 @@ final class ServiceCounters {
     private long beforeLastMs;
     private long lastMs;
     private final Map<String, Double> values = new HashMap<>();
-    private final Map<String, Growth> growth = new HashMap<>();
+    private final Map<String, List<Growth>> growth = new HashMap<>();
 
     Service(long firstMs) {
       this.firstMs = firstMs;
@@ -103,10 +107,14 @@ final class ServiceCounters {
         return;
       }
       var before = values.put(series, value);
-      var grown = growth.computeIfAbsent(name, one -> new Growth());
+      var grown = growth.computeIfAbsent(name, one -> new ArrayList<>());
       if (atMs > firstMs) {
         double known = before == null ? 0 : before;
-        grown.add(beforeLastMs, atMs, value >= known ? value - known : value);
+        double amount = value >= known ? value - known : value;
+        if (!grown.isEmpty() && grown.getLast().toMs() == atMs) {
+          amount += grown.removeLast().amount();
+        }
+        grown.add(new Growth(beforeLastMs, atMs, amount));
       }
     }
   }

@@ -5,10 +5,9 @@ import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.Window;
 import dev.queencell.measure.sample.Sample;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -21,9 +20,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 final class Summary {
   static final List<String> UNITS = List.of("broker", "proxy", "state", "pg", "statepg");
-
-  /** Under this part of the window sampled, a rate says nothing about the window. */
-  private static final double COVERAGE_MIN = 0.5;
 
   private static final int TOP_WAITS = 8;
   private static final double MICROS_PER_SECOND = 1_000_000.0;
@@ -53,7 +49,8 @@ final class Summary {
     this.point = point;
     this.counters = counters;
     this.window = steadyWindow(point);
-    this.deliveredPerSec = deliveredPerSec(point);
+    double counted = point.number("deliveredInSteady") / point.number("steadySeconds");
+    this.deliveredPerSec = Double.isFinite(counted) ? counted : point.number("deliveredPerSec");
   }
 
   /** Joins the loader's record and the samples of a point. */
@@ -72,10 +69,9 @@ final class Summary {
     return summary.out;
   }
 
-  /** Null when nothing was sampled. */
   private static Window steadyWindow(Point point) {
     if (point.usage().isEmpty()) {
-      return null;
+      return Window.NONE;
     }
     double startEpochMs = point.number("steadyStartEpochMs");
     double seconds = point.number("steadySeconds");
@@ -83,11 +79,6 @@ final class Summary {
       return Window.whole(point.usage());
     }
     return Window.at(point.usage(), (long) startEpochMs, seconds);
-  }
-
-  private static double deliveredPerSec(Point point) {
-    double counted = point.number("deliveredInSteady") / point.number("steadySeconds");
-    return Double.isFinite(counted) ? counted : point.number("deliveredPerSec");
   }
 
   private void identity() {
@@ -103,8 +94,7 @@ final class Summary {
       out.set(key, orNull(point.record().path(key)));
     }
     double steadySeconds = point.number("steadySeconds");
-    boolean known = Double.isFinite(steadySeconds) || window == null;
-    put("steadySeconds", known ? steadySeconds : window.seconds());
+    put("steadySeconds", Double.isFinite(steadySeconds) ? steadySeconds : window.seconds());
     out.put("window", Double.isFinite(point.number("steadyStartEpochMs")) ? "steady" : "whole run");
     double own = point.number("loaderCores");
     double cores = Double.isFinite(own) ? own : cores("loader");
@@ -114,36 +104,37 @@ final class Summary {
 
   private void cpu() {
     put("cellCores", cores("slice"));
-    put("cellCpuMicrosPerMessage", perMessage(rate(point.unit("slice"), "cpuMicros")));
+    put("cellCpuMicrosPerMessage", perMessage(used("slice", "cpuMicros")));
     var cores = out.putObject("cores");
     UNITS.forEach(unit -> put(cores, unit, cores(unit)));
     var perMessage = out.putObject("cpuMicrosPerMessage");
-    UNITS.forEach(unit -> put(perMessage, unit, perMessage(rate(point.unit(unit), "cpuMicros"))));
+    UNITS.forEach(unit -> put(perMessage, unit, perMessage(used(unit, "cpuMicros"))));
     put("throttledShare", throttledShare());
-    put("throttledMicrosPerSec", rate(point.unit("slice"), "throttledMicros"));
-    put("cpuPressureShare", rate(point.unit("slice"), "cpuPressureMicros") / MICROS_PER_SECOND);
+    put("throttledMicrosPerSec", used("slice", "throttledMicros"));
+    put("cpuPressureShare", used("slice", "cpuPressureMicros") / MICROS_PER_SECOND);
   }
 
   /** What the services count themselves. */
   private void services() {
-    double requests = counted("proxy", ServiceCounters.PROXY_REQUESTS);
+    double requests = counters.perSecond(window, "proxy", ServiceCounters.PROXY_REQUESTS);
     put("proxyRequestsPerSec", requests);
     put("proxyRequestsPerMessage", perMessage(requests));
-    put("proxyCpuMicrosPerRequest", rate(point.unit("proxy"), "cpuMicros") / requests);
+    put("proxyCpuMicrosPerRequest", used("proxy", "cpuMicros") / requests);
     var allocated = out.putObject("allocatedBytesPerMessage");
     for (var unit : List.of("broker", "proxy")) {
-      put(allocated, unit, perMessage(counted(unit, ServiceCounters.ALLOCATED_BYTES)));
+      double bytes = counters.perSecond(window, unit, ServiceCounters.ALLOCATED_BYTES);
+      put(allocated, unit, perMessage(bytes));
     }
   }
 
   private void postgres() {
-    double commits = rate(point.database(), "commits");
-    double fsyncs = rate(point.database(), "walFsyncs");
+    double commits = window.rate(point.database(), "commits");
+    double fsyncs = window.rate(point.database(), "walFsyncs");
     put("commitsPerSec", commits);
     put("commitsPerMessage", perMessage(commits));
-    put("walBytesPerMessage", perMessage(rate(point.database(), "walBytes")));
+    put("walBytesPerMessage", perMessage(window.rate(point.database(), "walBytes")));
     put("walFsyncsPerMessage", perMessage(fsyncs));
-    put("walFsyncMicrosMean", rate(point.database(), "walFsyncMicros") / fsyncs);
+    put("walFsyncMicrosMean", window.rate(point.database(), "walFsyncMicros") / fsyncs);
     put("checkpoints", amount("checkpointsTimed") + amount("checkpointsRequested"));
     put("databaseBytesMax", state(point.database(), "databaseBytes"));
     put("deadTuplesMax", state(point.database(), "deadTuples"));
@@ -173,33 +164,18 @@ final class Summary {
   }
 
   private void waits() {
-    if (window == null || point.database().isEmpty()) {
+    if (point.usage().isEmpty() || point.database().isEmpty()) {
       out.putNull("topWaitEvents");
       return;
     }
-    var counts = new LinkedHashMap<String, Long>();
-    var clients =
-        point.waits().stream()
-            .filter(line -> line.label("backendType").equals("client backend"))
-            .filter(line -> window.contains(line.monotonicMs()))
-            .toList();
-    for (var line : clients) {
-      counts.merge(
-          line.label("waitEventType") + '/' + line.label("waitEvent"),
-          line.value("backends"),
-          Long::sum);
-    }
-    double all = counts.values().stream().mapToLong(Long::longValue).sum();
+    Predicate<Sample> ofClient = line -> line.label("backendType").equals("client backend");
+    var events = point.waitEvents(ofClient.and(line -> window.contains(line.monotonicMs())));
+    double all = events.stream().mapToLong(Map.Entry::getValue).sum();
     var top = out.putArray("topWaitEvents");
-    counts.entrySet().stream()
-        .sorted(Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder()))
-        .limit(TOP_WAITS)
-        .forEach(
-            one ->
-                top.addObject()
-                    .put("event", one.getKey())
-                    .put("backends", one.getValue())
-                    .put("share", rounded(one.getValue() / all)));
+    for (var event : events.stream().limit(TOP_WAITS).toList()) {
+      var entry = top.addObject().put("event", event.getKey());
+      entry.put("backends", event.getValue()).put("share", rounded(event.getValue() / all));
+    }
   }
 
   private void limit() {
@@ -208,34 +184,29 @@ final class Summary {
     double loaderCores = cores("loader");
     var evidence =
         new Limit.Evidence(
-            point.record().path("loaderSaturated").asBoolean(false),
+            point.flag("loaderSaturated"),
             capped,
             point.number("offeredPerSec"),
             deliveredPerSec,
-            Refusals.perSecond(point.record()),
+            Limit.refusedPerSec(point.record()),
             throttledShare(),
             capped || Double.isNaN(loaderCores) ? cores : cores + loaderCores,
-            capped
-                ? point.sampler().path("capCpus").doubleValue()
-                : point.sampler().path("hostCpus").asDouble(Double.NaN));
+            point.sampler().path(capped ? "capCpus" : "hostCpus").asDouble(Double.NaN));
     out.put("limitedBy", Double.isNaN(deliveredPerSec) ? null : Limit.of(evidence).word());
   }
 
   private void sampler() {
-    var gaps = out.putArray("sampleGaps");
+    out.putArray("sampleGaps");
     // The report is there from the start; its end is written at the end.
     var sampler = point.sampler();
     out.put("samplerDied", sampler.isEmpty() ? null : sampler.path("endedEpochMs").isNull());
-    if (window == null) {
+    if (point.usage().isEmpty()) {
       out.put("sampleCoverage", 0.0);
       return;
     }
     var slice = point.unit("slice");
     var found = Gaps.in(window, slice, point.intervalMs());
-    found
-        .gaps()
-        .forEach(
-            gap -> gaps.addObject().put("afterMs", gap.afterMs()).put("seconds", gap.seconds()));
+    out.set("sampleGaps", Json.mapper().valueToTree(found.gaps()));
     put("sampleCoverage", found.coverage());
     out.put("clockStepMs", slice.size() < 2 ? null : clockStepMs(slice));
     put("databaseCoverage", Gaps.in(window, point.database(), point.intervalMs()).coverage());
@@ -268,44 +239,30 @@ final class Summary {
 
   /** Of the periods in which the cap was enforced, the part that hit it. */
   private double throttledShare() {
-    var slice = point.unit("slice");
-    double share = rate(slice, "throttledPeriods") / rate(slice, "periods");
-    boolean idle = rate(slice, "periods") == 0;
-    return idle ? 0 : share;
+    double periods = used("slice", "periods");
+    return periods == 0 ? 0 : used("slice", "throttledPeriods") / periods;
+  }
+
+  private double used(String unit, String column) {
+    return window.rate(point.unit(unit), column);
   }
 
   private double cores(String unit) {
-    return rate(point.unit(unit), "cpuMicros") / MICROS_PER_SECOND;
+    return used(unit, "cpuMicros") / MICROS_PER_SECOND;
   }
 
   private double perMessage(double perSecond) {
     return deliveredPerSec > 0 ? perSecond / deliveredPerSec : Double.NaN;
   }
 
-  /** Per second inside the window; NaN when too little of the window was sampled. */
-  private double rate(List<Sample> samples, String column) {
-    if (window == null) {
-      return Double.NaN;
-    }
-    var total = window.total(samples, column);
-    double wanted = COVERAGE_MIN * (window.endMs() - window.startMs());
-    return total.isKnown() && total.coveredMs() >= wanted ? total.perSecond() : Double.NaN;
-  }
-
-  private double counted(String source, String name) {
-    return window == null ? Double.NaN : counters.perSecond(window, source, name);
-  }
-
   private double amount(String column) {
-    if (window == null) {
-      return Double.NaN;
-    }
+
     var total = window.total(point.database(), column);
     return total.isKnown() ? Math.round(total.amount()) : Double.NaN;
   }
 
   private double state(List<Sample> samples, String column) {
-    long max = window == null ? Sample.UNKNOWN : window.max(samples, column);
+    long max = window.max(samples, column);
     return max == Sample.UNKNOWN ? Double.NaN : max;
   }
 

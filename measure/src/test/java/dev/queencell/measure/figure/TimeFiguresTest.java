@@ -71,7 +71,7 @@ class TimeFiguresTest {
             1010,
             0,
             Map.of("waitEventType", "IO", "waitEvent", "WalSync"),
-            Map.of("backends", 3L));
+            Map.of("backends", 3L)::get);
     var point =
         started()
             .database(
@@ -90,10 +90,10 @@ class TimeFiguresTest {
   }
 
   private static Sample at(long ms, Map<String, Long> values) {
-    return new Sample(ms, ms, 1000, Map.of(), values);
+    return new Sample(ms, ms, 1000, Map.of(), values::get);
   }
 
   private static Sample unit(long ms, String unit, Map<String, Long> values) {
-    return new Sample(ms, ms, 1000, Map.of("unit", unit), values);
+    return new Sample(ms, ms, 1000, Map.of("unit", unit), values::get);
   }
 }

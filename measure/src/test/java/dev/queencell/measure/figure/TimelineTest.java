@@ -24,7 +24,7 @@ class TimelineTest {
   void secondsCountFromTheBeginOfTheLoadOnTheMonotonicClock() {
     sample(5000, 1000, Map.of());
     // The wall clock steps by an hour; the axis does not.
-    samples.add(new Sample(6000, 3_706_000, 1000, Map.of(), Map.of()));
+    samples.add(new Sample(6000, 3_706_000, 1000, Map.of(), _ -> null));
     assertEquals(0, timeline().seconds(5000), EXACT);
     assertEquals(1, timeline().seconds(6000), EXACT);
   }
@@ -92,7 +92,7 @@ class TimelineTest {
   }
 
   private void sample(long monotonicMs, long spanMs, Map<String, Long> values) {
-    samples.add(new Sample(monotonicMs, 100_000 + monotonicMs, spanMs, Map.of(), values));
+    samples.add(new Sample(monotonicMs, 100_000 + monotonicMs, spanMs, Map.of(), values::get));
   }
 
   private Timeline timeline() {

@@ -9,6 +9,7 @@ import dev.queencell.measure.file.CsvFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -63,18 +64,22 @@ class MetricsProbeTest {
     } finally {
       server.stop(0);
     }
-    var rows = CsvFile.read(folder.resolve("r1.metrics.csv"));
+    var rows = CsvFile.tail(folder.resolve("r1.metrics.csv"), 4096);
     assertEquals(3, rows.size());
-    assertEquals("a", rows.getLast().get("series"));
-    assertEquals("2", rows.getLast().get("value"));
+    assertEquals("a", rows.getLast().text("series"));
+    assertEquals("2", rows.getLast().text("value"));
   }
 
   @Test
   void aServiceThatIsAwayIsNamed() throws IOException {
-    var url = URI.create("http://127.0.0.1:1/metrics/prometheus");
-    try (var probe = new MetricsProbe(Map.of("proxy", url), folder, "r1")) {
-      var problem = assertThrows(IOException.class, () -> probe.sample(NOW));
-      assertTrue(problem.getMessage().startsWith(url.toString()), problem.getMessage());
+    // A port of the test's own, on which nothing listens.
+    try (var away = new Socket()) {
+      away.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      var url = URI.create("http://127.0.0.1:%d/metrics/prometheus".formatted(away.getLocalPort()));
+      try (var probe = new MetricsProbe(Map.of("proxy", url), folder, "r1")) {
+        var problem = assertThrows(IOException.class, () -> probe.sample(NOW));
+        assertTrue(problem.getMessage().startsWith(url.toString()), problem.getMessage());
+      }
     }
   }
 }

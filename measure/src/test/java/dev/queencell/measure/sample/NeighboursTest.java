@@ -29,16 +29,15 @@ class NeighboursTest {
     Files.createDirectories(folder.resolve("home/run"));
     Files.writeString(folder.resolve("home/cell.env"), "QUEENCELL_CAP='none'\n");
     Files.writeString(folder.resolve("home/run/broker.pid"), BROKER + "\n");
-    cell = new SampledCell(CellHome.read(folder.resolve("home")));
+    cell = new SampledCell(CellHome.read(folder.resolve("home")), Groups.NONE, machine.proc());
     machine.machine(1_000, 0, 50_000);
     machine.process(BROKER, 1, 500, 10);
     machine.process(POINT, 1, 1, 900);
     machine.arguments(POINT, "bash", "/kit/runpt.sh", "out", "p1");
   }
 
-  private Neighbours.Look look(long second) {
-    return Neighbours.look(
-        machine.proc(), cell, Groups.NONE, POINT, TimeUnit.SECONDS.toNanos(second));
+  private Neighbours.Look look(long second) throws IOException {
+    return Neighbours.look(cell, TimeUnit.SECONDS.toNanos(second));
   }
 
   private static Neighbours between(Neighbours.Look before, Neighbours.Look after) {
@@ -112,7 +111,7 @@ class NeighboursTest {
   }
 
   @Test
-  void aQuietMachineIsNotForced() {
+  void aQuietMachineIsNotForced() throws IOException {
     assertFalse(between(look(0), look(2)).json(true).path("forced").asBoolean());
   }
 }

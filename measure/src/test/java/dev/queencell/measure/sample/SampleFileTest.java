@@ -18,27 +18,33 @@ class SampleFileTest {
 
   @Test
   void whatWasWrittenIsReadBackWithUnknownNumbersAbsent() throws IOException {
-    var line =
-        new Sample(
-            2_000,
-            1_700_000_002_000L,
-            1_000,
-            Map.of("unit", "broker", "source", "cgroup2"),
-            Map.of("cpuMicros", 250_000L, "memoryBytes", 7L));
+    var cells =
+        Map.of("unit", "broker", "source", "cgroup2", "cpuMicros", 250_000L, "memoryBytes", 7L);
     try (var out = SampleFile.USAGE.create(folder, "r1")) {
-      out.row(SampleFile.USAGE.row(line));
+      out.row(new Clock.Instant(2_000, 9_000).line(new Clock.Instant(1_000, 0), cells));
     }
-    assertEquals(List.of(line), SampleFile.USAGE.read(folder, "r1"));
+    var lines = SampleFile.USAGE.read(folder, "r1");
+    assertEquals(1, lines.size());
+    var line = lines.getFirst();
+    assertEquals(
+        new Sample(
+            2_000, 9_000, 1_000, Map.of("unit", "broker", "source", "cgroup2"), line.values()),
+        line);
+    for (var column : SampleFile.USAGE.numbers()) {
+      assertEquals(
+          cells.containsKey(column) ? cells.get(column) : Sample.UNKNOWN, line.value(column));
+    }
   }
 
   @Test
   void aLineThatACrashCutShortIsLeftOut() throws IOException {
     try (var out = SampleFile.WAITS.create(folder, "r1")) {
-      out.row(List.of("1000", "1", "0", "queencell", "client backend", "IO", "WalSync", "2"));
+      out.row(
+          new Clock.Instant(1_000, 1).line(null, Map.of("waitEvent", "WalSync", "backends", 2)));
     }
     Files.writeString(
-        SampleFile.WAITS.in(folder, "r1"),
-        Files.readString(SampleFile.WAITS.in(folder, "r1")) + "2000,2,0,queencell,cli");
+        folder.resolve("r1.waits.csv"),
+        Files.readString(folder.resolve("r1.waits.csv")) + "2000,2,0,queencell,cli");
     var lines = SampleFile.WAITS.read(folder, "r1");
     assertEquals(1, lines.size());
     assertEquals("WalSync", lines.getFirst().label("waitEvent"));
@@ -57,16 +63,19 @@ class SampleFileTest {
   void quotesCommasAndLineBreaksInACellDoNotBreakItsLine() throws IOException {
     var file = folder.resolve("x.csv");
     try (var out = new CsvFile.Writer(file, List.of("a", "b"))) {
-      out.row(List.of("say \"hi\", you", "one\ntwo"));
+      out.row(Map.of("a", "say \"hi\", you", "b", "one\ntwo"));
     }
-    assertEquals(List.of(Map.of("a", "say \"hi\", you", "b", "one two")), CsvFile.read(file));
+    assertEquals(
+        List.of(List.of("say \"hi\", you", "one two")),
+        CsvFile.tail(file, 4096).stream().map(CsvFile.Row::cells).toList());
   }
 
   @Test
-  void aRowOfAnotherWidthIsRefused() throws IOException {
+  void aRowAlwaysHasTheWidthOfItsHeader() throws IOException {
     try (var out = new CsvFile.Writer(folder.resolve("x.csv"), List.of("a", "b"))) {
-      assertThrows(IllegalArgumentException.class, () -> out.row(List.of("1")));
+      out.row(Map.of("a", 1));
     }
+    assertEquals("a,b\n1,\n", Files.readString(folder.resolve("x.csv")));
   }
 
   @Test
@@ -97,7 +106,7 @@ class SampleFileTest {
   }
 
   private List<Sample> database(String text) throws IOException {
-    Files.writeString(SampleFile.DATABASE.in(folder, "r1"), text);
+    Files.writeString(folder.resolve("r1.pg.csv"), text);
     return SampleFile.DATABASE.read(folder, "r1");
   }
 }

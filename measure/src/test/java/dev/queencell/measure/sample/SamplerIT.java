@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Json;
 import dev.queencell.cell.postgres.PostgresServer;
+import dev.queencell.measure.file.CsvFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -132,8 +133,8 @@ class SamplerIT {
           "a line after the crash",
           probe,
           () -> sum(SampleFile.DATABASE.read(folder, "r1"), "tuplesInserted") > 0);
-      for (var line : SampleFile.DATABASE.read(folder, "r1")) {
-        line.values().forEach((column, value) -> assertTrue(value >= 0, column));
+      for (var line : CsvFile.tail(folder.resolve("r1.pg.csv"), Integer.MAX_VALUE)) {
+        line.decimals().forEach((column, value) -> assertTrue(value >= 0, column));
       }
     }
   }
@@ -141,7 +142,10 @@ class SamplerIT {
   @Test
   void aWholeRunLeavesEveryFileAndSaysHowItWent() throws Exception {
     var sampler = sampler();
-    sampler.start(folder.resolve("loader.pid"));
+    sampler.start(
+        folder.resolve("loader.pid"),
+        50,
+        Json.object().put("quiet", true).put("text", "quiet: nobody is here"));
     Files.writeString(folder.resolve("loader.pid"), ProcessHandle.current().pid() + "\n");
     run(DATABASE, "select count(*) from t /* something to find */");
     await("the loader is sampled twice", null, () -> loaderCpuMicros() > 0);
@@ -177,7 +181,7 @@ class SamplerIT {
   /** How many of this sampler's sessions its last sample saw among the server's processes. */
   private long sessions() throws IOException {
     return SampleFile.USAGE.read(folder, "r1").stream()
-        .filter(line -> line.label("unit").equals(UsageProbe.SAMPLER_SESSIONS))
+        .filter(line -> line.label("unit").equals("samplerSessions"))
         .mapToLong(line -> line.value("processes"))
         .reduce(0, (before, last) -> last);
   }
@@ -195,12 +199,7 @@ class SamplerIT {
         """
             .formatted(server.jdbcUrl(DATABASE), PostgresServer.USER, folder.resolve("password")));
     return new Sampler(
-        new SampledCell(CellHome.read(folder)),
-        Groups.NONE,
-        folder,
-        "r1",
-        50,
-        Json.object().put("quiet", true).put("text", "quiet: nobody is here"));
+        new SampledCell(CellHome.read(folder), Groups.NONE, Path.of("/proc")), folder, "r1");
   }
 
   private DatabaseProbe probe() throws IOException {

@@ -4,14 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.cgroup.Caps;
+import dev.queencell.cell.cgroup.GroupUsage;
 import dev.queencell.cell.home.CellHome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +34,7 @@ class UsageProbeTest {
   private Path home;
   private FakeGroups groups;
   private UsageProbe probe;
-  private Set<Long> sessions = Set.of();
+  private final Set<Long> sessions = new HashSet<>();
 
   @BeforeEach
   void emptyMachine() throws IOException {
@@ -54,14 +56,14 @@ class UsageProbeTest {
   private void open() throws IOException {
     probe =
         new UsageProbe(
-            new SampledCell(CellHome.read(home)),
+            new SampledCell(
+                CellHome.read(home),
+                new Groups(2, groups::usage, groups::processes, _ -> Caps.NONE),
+                machine.proc()),
             home.resolve("loader.pid"),
             SAMPLER_PID,
-            () -> sessions,
-            groups,
-            machine.proc(),
-            folder.resolve("out"),
-            "r1");
+            sessions,
+            SampleFile.USAGE.create(folder.resolve("out"), "r1"));
   }
 
   @Test
@@ -94,7 +96,7 @@ class UsageProbeTest {
     machine.process(30, 1, 70, 1_003);
     pid("pg", 10);
     // 30 is no process of this server: another machine's numbers mean nothing here.
-    sessions = Set.of(12L, 30L);
+    sessions.addAll(Set.of(12L, 30L));
     sample(0);
     machine.process(11, 10, 90, 1_001);
     machine.process(12, 10, 23, 1_002);
@@ -105,7 +107,8 @@ class UsageProbeTest {
     // Another session in its place: its own account, from its start.
     machine.remove(12);
     machine.process(13, 10, 4, 1_900);
-    sessions = Set.of(13L);
+    sessions.clear();
+    sessions.add(13L);
     sample(2_000);
     assertEquals(40_000, last("samplerSessions").value("cpuMicros"));
   }
@@ -316,26 +319,18 @@ class UsageProbeTest {
   }
 
   /** Groups of version 2 that know their CPU time and their processes. */
-  private static final class FakeGroups implements Groups {
+  private static final class FakeGroups {
     private final Map<String, Long> cpuMicros = new HashMap<>();
     private final Map<String, List<Long>> pids = new HashMap<>();
 
-    @Override
-    public Optional<Usage> usage(String group) {
-      return Optional.ofNullable(cpuMicros.get(group))
-          .map(
-              micros ->
-                  new Usage("cgroup2", "group", Map.of("cpuMicros", micros), Map.of(), Map.of()));
+    GroupUsage usage(String group) {
+      var no = OptionalLong.empty();
+      var cpu = cpuMicros.containsKey(group) ? OptionalLong.of(cpuMicros.get(group)) : no;
+      return new GroupUsage(cpu, no, no, no, no, no, no, no, no, Map.of());
     }
 
-    @Override
-    public List<Long> processes(String group) {
+    List<Long> processes(String group) {
       return pids.getOrDefault(group, List.of());
-    }
-
-    @Override
-    public Caps caps(String group) {
-      return Caps.NONE;
     }
   }
 }

@@ -23,7 +23,7 @@ public final class Recorded {
 
   public static Sample line(String unit, long atMs, long spanMs, Map<String, Long> values) {
     return new Sample(
-        atMs, EPOCH_MS + atMs, spanMs, Map.of("unit", unit, "source", "cgroup2"), values);
+        atMs, EPOCH_MS + atMs, spanMs, Map.of("unit", unit, "source", "cgroup2"), values::get);
   }
 
   static Sample wait(long atMs, String type, String event, long backends) {
@@ -40,6 +40,6 @@ public final class Recorded {
             type,
             "waitEvent",
             event),
-        Map.of("backends", backends));
+        Map.of("backends", backends)::get);
   }
 }

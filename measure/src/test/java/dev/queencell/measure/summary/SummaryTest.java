@@ -10,6 +10,7 @@ import dev.queencell.measure.sample.Sample;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -179,7 +180,8 @@ class SummaryTest {
     var usage = new ArrayList<Sample>();
     for (var line : usage()) {
       boolean steady = line.monotonicMs() > 10_000 && line.monotonicMs() <= 50_000;
-      var values = line.value("cpuMicros") < 0 || steady ? line.values() : Map.of("cpuMicros", 9L);
+      Function<String, Long> values =
+          line.value("cpuMicros") < 0 || steady ? line.values() : Map.of("cpuMicros", 9L)::get;
       usage.add(
           new Sample(line.monotonicMs(), line.epochMs(), line.spanMs(), line.labels(), values));
     }
