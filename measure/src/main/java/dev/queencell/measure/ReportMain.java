@@ -1,17 +1,14 @@
 package dev.queencell.measure;
 
 import dev.queencell.cell.output.Program;
-import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.page.Page;
 import dev.queencell.measure.page.Pictures;
-import dev.queencell.measure.page.Report;
 import dev.queencell.measure.series.Measured;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -90,21 +87,21 @@ public final class ReportMain implements Callable<Integer> {
           spec.commandLine(),
           "--out is '%s'; it takes a name that ends in %s".formatted(page, HTML));
     }
-    var report = Report.of(titleText(), Instant.now().truncatedTo(ChronoUnit.SECONDS), read());
-    Files.writeString(page, Page.html(report));
+    var report = new Page(titleText(), Instant.now().truncatedTo(ChronoUnit.SECONDS), read());
+    Files.writeString(page, report.html());
     say(report.headline());
     say(page);
     var pictures = png ? pictures(report, page) : Map.<String, Path>of();
     if (markdown) {
       var file = page.resolveSibling(stem(page) + ".md");
-      Files.writeString(file, Page.markdown(report, pictures));
+      Files.writeString(file, report.markdown(pictures));
       say(file);
     }
     return 0;
   }
 
   /** By figure id, relative to the page; none where no browser is installed. */
-  private Map<String, Path> pictures(Report report, Path page)
+  private Map<String, Path> pictures(Page report, Path page)
       throws IOException, InterruptedException {
     var chromium = Pictures.chromium();
     if (chromium.isEmpty()) {
@@ -114,15 +111,10 @@ public final class ReportMain implements Callable<Integer> {
           .printf("no pictures: no Chromium on the PATH (looked for %s)%n", looked);
       return Map.of();
     }
-    List<Figure> figures =
-        report.groups().stream().flatMap(group -> group.figures().stream()).toList();
-    var absolute = page.toAbsolutePath();
-    var folder = absolute.resolveSibling(stem(page) + "-png");
-    var files = Pictures.draw(chromium.get(), absolute, figures, folder);
-    say("%s (%d pictures)".formatted(page.resolveSibling(stem(page) + "-png"), files.size()));
-    var relative = new LinkedHashMap<String, Path>();
-    files.forEach((id, file) -> relative.put(id, absolute.getParent().relativize(file)));
-    return relative;
+    var folder = page.resolveSibling(stem(page) + "-png");
+    var files = Pictures.draw(chromium.get(), page, report.figures(), folder);
+    say("%s (%d pictures)".formatted(folder, files.size()));
+    return files;
   }
 
   private String titleText() {

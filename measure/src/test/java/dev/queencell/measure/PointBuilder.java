@@ -5,6 +5,7 @@ import dev.queencell.measure.point.Interval;
 import dev.queencell.measure.point.Latencies;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
+import dev.queencell.measure.series.Measured;
 import java.util.List;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
@@ -85,5 +86,10 @@ public final class PointBuilder {
         Json.object(),
         Map.of(),
         problems);
+  }
+
+  /** Points without a word of the scripts that measured them. */
+  public static Measured measured(List<Point> points) {
+    return new Measured(points, Map.of(), Map.of(), List.of());
   }
 }

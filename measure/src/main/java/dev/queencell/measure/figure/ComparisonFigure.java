@@ -34,20 +34,13 @@ public final class ComparisonFigure {
       for (int i = 0; i < rounds.size(); i++) {
         differences.add(new Series.Dot(i + 1.0, rounds.get(i).difference(measure.metric())));
       }
-      double median = comparison.difference(measure.metric()).median();
-      panes.add(
-          Figure.Pane.of(
-              measure.name(),
-              measure.unit(),
-              1,
-              new Series(sides, "proxy", Series.Mark.BAR, differences),
-              Series.limit("median", median)));
+      var pane = new Figure.Pane(measure.name(), measure.unit(), 1);
+      pane.add(Series.Mark.BAR, sides, "proxy", differences);
+      pane.limit("median", comparison.difference(measure.metric()).median());
+      panes.add(pane);
     }
-    return Figure.of(
-        "compare-" + number,
-        "%s less %s, by round".formatted(comparison.nameA(), comparison.nameB()),
-        "%,.0f messages/s".formatted(comparison.ratePerSec()),
-        Figure.Axis.ROUND,
-        panes);
+    var title = "%s less %s, by round".formatted(comparison.nameA(), comparison.nameB());
+    var subject = "%,.0f messages/s".formatted(comparison.ratePerSec());
+    return Figure.of("compare-" + number, title, subject, Figure.Axis.ROUND, panes);
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.measure.figure;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -51,43 +52,38 @@ public record Figure(
    * @param height relative to the other panes
    */
   public record Pane(String name, Unit unit, boolean logarithmic, int height, List<Series> series) {
-    public Pane {
-      series = List.copyOf(series);
+    Pane(String name, Unit unit, int height) {
+      this(name, unit, false, height, new ArrayList<>());
     }
 
-    static Pane of(String name, Unit unit, int height, Series... series) {
-      return of(name, unit, height, List.of(series));
+    static Pane ofLatency(String name, int height) {
+      return new Pane(name, Unit.MS, true, height, new ArrayList<>());
     }
 
-    static Pane of(String name, Unit unit, int height, List<Series> series) {
-      return new Pane(name, unit, false, height, drawn(series));
+    /** Adds a series, unless it has nothing to draw. */
+    void add(Series.Mark mark, String name, String colour, List<Series.Dot> dots) {
+      if (dots.stream().anyMatch(dot -> Double.isFinite(dot.y()))) {
+        series.add(new Series(name, colour, mark, dots));
+      }
     }
 
-    static Pane logarithmic(String name, Unit unit, int height, List<Series> series) {
-      return new Pane(name, unit, true, height, drawn(series));
+    /** Adds a bound over the whole width, where it is known. */
+    void limit(String name, double value) {
+      add(Series.Mark.LIMIT, name, "limit", List.of(new Series.Dot(0, value)));
     }
 
-    private static List<Series> drawn(List<Series> series) {
-      return series.stream().filter(one -> !one.isEmpty()).toList();
-    }
-
-    /** Whether something else than a bound is to be drawn. */
-    boolean isEmpty() {
+    private boolean hasOnlyBounds() {
       return series.stream().allMatch(one -> one.mark() == Series.Mark.LIMIT);
     }
   }
 
   /** Leaves out the panes that have nothing to draw. */
   public Figure {
-    panes = panes.stream().filter(pane -> !pane.isEmpty()).toList();
+    panes = panes.stream().filter(pane -> !pane.hasOnlyBounds()).toList();
   }
 
   /** A figure without a steady window. */
   static Figure of(String id, String title, String subject, Axis axis, List<Pane> panes) {
     return new Figure(id, title, subject, axis, Double.NaN, Double.NaN, panes);
-  }
-
-  boolean isEmpty() {
-    return panes.isEmpty();
   }
 }

@@ -9,6 +9,6 @@ import java.util.List;
  */
 public record Group(String id, String title, String text, List<Figure> figures) {
   public Group {
-    figures = figures.stream().filter(figure -> !figure.isEmpty()).toList();
+    figures = figures.stream().filter(figure -> !figure.panes().isEmpty()).toList();
   }
 }

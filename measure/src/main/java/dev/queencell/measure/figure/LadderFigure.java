@@ -5,8 +5,6 @@ import dev.queencell.measure.figure.Series.Mark;
 import dev.queencell.measure.series.Climb;
 import dev.queencell.measure.series.Metric;
 import dev.queencell.measure.series.Rung;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /** Ladders by rate: what was delivered, how late, and at which cost. */
@@ -14,9 +12,9 @@ final class LadderFigure {
   private LadderFigure() {}
 
   static Figure of(List<Climb> climbs) {
-    var delivered = new ArrayList<Series>();
-    var latency = new ArrayList<Series>();
-    var cost = new ArrayList<Series>();
+    var delivered = new Figure.Pane("delivered", Figure.Unit.PER_SECOND, 3);
+    var latency = Figure.Pane.ofLatency("latency p99", 2);
+    var cost = new Figure.Pane("CPU of the cell per message", Figure.Unit.MICROS, 2);
     for (var climb : climbs) {
       boolean alone =
           climbs.stream().filter(other -> other.target().equals(climb.target())).count() == 1;
@@ -25,36 +23,21 @@ final class LadderFigure {
       var name = alone ? own : own + " " + climb.folderName();
       var known = climb.target().equals("broker") ? "broker" : "proxy";
       var colour = alone ? known : "run" + climbs.indexOf(climb);
-      delivered.add(new Series(name, colour, Mark.DOTS, dots(climb.rungs(), Metric.DELIVERED)));
-      latency.add(new Series(name, colour, Mark.DOTS, dots(climb.rungs(), Metric.P99)));
-      cost.add(new Series(name, colour, Mark.DOTS, dots(climb.rungs(), Metric.CELL_CPU)));
+      delivered.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.DELIVERED));
+      latency.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.P99));
+      cost.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.CELL_CPU));
     }
     var rungs = climbs.stream().flatMap(climb -> climb.rungs().stream()).toList();
     // A ring around each step that does not count.
     var failed = rungs.stream().filter(rung -> !rung.passes()).toList();
-    delivered.add(
-        new Series("did not pass", "failed", Mark.SCATTER, dots(failed, Metric.DELIVERED)));
-    latency.add(new Series("did not pass", "failed", Mark.SCATTER, dots(failed, Metric.P99)));
-    climbs.stream()
-        .mapToDouble(Climb::p99LimitMs)
-        .filter(Double::isFinite)
-        .distinct()
-        .forEach(limit -> latency.add(Series.limit("limit", limit)));
-    var offered =
-        rungs.stream()
-            .map(rung -> new Dot(rung.ratePerSec(), rung.ratePerSec()))
-            .sorted(Comparator.comparingDouble(Dot::x))
-            .toList();
-    delivered.add(new Series("offered", "offered", Mark.LINE, offered));
+    delivered.add(Mark.SCATTER, "did not pass", "failed", dots(failed, Metric.DELIVERED));
+    latency.add(Mark.SCATTER, "did not pass", "failed", dots(failed, Metric.P99));
+    climbs.stream().map(Climb::p99LimitMs).distinct().forEach(ms -> latency.limit("limit", ms));
+    var rates = rungs.stream().map(Rung::ratePerSec).sorted();
+    var offered = rates.map(rate -> new Dot(rate, rate)).toList();
+    delivered.add(Mark.LINE, "offered", "offered", offered);
     return Figure.of(
-        "ladder",
-        "By rate",
-        "",
-        Figure.Axis.OFFERED,
-        List.of(
-            Figure.Pane.of("delivered", Figure.Unit.PER_SECOND, 3, delivered),
-            Figure.Pane.logarithmic("latency p99", Figure.Unit.MS, 2, latency),
-            Figure.Pane.of("CPU of the cell per message", Figure.Unit.MICROS, 2, cost)));
+        "ladder", "By rate", "", Figure.Axis.OFFERED, List.of(delivered, latency, cost));
   }
 
   private static List<Dot> dots(List<Rung> rungs, Metric metric) {

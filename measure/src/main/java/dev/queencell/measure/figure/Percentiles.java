@@ -21,29 +21,26 @@ final class Percentiles {
 
   /** Of one point its pushes and acknowledgements too; of several the whole way of each. */
   static Figure of(List<Point> points) {
-    var series = new ArrayList<Series>();
+    var pane = Figure.Pane.ofLatency("latency", 1);
     if (points.size() == 1) {
       var steady = points.getFirst().latencies().steady();
-      series.add(curve("end to end", "delivered", steady.get(Latencies.END_TO_END)));
-      series.add(curve("push", "pushed", steady.get(Latencies.PUSH)));
-      series.add(curve("acknowledge", "state", steady.get(Latencies.ACK)));
+      pane.add(Mark.LINE, "end to end", "delivered", curve(steady.get(Latencies.END_TO_END)));
+      pane.add(Mark.LINE, "push", "pushed", curve(steady.get(Latencies.PUSH)));
+      pane.add(Mark.LINE, "acknowledge", "state", curve(steady.get(Latencies.ACK)));
     } else {
       for (int i = 0; i < points.size(); i++) {
         var steady = points.get(i).latencies().steady();
-        series.add(curve(points.get(i).label(), "run" + i, steady.get(Latencies.END_TO_END)));
+        pane.add(
+            Mark.LINE, points.get(i).label(), "run" + i, curve(steady.get(Latencies.END_TO_END)));
       }
     }
-    var pane = Figure.Pane.logarithmic("latency", Figure.Unit.MS, 1, series);
+    var subject = points.size() == 1 ? points.getFirst().label() : "";
     return Figure.of(
-        "percentiles",
-        "Latency by percentile",
-        points.size() == 1 ? points.getFirst().label() : "",
-        Figure.Axis.PERCENTILE,
-        List.of(pane));
+        "percentiles", "Latency by percentile", subject, Figure.Axis.PERCENTILE, List.of(pane));
   }
 
   /** The points of a curve; none for a histogram that is missing or holds nothing. */
-  static Series curve(String name, String colour, Histogram histogram) {
+  static List<Dot> curve(Histogram histogram) {
     var points = new ArrayList<Dot>();
     if (histogram != null && histogram.getTotalCount() > 0) {
       double end = Math.min(NINES_MAX, Math.log10((double) histogram.getTotalCount()));
@@ -54,6 +51,6 @@ final class Percentiles {
         points.add(new Dot(nines, ms > 0 ? ms : Double.NaN));
       }
     }
-    return new Series(name, colour, Mark.LINE, points);
+    return points;
   }
 }

@@ -2,7 +2,6 @@ package dev.queencell.measure.figure;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -30,32 +29,5 @@ public record Series(String name, String colour, Mark mark, @JsonProperty("data"
 
   /** Where {@code y} is NaN, nothing is known. */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
-  public record Dot(double x, double y) {
-    boolean isKnown() {
-      return Double.isFinite(y);
-    }
-  }
-
-  public Series {
-    dots = List.copyOf(dots);
-  }
-
-  /** Whether there is anything to draw. */
-  boolean isEmpty() {
-    return dots.stream().noneMatch(Dot::isKnown);
-  }
-
-  /** The largest value; NaN when none is known. */
-  double max() {
-    return dots.stream().filter(Dot::isKnown).mapToDouble(Dot::y).max().orElse(Double.NaN);
-  }
-
-  /** A bound over the whole width. */
-  static Series limit(String name, double value) {
-    var points = new ArrayList<Dot>();
-    if (Double.isFinite(value)) {
-      points.add(new Dot(0, value));
-    }
-    return new Series(name, "limit", Mark.LIMIT, points);
-  }
+  public record Dot(double x, double y) {}
 }

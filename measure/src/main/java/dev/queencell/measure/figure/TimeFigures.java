@@ -12,19 +12,15 @@ import dev.queencell.measure.figure.Series.Dot;
 import dev.queencell.measure.point.Interval;
 import dev.queencell.measure.point.Latencies;
 import dev.queencell.measure.point.Point;
-import dev.queencell.measure.sample.Sample;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
+import org.HdrHistogram.Histogram;
 
 /** What one point did over time. */
 final class TimeFigures {
-  /** From the bottom of a stack to its top, as processes are named everywhere. */
-  static final List<String> UNITS = CellHome.UNITS;
 
   private static final int WAITS_SHOWN = 5;
   private static final double MICROS_PER_CPU_SECOND = 1e-6;
@@ -44,19 +40,13 @@ final class TimeFigures {
   }
 
   Figure throughput() {
-    double step = usualInterval();
-    return figure(
-        "throughput",
-        "Throughput",
-        Pane.of(
-            "messages",
-            Unit.PER_SECOND,
-            1,
-            line("offered", "offered", counted("offered", step)),
-            line("accepted", "pushed", counted("accepted", step)),
-            line("delivered", "delivered", counted("delivered", step)),
-            onlyIfAny(line("not sent", "shed", counted("shed", step))),
-            onlyIfAny(line("push failed", "failed", counted("pushFailed", step)))));
+    var pane = new Pane("messages", Unit.PER_SECOND, 1);
+    pane.add(LINE, "offered", "offered", counted("offered"));
+    pane.add(LINE, "accepted", "pushed", counted("accepted"));
+    pane.add(LINE, "delivered", "delivered", counted("delivered"));
+    pane.add(LINE, "not sent", "shed", onlyIfAny(counted("shed")));
+    pane.add(LINE, "push failed", "failed", onlyIfAny(counted("pushFailed")));
+    return figure("throughput", "Throughput", pane);
   }
 
   Figure lag() {
@@ -66,58 +56,40 @@ final class TimeFigures {
       held += interval.value("accepted") - interval.value("delivered");
       waiting.add(new Dot(interval.endSeconds(), Math.max(0, held)));
     }
-    return figure(
-        "lag",
-        "Lag",
-        Pane.of("accepted, not delivered", Unit.COUNT, 2, line("waiting", "delivered", waiting)),
-        Pane.of(
-            "pushes without an answer",
-            Unit.COUNT,
-            1,
-            line(
-                "pushes under way",
-                "pushed",
-                intervals(usualInterval(), interval -> interval.value("inFlight")))));
+    var lag = new Pane("accepted, not delivered", Unit.COUNT, 2);
+    lag.add(LINE, "waiting", "delivered", waiting);
+    var open = new Pane("pushes without an answer", Unit.COUNT, 1);
+    open.add(LINE, "pushes under way", "pushed", intervals(one -> one.value("inFlight")));
+    return figure("lag", "Lag", lag, open);
   }
 
   Figure latency() {
-    var slices = point.latencies().of(Latencies.END_TO_END);
-    var series = new ArrayList<Series>();
-    for (double percentile : List.of(50.0, 90.0, 99.0)) {
-      series.add(
-          line(
-              "p%.0f".formatted(percentile),
-              "p%.0f".formatted(percentile),
-              latencies(slices, slice -> slice.histogram().getValueAtPercentile(percentile))));
+    var pane = Pane.ofLatency("end to end", 1);
+    for (int percentile : List.of(50, 90, 99)) {
+      var name = "p" + percentile;
+      pane.add(LINE, name, name, latencies(all -> all.getValueAtPercentile(percentile)));
     }
-    series.add(line("max", "max", latencies(slices, slice -> slice.histogram().getMaxValue())));
-    if (slices.isEmpty()) {
-      series.clear();
-      series.add(line("p50", "p50", positive(intervals("endToEndP50Ms"))));
-      series.add(line("p99", "p99", positive(intervals("endToEndP99Ms"))));
+    pane.add(LINE, "max", "max", latencies(Histogram::getMaxValue));
+    if (point.latencies().of(Latencies.END_TO_END).isEmpty()) {
+      pane.add(LINE, "p50", "p50", positive("endToEndP50Ms"));
+      pane.add(LINE, "p99", "p99", positive("endToEndP99Ms"));
     }
-    return figure(
-        "latency", "Latency, due to delivered", Pane.logarithmic("end to end", Unit.MS, 1, series));
+    return figure("latency", "Latency, due to delivered", pane);
   }
 
   Figure cpu() {
-    var areas = new ArrayList<Series>();
-    for (var unit : UNITS) {
-      areas.add(area(unit, timeline.rate(point.unit(unit), "cpuMicros", MICROS_PER_CPU_SECOND)));
-    }
-    var loader = timeline.rate(point.unit("loader"), "cpuMicros", MICROS_PER_CPU_SECOND);
-    areas.add(line("loader (not in the cell)", "loader", loader));
-    areas.add(Series.limit("cap", point.number("capCpus")));
-    var throttled = timeline.ratio(point.unit("slice"), "throttledPeriods", "periods", 1);
-    return figure(
-        "cpu",
-        "CPU by process",
-        Pane.of("CPUs", Unit.CPUS, 3, areas),
-        Pane.of(
-            "periods throttled",
-            Unit.SHARE,
-            1,
-            new Series("throttled", "throttled", BAR, throttled)));
+    var used = new Pane("CPUs", Unit.CPUS, 3);
+    CellHome.UNITS.forEach(unit -> used.add(AREA, unit, unit, cpus(unit)));
+    used.add(LINE, "loader (not in the cell)", "loader", cpus("loader"));
+    used.limit("cap", point.number("capCpus"));
+    var throttled = new Pane("periods throttled", Unit.SHARE, 1);
+    var shares = timeline.ratio(point.unit("slice"), "throttledPeriods", "periods", 1);
+    throttled.add(BAR, "throttled", "throttled", shares);
+    return figure("cpu", "CPU by process", used, throttled);
+  }
+
+  private List<Dot> cpus(String unit) {
+    return timeline.rate(point.unit(unit), "cpuMicros", MICROS_PER_CPU_SECOND);
   }
 
   Figure commits() {
@@ -129,35 +101,20 @@ final class TimeFigures {
       perMessage.add(
           new Dot(interval.endSeconds(), delivered > 0 ? commits / delivered : Double.NaN));
     }
-    return figure(
-        "commits",
-        "Commits",
-        Pane.of(
-            "commits per delivered message", Unit.RATIO, 1, line("per message", "pg", perMessage)),
-        Pane.of(
-            "commits",
-            Unit.PER_SECOND,
-            1,
-            line("commits", "pg", timeline.rate(point.database(), "commits", 1))));
+    var ratio = new Pane("commits per delivered message", Unit.RATIO, 1);
+    ratio.add(LINE, "per message", "pg", perMessage);
+    var rate = new Pane("commits", Unit.PER_SECOND, 1);
+    rate.add(LINE, "commits", "pg", timeline.rate(point.database(), "commits", 1));
+    return figure("commits", "Commits", ratio, rate);
   }
 
   Figure log() {
-    return figure(
-        "wal",
-        "Write-ahead log",
-        Pane.of(
-            "written",
-            Unit.BYTES_PER_SECOND,
-            1,
-            line("log", "pg", timeline.rate(point.database(), "walBytes", 1))),
-        Pane.of(
-            "mean time of a sync",
-            Unit.MS,
-            1,
-            line(
-                "sync",
-                "statepg",
-                timeline.ratio(point.database(), "walFsyncMicros", "walFsyncs", MS_PER_MICRO))));
+    var written = new Pane("written", Unit.BYTES_PER_SECOND, 1);
+    written.add(LINE, "log", "pg", timeline.rate(point.database(), "walBytes", 1));
+    var sync = new Pane("mean time of a sync", Unit.MS, 1);
+    var meanMs = timeline.ratio(point.database(), "walFsyncMicros", "walFsyncs", MS_PER_MICRO);
+    sync.add(LINE, "sync", "statepg", meanMs);
+    return figure("wal", "Write-ahead log", written, sync);
   }
 
   /**
@@ -165,43 +122,30 @@ final class TimeFigures {
    * backend worked, where the database was sampled at all.
    */
   Figure waits() {
-    var totals = new LinkedHashMap<String, Long>();
-    for (var wait : point.waits()) {
-      if (timeline.seconds(wait.monotonicMs()) >= Timeline.FROM_SECONDS) {
-        totals.merge(event(wait), Math.max(0, wait.value("backends")), Long::sum);
-      }
+    var events = point.waitEvents(timeline::isShown);
+    var shown = events.stream().limit(WAITS_SHOWN).map(Map.Entry::getKey).toList();
+    var pane = new Pane("backends seen", Unit.COUNT, 1);
+    shown.forEach(
+        event -> pane.add(BAR, event, "wait" + shown.indexOf(event), seen(event::equals)));
+    if (events.size() > shown.size()) {
+      pane.add(BAR, "other", "loader", seen(event -> !shown.contains(event)));
     }
-    var shown =
-        totals.entrySet().stream()
-            .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-            .limit(WAITS_SHOWN)
-            .map(Map.Entry::getKey)
-            .toList();
-    var bars = new ArrayList<Series>();
-    for (int i = 0; i < shown.size(); i++) {
-      var name = shown.get(i);
-      bars.add(new Series(name, "wait" + i, BAR, seen(wait -> event(wait).equals(name))));
-    }
-    if (totals.size() > shown.size()) {
-      bars.add(new Series("other", "loader", BAR, seen(wait -> !shown.contains(event(wait)))));
-    }
-    return figure(
-        "waits", "What backends waited for", Pane.of("backends seen", Unit.COUNT, 1, bars));
+    return figure("waits", "What backends waited for", pane);
   }
 
   Figure memory() {
-    var areas = new ArrayList<Series>();
-    for (var unit : UNITS) {
-      areas.add(area(unit, timeline.state(point.unit(unit), "memoryBytes")));
+    var pane = new Pane("resident", Unit.BYTES, 1);
+    for (var unit : CellHome.UNITS) {
+      pane.add(AREA, unit, unit, timeline.state(point.unit(unit), "memoryBytes"));
     }
-    areas.add(
-        line("all, with shared", "offered", timeline.state(point.unit("slice"), "memoryBytes")));
-    areas.add(Series.limit("cap", point.number("capMemoryBytes")));
-    return figure("memory", "Memory", Pane.of("resident", Unit.BYTES, 1, areas));
+    pane.add(
+        LINE, "all, with shared", "offered", timeline.state(point.unit("slice"), "memoryBytes"));
+    pane.limit("cap", point.number("capMemoryBytes"));
+    return figure("memory", "Memory", pane);
   }
 
   /** Both are in the order of time, so that one pass over the waits serves all spans. */
-  private List<Dot> seen(Predicate<Sample> wanted) {
+  private List<Dot> seen(Predicate<String> wanted) {
     var out = new ArrayList<Dot>();
     var waits = point.waits();
     int next = 0;
@@ -210,7 +154,7 @@ final class TimeFigures {
       long to = span.getLast().monotonicMs();
       long backends = 0;
       for (; next < waits.size() && waits.get(next).monotonicMs() <= to; next++) {
-        if (waits.get(next).monotonicMs() > from && wanted.test(waits.get(next))) {
+        if (waits.get(next).monotonicMs() > from && wanted.test(waits.get(next).waitEvent())) {
           backends += waits.get(next).value("backends");
         }
       }
@@ -219,22 +163,25 @@ final class TimeFigures {
     return out;
   }
 
-  private static String event(Sample wait) {
-    return wait.label("waitEventType") + '/' + wait.label("waitEvent");
+  private List<Dot> counted(String column) {
+    return intervals(interval -> interval.perSecond(column));
   }
 
-  private List<Dot> counted(String column, double step) {
-    return intervals(step, interval -> interval.perSecond(column));
+  /** The loader writes 0 for a latency of nothing, and a logarithm knows none. */
+  private List<Dot> positive(String column) {
+    return intervals(interval -> interval.value(column) > 0 ? interval.value(column) : Double.NaN);
   }
 
-  private List<Dot> intervals(String column) {
-    return intervals(usualInterval(), interval -> interval.value(column));
+  private static List<Dot> onlyIfAny(List<Dot> dots) {
+    return dots.stream().anyMatch(dot -> dot.y() > 0) ? dots : List.of();
   }
 
-  private List<Dot> intervals(double step, ToDoubleFunction<Interval> value) {
+  private List<Dot> intervals(ToDoubleFunction<Interval> value) {
+    var spans = point.intervals().stream().mapToDouble(Interval::spanSeconds).sorted().toArray();
+    double usual = spans.length == 0 ? 1 : spans[spans.length / 2];
     var out = new ArrayList<Dot>();
     for (var interval : point.intervals()) {
-      if (interval.spanSeconds() > step * TOLERATED_INTERVALS) {
+      if (interval.spanSeconds() > usual * TOLERATED_INTERVALS) {
         out.add(new Dot(interval.endSeconds() - interval.spanSeconds() / 2, Double.NaN));
       }
       out.add(new Dot(interval.endSeconds(), value.applyAsDouble(interval)));
@@ -242,39 +189,14 @@ final class TimeFigures {
     return out;
   }
 
-  private double usualInterval() {
-    var spans = point.intervals().stream().mapToDouble(Interval::spanSeconds).sorted().toArray();
-    return spans.length == 0 ? 1 : spans[spans.length / 2];
-  }
-
-  private static List<Dot> latencies(
-      List<Latencies.Slice> slices, ToDoubleFunction<Latencies.Slice> micros) {
-    return slices.stream()
-        .map(
-            slice ->
-                new Dot(
-                    slice.endSeconds(),
-                    slice.histogram().getTotalCount() == 0
-                        ? Double.NaN
-                        : micros.applyAsDouble(slice) * MS_PER_MICRO))
-        .toList();
-  }
-
-  /** The loader writes 0 for a latency of nothing, and a logarithm knows none. */
-  private static List<Dot> positive(List<Dot> points) {
-    return points.stream().map(one -> one.y() > 0 ? one : new Dot(one.x(), Double.NaN)).toList();
-  }
-
-  private static Series line(String name, String colour, List<Dot> points) {
-    return new Series(name, colour, LINE, points);
-  }
-
-  private static Series area(String unit, List<Dot> points) {
-    return new Series(unit, unit, AREA, points);
-  }
-
-  private static Series onlyIfAny(Series series) {
-    return series.max() > 0 ? series : line(series.name(), series.colour(), List.of());
+  private List<Dot> latencies(ToDoubleFunction<Histogram> micros) {
+    var out = new ArrayList<Dot>();
+    for (var slice : point.latencies().of(Latencies.END_TO_END)) {
+      double ms = micros.applyAsDouble(slice.histogram()) * MS_PER_MICRO;
+      out.add(
+          new Dot(slice.endSeconds(), slice.histogram().getTotalCount() == 0 ? Double.NaN : ms));
+    }
+    return out;
   }
 
   private Figure figure(String metric, String title, Pane... panes) {

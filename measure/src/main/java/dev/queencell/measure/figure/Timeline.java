@@ -93,22 +93,22 @@ final class Timeline {
 
   /** Samples that are drawn as one point. */
   List<List<Sample>> spans(List<Sample> samples) {
-    var shown =
-        samples.stream().filter(sample -> seconds(sample.monotonicMs()) >= FROM_SECONDS).toList();
-    int together = (shown.size() + POINTS_MAX - 1) / POINTS_MAX;
+    var shown = samples.stream().filter(this::isShown).toList();
+    int together = Math.ceilDiv(shown.size(), POINTS_MAX);
     var spans = new ArrayList<List<Sample>>();
-    var span = new ArrayList<Sample>();
+    List<Sample> span = List.of();
     for (var sample : shown) {
-      if (!span.isEmpty() && (span.size() >= together || isGap(span.getLast(), sample))) {
-        spans.add(List.copyOf(span));
-        span.clear();
+      if (span.isEmpty() || span.size() >= together || isGap(span.getLast(), sample)) {
+        span = new ArrayList<>();
+        spans.add(span);
       }
       span.add(sample);
     }
-    if (!span.isEmpty()) {
-      spans.add(List.copyOf(span));
-    }
     return spans;
+  }
+
+  boolean isShown(Sample sample) {
+    return seconds(sample.monotonicMs()) >= FROM_SECONDS;
   }
 
   /** Adds a point, behind a break where samples are missing before it. */

@@ -1,37 +1,33 @@
 package dev.queencell.measure.page;
 
-import static dev.queencell.measure.page.Table.Column.number;
-import static dev.queencell.measure.page.Table.Column.text;
-
 import dev.queencell.cell.output.Json;
 import dev.queencell.cell.plan.PlanCommand;
+import dev.queencell.measure.figure.Figure.Unit;
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.sample.Sample;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.DoubleFunction;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 /**
  * What a cell's cap was meant to be spent on, and what was used of it: a set of tables for each cap
  * that points were measured under. The plan is computed anew from the cap, as `up` does it.
- *
- * @param title the cap
- * @param memory memory by part: planned, and the most that was used
- * @param postgres PostgreSQL's bounds and what the samples saw of them
- * @param plan every number of the plan with its reason; empty when there is no plan for this cap
  */
-record BudgetTables(String title, Table memory, Table postgres, String plan) {
+record BudgetTables(Cap cap, List<Point> points) {
   private static final double GIB = 1L << 30;
+  private static final Peak NO_PEAK = new Peak(Double.NaN, Units.UNKNOWN);
+  private static final Comparator<Peak> BY_USE = Comparator.comparingDouble(Peak::used);
 
   /** The caps of a cell; NaN is none. */
-  private record Cap(double cpus, double memoryBytes) {
+  record Cap(double cpus, double memoryBytes) {
     static Cap of(Point point) {
       return new Cap(point.number("capCpus"), point.number("capMemoryBytes"));
     }
@@ -41,38 +37,40 @@ record BudgetTables(String title, Table memory, Table postgres, String plan) {
     }
   }
 
-  /** Whether there is a plan for this cap. */
-  boolean hasPlan() {
-    return !plan.isEmpty();
-  }
+  /** The most that was used of something, and the label of the point that used it. */
+  private record Peak(double used, String point) {}
+
+  /** A bound of PostgreSQL's with the setting that the plan chose for it, if it chooses one. */
+  private record Bound(String name, String setting, Unit unit, Peak peak) {}
 
   static List<BudgetTables> of(List<Point> points) {
-    var byCap =
-        points.stream()
-            .filter(point -> !point.summary().isEmpty())
-            .collect(Collectors.groupingBy(Cap::of, LinkedHashMap::new, Collectors.toList()));
-    var tables = new ArrayList<BudgetTables>();
-    byCap.forEach((cap, under) -> tables.add(of(cap, under)));
-    return tables;
+    var byCap = new LinkedHashMap<Cap, BudgetTables>();
+    for (var point : points) {
+      if (!point.summary().isEmpty()) {
+        var under =
+            byCap.computeIfAbsent(Cap.of(point), cap -> new BudgetTables(cap, new ArrayList<>()));
+        under.points.add(point);
+      }
+    }
+    return List.copyOf(byCap.values());
   }
 
-  private static BudgetTables of(Cap cap, List<Point> points) {
-    var title =
-        cap.isWhole()
-            ? "%s and %s for everything together"
-                .formatted(Units.capCpus(cap.cpus()), Units.capMemory(cap.memoryBytes()))
-            : "No cap";
-    var json = cap.isWhole() ? plan(cap, "--json") : "";
-    var plan = json.isEmpty() ? Json.object() : Json.mapper().readTree(json);
-    return new BudgetTables(
-        title,
-        memory(plan, points),
-        postgres(plan.path("postgres").path("settings"), points),
-        cap.isWhole() ? plan(cap, "--explain") : "");
+  String title() {
+    var caps = Units.capCpus(cap.cpus()) + " and " + Units.capMemory(cap.memoryBytes());
+    return cap.isWhole() ? caps + " for everything together" : "No cap";
+  }
+
+  /** Every number of the plan with its reason; empty when there is no plan for this cap. */
+  String plan() {
+    return cap.isWhole() ? printedPlan("--explain") : "";
+  }
+
+  private JsonNode planned() {
+    return Json.mapper().readTree(cap.isWhole() ? printedPlan("--json") : "");
   }
 
   /** What {@code cell.jar plan} prints; empty where no cell is planned for such a cap. */
-  private static String plan(Cap cap, String format) {
+  private String printedPlan(String format) {
     var out = new StringWriter();
     var memory = Double.toString(cap.memoryBytes() / GIB);
     int status =
@@ -84,106 +82,83 @@ record BudgetTables(String title, Table memory, Table postgres, String plan) {
     return status == 0 ? out.toString() : "";
   }
 
-  private static Table memory(JsonNode plan, List<Point> points) {
-    var table =
-        Table.of(
-            text("memory"),
-            number("planned at most"),
-            number("used at most"),
-            number("of the plan"),
-            text("in"));
+  /** Memory by part: planned, and the most that was used. */
+  Table<?> memory() {
+    record Part(String name, double planned, Peak peak) {}
+    var plan = planned();
+    var parts = new ArrayList<Part>();
     for (var unit : Tables.UNITS) {
-      double planned =
+      var part =
           switch (unit) {
-            case "pg" -> plan.path("postgres").path("ceilingBytes").asDouble(Double.NaN);
-            case "statepg" -> plan.path("statepg").path("ceilingBytes").asDouble(Double.NaN);
-            default -> plan.path("jvms").path(unit).path("ceilingBytes").asDouble(Double.NaN);
+            case "pg" -> plan.path("postgres");
+            case "statepg" -> plan.path("statepg");
+            default -> plan.path("jvms").path(unit);
           };
-      memoryRow(table, unit, planned, unit, points);
+      double ceiling = part.path("ceilingBytes").asDouble(Double.NaN);
+      parts.add(new Part(unit, ceiling, most("memoryPeakBytes." + unit)));
     }
-    memoryRow(table, "whole cell", plan.path("memoryBytes").asDouble(Double.NaN), "slice", points);
-    return table;
+    double whole = plan.path("memoryBytes").asDouble(Double.NaN);
+    parts.add(new Part("whole cell", whole, most("memoryPeakBytes.slice")));
+    return Table.of(parts)
+        .text("memory", Part::name)
+        .number("planned at most", Unit.BYTES, Part::planned)
+        .number("used at most", Unit.BYTES, part -> part.peak.used)
+        .number("of the plan", Unit.SHARE, part -> part.peak.used / part.planned)
+        .text("in", part -> part.peak.point);
   }
 
-  private static void memoryRow(
-      Table table, String name, double planned, String unit, List<Point> points) {
-    var most = most(points, point -> point.number("memoryPeakBytes." + unit));
-    double used = most == null ? Double.NaN : most.number("memoryPeakBytes." + unit);
-    table.row(
-        name,
-        Units.bytes(planned),
-        Units.bytes(used),
-        Units.share(used / planned),
-        most == null ? Units.UNKNOWN : most.label());
+  /** PostgreSQL's bounds and what the samples saw of them. */
+  Table<?> postgres() {
+    var settings = planned().at("/postgres/settings");
+    var known = bounds().filter(one -> settings.has(one.setting) || !Double.isNaN(one.peak.used));
+    return Table.of(known.toList())
+        .text("PostgreSQL", Bound::name)
+        .text("planned", bound -> setting(settings, bound.setting))
+        .number("used at most", bound -> Units.of(bound.unit, bound.peak.used))
+        .text("in", bound -> bound.peak.point);
   }
 
-  /**
-   * A bound of PostgreSQL's.
-   *
-   * @param setting that the plan chose; empty where it chooses none
-   */
-  private record Bound(
-      String name, String setting, ToDoubleFunction<Point> used, DoubleFunction<String> text) {}
-
-  private static final List<Bound> BOUNDS =
-      List.of(
-          new Bound(
-              "shared buffers, and other memory of its processes",
-              "shared_buffers",
-              point -> point.number("memoryPeakBytes.pg"),
-              Units::bytes),
-          new Bound(
-              "blocks found in shared buffers, least",
-              "",
-              point -> -hitShare(point),
-              share -> Units.share(-share)),
-          new Bound("broker’s sessions", "max_connections", BudgetTables::sessions, Units::count),
-          new Bound("server processes", "", BudgetTables::processes, Units::count),
-          new Bound(
-              "log written in the run", "max_wal_size", one -> sum(one, "walBytes"), Units::bytes),
-          new Bound(
-              "checkpoints in the steady window",
-              "checkpoint_timeout",
-              point -> point.number("checkpoints"),
-              Units::count),
-          new Bound("temporary files", "work_mem", one -> sum(one, "tempBytes"), Units::bytes),
-          new Bound("database", "", point -> point.number("databaseBytesMax"), Units::bytes),
-          new Bound(
-              "dead rows",
-              "autovacuum_naptime",
-              point -> point.number("deadTuplesMax"),
-              Units::count));
-
-  private static Table postgres(JsonNode settings, List<Point> points) {
-    var table = Table.of(text("PostgreSQL"), text("planned"), number("used at most"), text("in"));
-    for (var bound : BOUNDS) {
-      var planned = setting(settings, bound.setting());
-      var most = most(points, bound.used());
-      if (!planned.isEmpty() || most != null) {
-        table.row(
-            bound.name(),
-            Tables.known(planned),
-            most == null ? Units.UNKNOWN : bound.text().apply(bound.used().applyAsDouble(most)),
-            most == null ? Units.UNKNOWN : most.label());
-      }
-    }
-    return table;
+  private Stream<Bound> bounds() {
+    var hits = peaks(BudgetTables::hitShare).min(BY_USE).orElse(NO_PEAK);
+    var sessions = most(point -> point.metrics().getOrDefault("queen_db_pool_size", Double.NaN));
+    var processes = most(point -> known(point.unit("pg"), "processes").max().orElse(Double.NaN));
+    var log = most(point -> sum(point, "walBytes"));
+    return Stream.of(
+        new Bound(
+            "shared buffers, and other memory of its processes",
+            "shared_buffers",
+            Unit.BYTES,
+            most("memoryPeakBytes.pg")),
+        new Bound("blocks found in shared buffers, least", "", Unit.SHARE, hits),
+        new Bound("broker’s sessions", "max_connections", Unit.COUNT, sessions),
+        new Bound("server processes", "", Unit.COUNT, processes),
+        new Bound("log written in the run", "max_wal_size", Unit.BYTES, log),
+        new Bound(
+            "checkpoints in the steady window",
+            "checkpoint_timeout",
+            Unit.COUNT,
+            most("checkpoints")),
+        new Bound("temporary files", "work_mem", Unit.BYTES, most(one -> sum(one, "tempBytes"))),
+        new Bound("database", "", Unit.BYTES, most("databaseBytesMax")),
+        new Bound("dead rows", "autovacuum_naptime", Unit.COUNT, most("deadTuplesMax")));
   }
 
   private static String setting(JsonNode settings, String name) {
-    var value = settings.path(name).asString("");
-    return value.isEmpty() ? "" : name + " " + value;
+    return settings.has(name) ? name + " " + settings.path(name).asString() : Units.UNKNOWN;
   }
 
-  private static Point most(List<Point> points, ToDoubleFunction<Point> value) {
-    Point most = null;
-    for (var point : points) {
-      if (Double.isFinite(value.applyAsDouble(point))
-          && (most == null || value.applyAsDouble(point) > value.applyAsDouble(most))) {
-        most = point;
-      }
-    }
-    return most;
+  private Peak most(String key) {
+    return most(point -> point.number(key));
+  }
+
+  private Peak most(ToDoubleFunction<Point> used) {
+    return peaks(used).max(BY_USE).orElse(NO_PEAK);
+  }
+
+  private Stream<Peak> peaks(ToDoubleFunction<Point> used) {
+    return points.stream()
+        .map(point -> new Peak(used.applyAsDouble(point), point.label()))
+        .filter(peak -> Double.isFinite(peak.used));
   }
 
   private static double hitShare(Point point) {
@@ -192,20 +167,10 @@ record BudgetTables(String title, Table memory, Table postgres, String plan) {
   }
 
   private static double sum(Point point, String column) {
-    var known =
-        point.database().stream()
-            .mapToLong(line -> line.value(column))
-            .filter(v -> v >= 0)
-            .toArray();
-    return known.length == 0 ? Double.NaN : Arrays.stream(known).sum();
+    return known(point.database(), column).reduce(Double::sum).orElse(Double.NaN);
   }
 
-  private static double sessions(Point point) {
-    return point.metrics().getOrDefault("queen_db_pool_size", Double.NaN);
-  }
-
-  private static double processes(Point point) {
-    long most = point.unit("pg").stream().mapToLong(one -> one.value("processes")).max().orElse(-1);
-    return most < 0 ? Double.NaN : most;
+  private static DoubleStream known(List<Sample> lines, String column) {
+    return lines.stream().mapToDouble(line -> line.value(column)).filter(value -> value >= 0);
   }
 }

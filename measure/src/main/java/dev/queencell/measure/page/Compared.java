@@ -1,45 +1,61 @@
 package dev.queencell.measure.page;
 
+import dev.queencell.measure.figure.ComparisonFigure;
+import dev.queencell.measure.figure.ComparisonFigure.Measure;
 import dev.queencell.measure.figure.Figure.Unit;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
-import java.util.Locale;
+import dev.queencell.measure.series.Spread;
+import java.util.StringJoiner;
 
-/**
- * A comparison as both pages show it.
- *
- * @param title the rate and what was compared
- * @param text what came out, in words
- */
-record Compared(String title, String text, Table table) {
-  static Compared of(Comparison comparison) {
-    var title =
-        "%s and %s at %s"
-            .formatted(
-                comparison.nameA(), comparison.nameB(), Units.perSecond(comparison.ratePerSec()));
-    return new Compared(title, text(comparison), Tables.comparison(comparison));
+/** A comparison as both pages show it. */
+record Compared(Comparison sides) {
+  String title() {
+    var rate = Units.perSecond(sides.ratePerSec());
+    return "%s and %s at %s".formatted(sides.nameA(), sides.nameB(), rate);
   }
 
-  private static String text(Comparison comparison) {
-    var text = new StringBuilder();
-    var p99 = comparison.difference(Metric.P99);
-    if (comparison.isOfProxy()) {
-      text.append(
-          "The proxy costs %s of its own CPU per request and %s of the whole cell’s. "
-              .formatted(
-                  Tables.spread(Unit.MICROS, comparison.a(Metric.PROXY_REQUEST_CPU)),
-                  Tables.spread(Unit.MICROS, comparison.cellCpuPerProxyRequest())));
+  /** The result in words. */
+  String text() {
+    var text = new StringJoiner(" ");
+    if (sides.isOfProxy()) {
+      var own = spread(Unit.MICROS, sides.a(Metric.PROXY_REQUEST_CPU));
+      var ofCell = spread(Unit.MICROS, sides.cellCpuPerProxyRequest());
+      text.add(
+          "The proxy costs %s of its own CPU per request and %s of the whole cell’s."
+              .formatted(own, ofCell));
     }
+    var p99 = sides.difference(Metric.P99);
     if (p99.min() < 0 && p99.max() > 0) {
-      text.append("The rounds don’t agree on which side is later at p99. ");
+      text.add("The rounds don’t agree on which side is later at p99.");
     }
-    if (comparison.discarded() > 0) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "Rounds that don’t count, since a verdict of theirs is no PASS: %d. ",
-              comparison.discarded()));
+    if (sides.discarded() > 0) {
+      text.add(
+          "Rounds that don’t count, since a verdict of theirs is no PASS: %d."
+              .formatted(sides.discarded()));
     }
-    return text.toString().strip();
+    return text.toString();
+  }
+
+  /** Medians over the rounds, with the least and the largest where there are several. */
+  Table<Measure> table() {
+    int rounds = sides.rounds().size();
+    var less = "%s − %s".formatted(sides.nameA(), sides.nameB());
+    return Table.of(ComparisonFigure.MEASURES)
+        .text(rounds == 1 ? "of one round" : "median of %d rounds".formatted(rounds), Measure::name)
+        .number(sides.nameB(), one -> spread(one.unit(), sides.b(one.metric())))
+        .number(sides.nameA(), one -> spread(one.unit(), sides.a(one.metric())))
+        .number(less, one -> Units.signed(one.unit(), sides.difference(one.metric()).median()))
+        .number("least", one -> Units.signed(one.unit(), sides.difference(one.metric()).min()))
+        .number("largest", one -> Units.signed(one.unit(), sides.difference(one.metric()).max()));
+  }
+
+  /** {@code 150 µs (130 µs to 900 µs)}; a single round has no spread. */
+  private static String spread(Unit unit, Spread spread) {
+    var median = Units.of(unit, spread.median());
+    return spread.min() < spread.max()
+        ? "%s (%s to %s)"
+            .formatted(median, Units.of(unit, spread.min()), Units.of(unit, spread.max()))
+        : median;
   }
 }

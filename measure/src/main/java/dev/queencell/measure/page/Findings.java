@@ -5,17 +5,17 @@ import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Measured;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
 /**
  * What has to be known before any number is believed: the verdict, and each point's reservations.
  *
- * @param passed whether all points passed
- * @param failed whether some point failed
+ * @param outcome {@code pass} when all points passed, {@code fail} when one failed, or {@code open}
  * @param headline the verdict in one line
  * @param notes points with reservations
  */
-public record Findings(boolean passed, boolean failed, String headline, List<Note> notes) {
+public record Findings(String outcome, String headline, List<Note> notes) {
   /** What is to be said of a point. */
   public record Note(String point, String text) {}
 
@@ -37,11 +37,9 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
         notes.add(new Note(point.label(), String.join("; ", texts)));
       }
     }
+    var unfailed = open.isEmpty() ? "pass" : "open";
     return new Findings(
-        failed.isEmpty() && open.isEmpty(),
-        !failed.isEmpty(),
-        headline(points, failed, open),
-        notes);
+        failed.isEmpty() ? unfailed : "fail", headline(points, failed, open), notes);
   }
 
   private static String headline(List<Point> points, List<Point> failed, List<Point> open) {
@@ -76,12 +74,8 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
                   Units.count(point.number("missing")),
                   Units.count(point.number("duplicate")),
                   Units.count(point.number("crossTenant"))));
-      point
-          .record()
-          .path("reasons")
-          .valueStream()
-          .limit(REASONS_SHOWN)
-          .forEach(reason -> notes.add(reason.asString("")));
+      var reasons = point.record().path("reasons").valueStream();
+      reasons.limit(REASONS_SHOWN).forEach(reason -> notes.add(reason.asString("")));
     }
     notes.addAll(point.problems());
     if (point.flag("partial")) {
@@ -106,21 +100,17 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
   }
 
   private static void addOddities(Point point, List<String> notes) {
-    var errors =
-        point.record().path("errors").properties().stream()
-            .map(
-                one ->
-                    "%s × %s"
-                        .formatted(Units.count(one.getValue().asDouble(Double.NaN)), one.getKey()))
-            .collect(Collectors.joining(", "));
-    if (!errors.isEmpty()) {
+    var errors = new StringJoiner(", ");
+    for (var kind : point.record().path("errors").properties()) {
+      errors.add(Units.count(kind.getValue().asDouble(Double.NaN)) + " × " + kind.getKey());
+    }
+    if (errors.length() > 0) {
       notes.add("requests that failed: " + errors);
     }
-    if (!point.restarts().isEmpty()) {
-      notes.add(
-          point.restarts().entrySet().stream()
-              .map(unit -> "%s × %s".formatted(Units.count(unit.getValue()), unit.getKey()))
-              .collect(Collectors.joining(", ", "started again during the run: ", "")));
+    var restarts = new StringJoiner(", ");
+    point.restarts().forEach((unit, times) -> restarts.add(Units.count(times) + " × " + unit));
+    if (restarts.length() > 0) {
+      notes.add("started again during the run: " + restarts);
     }
     double coverage = point.number("sampleCoverage");
     if (coverage < 1) {
@@ -158,11 +148,8 @@ public record Findings(boolean passed, boolean failed, String headline, List<Not
     double throttled = point.number("throttledShare");
     var text =
         switch (point.text("limitedBy")) {
-          case "nothing" -> "nothing";
           case "cpu-cap" -> "CPU cap";
-          case "commits" -> "commits";
           case "loader" -> "loader saturated";
-          case "quota" -> "quota";
           case "" -> Units.UNKNOWN;
           case String other -> other;
         };

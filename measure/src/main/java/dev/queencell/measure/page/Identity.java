@@ -1,11 +1,9 @@
 package dev.queencell.measure.page;
 
-import static dev.queencell.measure.page.Table.Column.text;
-
 import dev.queencell.measure.point.Point;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -14,19 +12,13 @@ import java.util.stream.Collectors;
  * What was measured, on what: without it a number is a memory. A property that is the same for all
  * points has one line; one that differs has a line for each value with the points that had it.
  */
-final class Identity {
+record Identity(List<Point> points, List<Line> lines) {
   private static final int COMMIT_SHOWN = 12;
 
-  private final List<Point> points;
-  private final Table table;
+  record Line(String name, String value, String points) {}
 
-  private Identity(List<Point> points, String what) {
-    this.points = points;
-    this.table = Table.of(text(what), text("value"), text("points"));
-  }
-
-  static Table of(List<Point> points) {
-    var identity = new Identity(points, "what");
+  static Table<Line> of(List<Point> points) {
+    var identity = new Identity(points, new ArrayList<>());
     identity.add("loader", point -> build(point, "loader"));
     identity.add("broker", point -> build(point, "broker"));
     identity.add("proxy", point -> build(point, "proxy"));
@@ -43,33 +35,36 @@ final class Identity {
         "load average before",
         point -> point.shape().path("machine").path("load average before").asString(""));
     identity.add("loader’s configuration", point -> recorded(point, "/config"));
-    return identity.table;
+    return identity.table("what");
   }
 
   /** PostgreSQL's chosen settings, as the server had them in force. */
-  static Table settings(List<Point> points) {
-    var identity = new Identity(points, "PostgreSQL setting");
+  static Table<Line> settings(List<Point> points) {
+    var identity = new Identity(points, new ArrayList<>());
     var names = new TreeSet<String>();
     points.forEach(point -> names.addAll(point.shape().path("PostgreSQL").propertyNames()));
     names.remove("version");
     names.forEach(
         name ->
             identity.add(name, point -> point.shape().path("PostgreSQL").path(name).asString("")));
-    return identity.table;
+    return identity.table("PostgreSQL setting");
   }
 
   private void add(String name, Function<Point, String> value) {
-    Map<String, List<String>> byValue =
-        points.stream()
-            .collect(
-                Collectors.groupingBy(
-                    value,
-                    LinkedHashMap::new,
-                    Collectors.mapping(Point::label, Collectors.toList())));
+    var byValue = new LinkedHashMap<String, String>();
+    for (var point : points) {
+      byValue.merge(value.apply(point), point.label(), (some, next) -> some + ", " + next);
+    }
+    boolean same = byValue.size() == 1;
     byValue.forEach(
-        (text, labels) ->
-            table.row(
-                name, Tables.known(text), byValue.size() == 1 ? "all" : String.join(", ", labels)));
+        (text, who) -> lines.add(new Line(name, Tables.known(text), same ? "all" : who)));
+  }
+
+  private Table<Line> table(String what) {
+    return Table.of(lines)
+        .text(what, Line::name)
+        .text("value", Line::value)
+        .text("points", Line::points);
   }
 
   /** What the loader's record says at a place, as a JSON pointer; empty when it says nothing. */

@@ -1,21 +1,27 @@
 package dev.queencell.measure.page;
 
 import com.samskivert.mustache.Mustache;
+import dev.queencell.cell.output.Resource;
+import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.figure.Figures;
-import dev.queencell.measure.point.Point;
+import dev.queencell.measure.figure.Group;
 import dev.queencell.measure.series.Climb;
+import dev.queencell.measure.series.Comparisons;
+import dev.queencell.measure.series.Measured;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.regex.Pattern;
 
 /**
  * The report as one HTML file, and as text for a pull request. Both are templates, which escape
@@ -27,41 +33,76 @@ import java.util.Properties;
  */
 public final class Page {
   private static final String CHART_POM = "/META-INF/maven/org.webjars.npm/echarts/pom.properties";
-  private static final String SPECIAL_IN_MARKDOWN = "\\`*_{}[]<>()#|&~!$@";
+  private static final Pattern SPECIAL_IN_MARKDOWN = Pattern.compile("[\\\\`*_{}\\[\\]>()#|~!$@]");
 
-  private Page() {}
+  private final Findings findings;
+  private final List<Group> groups;
+
+  /** The values that the templates ask for, by name. */
+  private final Map<String, Object> page = new HashMap<>();
+
+  /** The report about all that lies in some folders. */
+  public Page(String title, Instant made, Measured measured) {
+    var points = measured.points();
+    var ladders = Climb.of(measured);
+    var comparisons = Comparisons.in(measured);
+    findings = Findings.of(measured);
+    groups = Figures.of(points, ladders, comparisons);
+    page.put("title", title);
+    page.put("made", made);
+    page.put("findings", findings);
+    page.put("points", Tables.points(points));
+    page.put("costs", Tables.costs(points));
+    page.put(
+        "ladders",
+        ladders.stream()
+            .filter(Climb::isJudged)
+            .map(one -> new Climbed(one.title(), one.ceiling(), Tables.ladder(one)))
+            .toList());
+    page.put("comparisons", comparisons.stream().map(Compared::new).toList());
+    page.put("groups", groups);
+    page.put("overTime", figures().stream().anyMatch(one -> one.axis() == Figure.Axis.SECONDS));
+    page.put("single", points.size() == 1);
+    page.put("manyPoints", points.size() > Figures.POINTS_OVER_TIME_MAX);
+    page.put("pointsOverTimeMax", Figures.POINTS_OVER_TIME_MAX);
+    page.put("waits", Tables.waits(points));
+    page.put("budgets", BudgetTables.of(points));
+    page.put("identity", Identity.of(points));
+    page.put("settings", Identity.settings(points));
+  }
 
   /** What a ladder found, as the templates ask for it. */
-  private record Climbed(String title, String ceiling, Table table) {}
+  private record Climbed(String title, String ceiling, Table<?> table) {}
 
   /** Figures of a group that were drawn into files. */
   private record Drawn(String title, List<Picture> pictures) {}
 
   /** A figure in a file. */
-  private record Picture(String text, Path file) {}
+  private record Picture(String text, Path file) {
+    Picture(Figure figure, Path file) {
+      this((figure.title() + " " + figure.subject()).strip(), file);
+    }
+  }
 
-  public static String html(Report report) throws IOException {
-    var points = report.points();
-    var findings = report.findings();
+  /** The verdict in one line. */
+  public String headline() {
+    return findings.headline();
+  }
+
+  public List<Figure> figures() {
+    return groups.stream().flatMap(group -> group.figures().stream()).toList();
+  }
+
+  public String html() throws IOException {
     var library = closed(chartLibrary());
-    var script = closed(resource("report.js"));
-    var page = contents(report);
-    page.put("made", report.made().toString());
-    page.put("verdictClass", findings.passed() ? "pass" : findings.failed() ? "fail" : "open");
-    page.put("groups", report.groups());
-    page.put("overTime", report.hasFiguresOverTime());
-    page.put("single", points.size() == 1);
-    page.put("manyPoints", points.size() > Figures.POINTS_OVER_TIME_MAX);
-    page.put("pointsOverTimeMax", Figures.POINTS_OVER_TIME_MAX);
-    page.put("waits", waits(points));
-    page.put("settings", Identity.settings(points));
-    page.put("figures", FigureData.json(report.groups()));
-    page.put("style", resource("report.css"));
+    var script = closed(Resource.text(Page.class, "report.js"));
+    page.put("figures", FigureData.json(groups));
+    page.put("style", Resource.text(Page.class, "report.css"));
     page.put("library", library);
     page.put("script", script);
     page.put("libraryHash", hash(library));
     page.put("scriptHash", hash(script));
-    return rendered(Mustache.compiler().escapeHTML(true), "report", "table", page);
+    return rendered(Mustache.compiler().escapeHTML(true), "report", "table");
   }
 
   /**
@@ -69,94 +110,32 @@ public final class Page {
    *
    * @param pictures by figure id, as paths that hold beside the text; may be empty
    */
-  public static String markdown(Report report, Map<String, Path> pictures) throws IOException {
-    var page = contents(report);
-    page.put(
-        "drawn",
-        report.groups().stream()
-            .map(
-                group ->
-                    new Drawn(
-                        group.title(),
-                        group.figures().stream()
-                            .filter(figure -> pictures.containsKey(figure.id()))
-                            .map(
-                                figure ->
-                                    new Picture(
-                                        (figure.title() + " " + figure.subject()).strip(),
-                                        pictures.get(figure.id())))
-                            .toList()))
-            .filter(drawn -> !drawn.pictures().isEmpty())
-            .toList());
+  public String markdown(Map<String, Path> pictures) {
+    var drawn = new ArrayList<Drawn>();
+    for (var group : groups) {
+      var files =
+          group.figures().stream()
+              .filter(figure -> pictures.containsKey(figure.id()))
+              .map(figure -> new Picture(figure, pictures.get(figure.id())));
+      drawn.add(new Drawn(group.title(), files.toList()));
+    }
+    page.put("drawn", drawn.stream().filter(group -> !group.pictures().isEmpty()).toList());
     var compiler = Mustache.compiler().withEscaper(Page::escapedInMarkdown);
-    return rendered(compiler, "markdown", "markdown-table", page);
+    return rendered(compiler, "markdown", "markdown-table");
   }
 
-  /** What both show. */
-  private static Map<String, Object> contents(Report report) {
-    var points = report.points();
-    var ladders =
-        report.ladders().stream()
-            .filter(Climb::isJudged)
-            .map(one -> new Climbed(one.title(), one.ceiling(), Tables.ladder(one)))
-            .toList();
-    return new HashMap<>(
-        Map.of(
-            "title", report.title(),
-            "findings", report.findings(),
-            "points", Tables.points(points),
-            "costs", Tables.costs(points),
-            "ladders", ladders,
-            "comparisons", report.comparisons().stream().map(Compared::of).toList(),
-            "budgets", BudgetTables.of(points),
-            "identity", Identity.of(points)));
-  }
-
-  private static String rendered(
-      Mustache.Compiler compiler, String template, String table, Map<String, Object> page)
-      throws IOException {
-    var tables = resource(table + ".mustache");
+  private String rendered(Mustache.Compiler compiler, String template, String table) {
+    var tables = Resource.text(Page.class, table + ".mustache");
     return compiler
         .withLoader(name -> new StringReader(tables))
-        .compile(resource(template + ".mustache"))
+        .compile(Resource.text(Page.class, template + ".mustache"))
         .execute(page);
   }
 
   /** Characters that Markdown or HTML would read are escaped. */
   static String escapedInMarkdown(String plain) {
-    var text = new StringBuilder();
-    for (int i = 0; i < plain.length(); i++) {
-      char c = plain.charAt(i);
-      if (c == '<') {
-        text.append("&lt;");
-      } else if (c == '&') {
-        text.append("&amp;");
-      } else if (Character.isISOControl(c)) {
-        text.append(' ');
-      } else {
-        text.append(SPECIAL_IN_MARKDOWN.indexOf(c) >= 0 ? "\\" : "").append(c);
-      }
-    }
-    return text.toString();
-  }
-
-  private static Table waits(List<Point> points) {
-    var table =
-        Table.of(
-            Table.Column.text("point"),
-            Table.Column.text("waited for, in the steady window"),
-            Table.Column.number("backends seen"),
-            Table.Column.number("share"));
-    for (var point : points) {
-      for (var event : point.summary().path("topWaitEvents")) {
-        table.row(
-            point.label(),
-            event.path("event").asString(Units.UNKNOWN),
-            Units.count(event.path("backends").asDouble(Double.NaN)),
-            Units.share(event.path("share").asDouble(Double.NaN)));
-      }
-    }
-    return table;
+    var text = plain.replace("&", "&amp;").replace("<", "&lt;").replaceAll("\\p{Cc}", " ");
+    return SPECIAL_IN_MARKDOWN.matcher(text).replaceAll("\\\\$0");
   }
 
   /** A script that holds no end of its own element. */
@@ -176,25 +155,10 @@ public final class Page {
 
   private static String chartLibrary() throws IOException {
     var properties = new Properties();
-    try (var in = open(CHART_POM)) {
-      properties.load(in);
-    }
-    return resource(
+    properties.load(new StringReader(Resource.text(Page.class, CHART_POM)));
+    return Resource.text(
+        Page.class,
         "/META-INF/resources/webjars/echarts/%s/dist/echarts.min.js"
             .formatted(properties.getProperty("version")));
-  }
-
-  private static String resource(String name) throws IOException {
-    try (var in = open(name)) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
-  }
-
-  private static InputStream open(String name) throws IOException {
-    var in = Page.class.getResourceAsStream(name);
-    if (in == null) {
-      throw new IOException("the jar holds no " + name);
-    }
-    return in;
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.measure.page;
 
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.process.Trees;
 import dev.queencell.measure.figure.Figure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +66,7 @@ public final class Pictures {
   /**
    * Draws the figures of a page into a folder, which is made.
    *
-   * @return the files by figure id
+   * @return the files by figure id, relative to the folder's parent
    * @throws IOException when the browser fails or does not end in two minutes
    */
   public static Map<String, Path> draw(Path chromium, Path page, List<Figure> figures, Path folder)
@@ -85,12 +85,12 @@ public final class Pictures {
         if (data.startsWith(DATA_URL)) {
           var file = folder.resolve(name(figure) + ".png");
           Files.write(file, Base64.getDecoder().decode(data.substring(DATA_URL.length())));
-          files.put(figure.id(), file);
+          files.put(figure.id(), folder.getFileName().resolve(file.getFileName()));
         }
       }
       return files;
     } finally {
-      delete(profile);
+      Trees.delete(profile);
     }
   }
 
@@ -125,13 +125,5 @@ public final class Pictures {
   private static String name(Figure figure) {
     var subject = figure.subject().isEmpty() ? "" : figure.subject() + ".";
     return (subject + figure.id()).replaceAll("[^A-Za-z0-9._-]+", "-");
-  }
-
-  private static void delete(Path folder) throws IOException {
-    try (var files = Files.walk(folder)) {
-      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    }
   }
 }

@@ -1,33 +1,16 @@
 package dev.queencell.measure.page;
 
+import dev.queencell.measure.figure.Figure;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
 
-/**
- * A table, for either page.
- *
- * @param columns their heads
- * @param rows as many cells each as there are columns
- */
-record Table(List<Column> columns, List<Row> rows) {
-  /**
-   * A column.
-   *
-   * @param number whether it is aligned at its right end
-   */
-  record Column(String name, boolean number) {
-    static Column text(String name) {
-      return new Column(name, false);
-    }
-
-    static Column number(String name) {
-      return new Column(name, true);
-    }
-  }
-
-  /** A line; the template asks for the cells with their column's alignment. */
-  record Row(List<Cell> cells) {}
+/** A table for either page: a row for each of some things, built column by column. */
+record Table<T>(List<T> things, List<Column<T>> columns) {
+  /** A column; one of numbers is aligned at its right end. */
+  record Column<T>(String name, boolean number, Function<T, String> text) {}
 
   /** What stands in a cell. */
   record Cell(String text, boolean number, boolean first) {
@@ -44,23 +27,32 @@ record Table(List<Column> columns, List<Row> rows) {
     }
   }
 
-  static Table of(Column... columns) {
-    return new Table(List.of(columns), new ArrayList<>());
+  static <T> Table<T> of(List<T> things) {
+    return new Table<>(things, new ArrayList<>());
   }
 
-  void row(String... texts) {
-    if (texts.length != columns.size()) {
-      throw new IllegalArgumentException(
-          "row has %d cells, the table %d columns".formatted(texts.length, columns.size()));
-    }
+  Table<T> text(String name, Function<T, String> text) {
+    columns.add(new Column<>(name, false, text));
+    return this;
+  }
+
+  Table<T> number(String name, Function<T, String> text) {
+    columns.add(new Column<>(name, true, text));
+    return this;
+  }
+
+  Table<T> number(String name, Figure.Unit unit, ToDoubleFunction<T> value) {
+    return number(name, thing -> Units.of(unit, value.applyAsDouble(thing)));
+  }
+
+  /** The cells, as the templates ask for them. */
+  List<List<Cell>> rows() {
+    return things.stream().map(this::cells).toList();
+  }
+
+  private List<Cell> cells(T thing) {
     var cells = new ArrayList<Cell>();
-    for (int i = 0; i < texts.length; i++) {
-      cells.add(new Cell(texts[i], columns.get(i).number(), i == 0));
-    }
-    rows.add(new Row(cells));
-  }
-
-  boolean isEmpty() {
-    return rows.isEmpty();
+    columns.forEach(one -> cells.add(new Cell(one.text.apply(thing), one.number, cells.isEmpty())));
+    return cells;
   }
 }

@@ -1,16 +1,13 @@
 package dev.queencell.measure.page;
 
-import static dev.queencell.measure.page.Table.Column.number;
-import static dev.queencell.measure.page.Table.Column.text;
-
-import dev.queencell.measure.figure.ComparisonFigure;
 import dev.queencell.measure.figure.Figure.Unit;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Climb;
-import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
-import dev.queencell.measure.series.Spread;
+import dev.queencell.measure.series.Rung;
+import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /** The tables of numbers. */
 final class Tables {
@@ -18,39 +15,21 @@ final class Tables {
 
   private Tables() {}
 
-  static Table points(List<Point> points) {
-    var table =
-        Table.of(
-            text("point"),
-            text("verdict"),
-            text("target"),
-            number("offered"),
-            number("pushed"),
-            number("delivered"),
-            number("p50"),
-            number("p99"),
-            number("max"),
-            number("cell CPUs"),
-            number("CPU/msg"),
-            number("commits/msg"),
-            text("limited by"));
-    for (var point : points) {
-      table.row(
-          point.label(),
-          Findings.verdict(point),
-          known(point.text("target")),
-          Units.perSecond(point.number("offeredPerSec")),
-          Units.perSecond(point.number("achievedPushPerSec")),
-          Units.perSecond(point.number("deliveredPerSec")),
-          Units.ms(point.number("latencyMs.p50")),
-          Units.ms(point.number("latencyMs.p99")),
-          Units.ms(point.number("latencyMs.max")),
-          ofCap(point),
-          Units.micros(point.number("cellCpuMicrosPerMessage")),
-          Units.digits(point.number("commitsPerMessage")),
-          Findings.limit(point));
-    }
-    return table;
+  static Table<Point> points(List<Point> points) {
+    return Table.of(points)
+        .text("point", Point::label)
+        .text("verdict", Findings::verdict)
+        .text("target", point -> known(point.text("target")))
+        .number("offered", Unit.PER_SECOND, Metric.OFFERED::of)
+        .number("pushed", Unit.PER_SECOND, Metric.PUSHED::of)
+        .number("delivered", Unit.PER_SECOND, Metric.DELIVERED::of)
+        .number("p50", Unit.MS, Metric.P50::of)
+        .number("p99", Unit.MS, Metric.P99::of)
+        .number("max", Unit.MS, point -> point.number("latencyMs.max"))
+        .number("cell CPUs", Tables::ofCap)
+        .number("CPU/msg", Unit.MICROS, Metric.CELL_CPU::of)
+        .number("commits/msg", Unit.RATIO, Metric.COMMITS::of)
+        .text("limited by", Findings::limit);
   }
 
   private static String ofCap(Point point) {
@@ -64,105 +43,46 @@ final class Tables {
   }
 
   /** What each process spent on a message. */
-  static Table costs(List<Point> points) {
-    var table =
-        Table.of(
-            text("CPU per delivered message"),
-            number("broker"),
-            number("proxy"),
-            number("state"),
-            number("pg"),
-            number("statepg"),
-            number("cell"),
-            number("WAL/msg"),
-            number("mean sync"),
-            number("loader CPUs"));
-    for (var point : points) {
-      table.row(
-          point.label(),
-          cost(point, 0),
-          cost(point, 1),
-          cost(point, 2),
-          cost(point, 3),
-          cost(point, 4),
-          Units.micros(point.number("cellCpuMicrosPerMessage")),
-          Units.bytes(point.number("walBytesPerMessage")),
-          Units.ms(point.number("walFsyncMicrosMean") / 1000),
-          Units.digits(point.number("loaderCores")));
+  static Table<Point> costs(List<Point> points) {
+    var table = Table.of(points).text("CPU per delivered message", Point::label);
+    for (var unit : UNITS) {
+      table.number(unit, Unit.MICROS, point -> point.number("cpuMicrosPerMessage." + unit));
     }
-    return table;
-  }
-
-  private static String cost(Point point, int unit) {
-    return Units.micros(point.number("cpuMicrosPerMessage." + UNITS.get(unit)));
+    return table
+        .number("cell", Unit.MICROS, Metric.CELL_CPU::of)
+        .number("WAL/msg", Unit.BYTES, Metric.WAL_BYTES::of)
+        .number("mean sync", Unit.MS, point -> Metric.FSYNC.of(point) / 1000)
+        .number("loader CPUs", Unit.CPUS, Metric.LOADER_CORES::of);
   }
 
   /** The steps of a ladder, with what each failed by. */
-  static Table ladder(Climb ladder) {
-    var table =
-        Table.of(
-            text("step"),
-            text("result"),
-            number("pushed"),
-            number("delivered"),
-            number("achieved"),
-            number("p50"),
-            number("p99"),
-            number("cell CPUs"),
-            number("CPU/msg"),
-            text("limited by"));
-    for (var rung : ladder.rungs()) {
-      var point = rung.point();
-      table.row(
-          Units.perSecond(rung.ratePerSec()),
-          rung.passes() ? "✓ passed" : "✗ " + rung.failure(),
-          Units.perSecond(Metric.PUSHED.of(point)),
-          Units.perSecond(Metric.DELIVERED.of(point)),
-          Units.share(rung.achievedShare()),
-          Units.ms(Metric.P50.of(point)),
-          Units.ms(Metric.P99.of(point)),
-          Units.digits(Metric.CELL_CORES.of(point)),
-          Units.micros(Metric.CELL_CPU.of(point)),
-          Findings.limit(point));
+  static Table<Rung> ladder(Climb ladder) {
+    return Table.of(ladder.rungs())
+        .text("step", rung -> Units.perSecond(rung.ratePerSec()))
+        .text("result", rung -> rung.passes() ? "✓ passed" : "✗ " + rung.failure())
+        .number("pushed", Unit.PER_SECOND, rung -> Metric.PUSHED.of(rung.point()))
+        .number("delivered", Unit.PER_SECOND, rung -> Metric.DELIVERED.of(rung.point()))
+        .number("achieved", Unit.SHARE, Rung::achievedShare)
+        .number("p50", Unit.MS, rung -> Metric.P50.of(rung.point()))
+        .number("p99", Unit.MS, rung -> Metric.P99.of(rung.point()))
+        .number("cell CPUs", Unit.CPUS, rung -> Metric.CELL_CORES.of(rung.point()))
+        .number("CPU/msg", Unit.MICROS, rung -> Metric.CELL_CPU.of(rung.point()))
+        .text("limited by", rung -> Findings.limit(rung.point()));
+  }
+
+  static Table<?> waits(List<Point> points) {
+    record Wait(String point, JsonNode event) {}
+    var waits = new ArrayList<Wait>();
+    for (var point : points) {
+      point.summary().path("topWaitEvents").forEach(one -> waits.add(new Wait(point.label(), one)));
     }
-    return table;
-  }
-
-  /** Medians over the rounds, with the least and the largest where there are several. */
-  static Table comparison(Comparison comparison) {
-    var table =
-        Table.of(
-            text(rounds(comparison.rounds().size())),
-            number(comparison.nameB()),
-            number(comparison.nameA()),
-            number("%s − %s".formatted(comparison.nameA(), comparison.nameB())),
-            number("least"),
-            number("largest"));
-    for (var measure : ComparisonFigure.MEASURES) {
-      var unit = measure.unit();
-      var difference = comparison.difference(measure.metric());
-      table.row(
-          measure.name(),
-          spread(unit, comparison.b(measure.metric())),
-          spread(unit, comparison.a(measure.metric())),
-          Units.signed(unit, difference.median()),
-          Units.signed(unit, difference.min()),
-          Units.signed(unit, difference.max()));
-    }
-    return table;
-  }
-
-  /** {@code 150 µs (130 µs to 900 µs)}; a single round has no spread. */
-  static String spread(Unit unit, Spread spread) {
-    var median = Units.of(unit, spread.median());
-    return spread.min() < spread.max()
-        ? "%s (%s to %s)"
-            .formatted(median, Units.of(unit, spread.min()), Units.of(unit, spread.max()))
-        : median;
-  }
-
-  private static String rounds(int count) {
-    return count == 1 ? "of one round" : "median of %d rounds".formatted(count);
+    return Table.of(waits)
+        .text("point", Wait::point)
+        .text(
+            "waited for, in the steady window",
+            one -> one.event.path("event").asString(Units.UNKNOWN))
+        .number("backends seen", Unit.COUNT, one -> one.event.path("backends").asDouble(Double.NaN))
+        .number("share", Unit.SHARE, one -> one.event.path("share").asDouble(Double.NaN));
   }
 
   static String known(String text) {

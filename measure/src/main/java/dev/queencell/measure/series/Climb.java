@@ -2,7 +2,6 @@ package dev.queencell.measure.series;
 
 import dev.queencell.measure.point.Point;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -29,10 +28,6 @@ public record Climb(
   private static final Pattern OF_A_POINT =
       Pattern.compile("(?:^| )(?:rate|rate-events|run-id|out|note|duration|drain|ramp-sec)=[^ ]*");
 
-  public Climb {
-    rungs = List.copyOf(rungs);
-  }
-
   /** Whether a script judged the steps. */
   public boolean isJudged() {
     return !ceiling.isEmpty();
@@ -54,24 +49,18 @@ public record Climb(
   }
 
   private static Climb judged(String folder, JsonNode document) {
-    return new Climb(
-        folder,
-        document.path("plan").path("target").asString(""),
-        document.path("ceiling").path("text").asString("no word of a ceiling"),
-        document.path("plan").path("p99LimitMs").asDouble(Double.NaN),
-        document
-            .path("rungs")
-            .valueStream()
-            .map(Rung::of)
-            .sorted(Comparator.comparingDouble(Rung::ratePerSec))
-            .toList());
+    var plan = document.path("plan");
+    var rungs = document.path("rungs").valueStream().map(Rung::of).sorted(Rung.BY_RATE).toList();
+    var ceiling = document.path("ceiling").path("text").asString("no word of a ceiling");
+    double p99LimitMs = plan.path("p99LimitMs").asDouble(Double.NaN);
+    return new Climb(folder, plan.path("target").asString(""), ceiling, p99LimitMs, rungs);
   }
 
   private static List<Climb> inferred(String folder, List<Point> points) {
     return points.stream()
         .map(point -> new Rung(rate(point), point, ""))
         .filter(rung -> rung.ratePerSec() > 0)
-        .sorted(Comparator.comparingDouble(Rung::ratePerSec))
+        .sorted(Rung.BY_RATE)
         .collect(
             Collectors.groupingBy(
                 rung -> load(rung.point()), LinkedHashMap::new, Collectors.toList()))

@@ -1,13 +1,11 @@
 package dev.queencell.measure.series;
 
+import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.Numbers;
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,7 +15,7 @@ import picocli.CommandLine.Option;
     name = "compare",
     description = "Plans a comparison of two sides, says which point comes next, and the result.",
     mixinStandardHelpOptions = true)
-public final class CompareCommand extends SeriesCommand {
+public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
   static final List<Metric> METRICS =
       List.of(
           Metric.DELIVERED,
@@ -36,16 +34,17 @@ public final class CompareCommand extends SeriesCommand {
           Metric.FSYNC,
           Metric.THROTTLED);
 
-  /** Starts as a command line needs it. */
   public CompareCommand() {
-    super(SeriesFolder.Kind.COMPARISON);
+    super(SeriesFolder.Kind.COMPARISON, Plan.class);
   }
 
   /** A side, by the name that its points begin with. */
-  record Side(String name, List<String> loaderOptions) {}
-
-  /** The run ids of a round. */
-  record Pair(String a, String b) {}
+  record Side(String name, List<String> loaderOptions) {
+    /** {@code proxy-500-1}: side, rate, round. */
+    String pointName(double rate, int round) {
+      return "%s-%s-%d".formatted(name, Rates.plain(rate), round);
+    }
+  }
 
   /** What was asked for. */
   record Plan(
@@ -55,39 +54,8 @@ public final class CompareCommand extends SeriesCommand {
       int rounds,
       int seconds,
       int drainSeconds,
-      int warmupSeconds) {
-    /** {@code proxy-500-1}: side, rate, round. */
-    String pointName(Side side, double rate, int round) {
-      return "%s-%s-%d".formatted(side.name(), Rates.plain(rate), round);
-    }
+      int warmupSeconds) {}
 
-    /**
-     * A B A B: round by round over all rates, so that what drifts hits both sides and every rate.
-     */
-    List<Planned> points() {
-      var points = new ArrayList<Planned>();
-      for (int round = 1; round <= rounds; round++) {
-        for (double rate : rates) {
-          points.add(new Planned("a " + Rates.plain(rate), pointName(a, rate, round)));
-          points.add(new Planned("b " + Rates.plain(rate), pointName(b, rate, round)));
-        }
-      }
-      return points;
-    }
-  }
-
-  /** What {@code compare.json} has behind the plan. */
-  record Findings(List<Result> results) {}
-
-  /** The rounds at one rate, and their numbers by the metric's key and the side. */
-  record Result(
-      BigDecimal ratePerSec,
-      int rounds,
-      int discardedRounds,
-      List<Pair> points,
-      Map<String, Map<String, Spread.Written>> metrics) {}
-
-  /** Starts or resumes a comparison. */
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
   void begin(
       @Option(names = "--out", required = true) Path out,
@@ -98,90 +66,81 @@ public final class CompareCommand extends SeriesCommand {
       @Option(names = "--rates", split = ",", required = true) List<Double> rates,
       @Option(names = "--rounds", required = true) int rounds,
       @Option(names = "--seconds", required = true) int seconds,
-      @Option(names = "--drain", required = true) int drainSeconds,
-      @Option(names = "--warmup", required = true) int warmupSeconds,
+      @Option(names = "--drain", required = true) int drain,
+      @Option(names = "--warmup", required = true) int warmup,
       @Option(names = "--resume") boolean resume)
       throws IOException {
-    var folder = folder(out);
-    try {
-      var plan =
-          new Plan(
-              new Side(nameA, a == null ? List.of() : a),
-              new Side(nameB, b == null ? List.of() : b),
-              Rates.listed(rates),
-              rounds,
-              seconds,
-              drainSeconds,
-              warmupSeconds);
-      folder.checkPlan(plan, resume);
-      write(folder, plan);
-    } catch (IllegalArgumentException e) {
-      throw wrong(e);
+    var sideA = new Side(nameA, a == null ? List.of() : a);
+    var sideB = new Side(nameB, b == null ? List.of() : b);
+    begin(
+        out,
+        resume,
+        () -> new Plan(sideA, sideB, Rates.listed(rates), rounds, seconds, drain, warmup));
+  }
+
+  /** A B A B: round by round over all rates, so that what drifts hits both sides and every rate. */
+  @Override
+  Optional<Planned> next(SeriesFolder folder, Plan plan) throws IOException {
+    var points = new ArrayList<Planned>();
+    for (int round = 1; round <= plan.rounds(); round++) {
+      for (double rate : plan.rates()) {
+        points.add(new Planned("a " + Rates.plain(rate), plan.a().pointName(rate, round)));
+        points.add(new Planned("b " + Rates.plain(rate), plan.b().pointName(rate, round)));
+      }
     }
+    return missing(folder, points);
   }
 
   @Override
-  Optional<Planned> next(SeriesFolder folder) throws IOException {
-    return missing(folder, folder.plan(Plan.class).points());
-  }
-
-  @Override
-  boolean show(SeriesFolder folder) throws IOException {
-    var plan = folder.plan(Plan.class);
-    var comparisons = write(folder, plan);
+  boolean show(SeriesFolder folder, Plan plan) throws IOException {
+    write(folder, plan);
+    var comparisons = measured(folder, plan);
     print(CompareText.render(plan.rounds(), comparisons));
     return comparisons.stream().anyMatch(one -> !one.rounds().isEmpty());
   }
 
-  /** Writes both files anew from the points that are there. */
-  private static List<Comparison> write(SeriesFolder folder, Plan plan) throws IOException {
+  @Override
+  void write(SeriesFolder folder, Plan plan) throws IOException {
+    var findings = Json.object();
+    var results = findings.putArray("results");
+    var csv = new StringBuilder("ratePerSec,metric,side,median,min,max,rounds\n");
+    for (var one : measured(folder, plan)) {
+      var rate = Rates.plain(one.ratePerSec());
+      var result = results.addObject().put("ratePerSec", Numbers.exact(one.ratePerSec()));
+      result.put("rounds", one.rounds().size()).put("discardedRounds", one.discarded());
+      var pairs = result.putArray("points");
+      for (var round : one.rounds()) {
+        pairs.addObject().put("a", round.a().runId()).put("b", round.b().runId());
+      }
+      var metrics = result.putObject("metrics");
+      for (var metric : METRICS) {
+        var json = metrics.putObject(metric.key);
+        one.a(metric).writeTo(json.putObject("a"), csv, rate, metric.key, "a");
+        one.b(metric).writeTo(json.putObject("b"), csv, rate, metric.key, "b");
+        one.difference(metric)
+            .writeTo(json.putObject("difference"), csv, rate, metric.key, "difference");
+      }
+      var key = "cellCpuMicrosPerProxyRequest";
+      var ofRequest = metrics.putObject(key).putObject("difference");
+      one.cellCpuPerProxyRequest().writeTo(ofRequest, csv, rate, key, "difference");
+    }
+    folder.write(plan, findings, csv);
+  }
+
+  /** For each rate the rounds of which both points are there. */
+  private static List<Comparison> measured(SeriesFolder folder, Plan plan) throws IOException {
     var comparisons = new ArrayList<Comparison>();
-    var results = new ArrayList<Result>();
-    var csv = new StringBuilder(Spread.csvHead("ratePerSec", "metric", "side"));
     for (double rate : plan.rates()) {
       var rounds = new ArrayList<Comparison.Round>();
       for (int round = 1; round <= plan.rounds(); round++) {
-        var a = folder.point(plan.pointName(plan.a(), rate, round));
-        var b = folder.point(plan.pointName(plan.b(), rate, round));
+        var a = folder.point(plan.a().pointName(rate, round));
+        var b = folder.point(plan.b().pointName(rate, round));
         if (a.isPresent() && b.isPresent()) {
           rounds.add(new Comparison.Round(a.get(), b.get()));
         }
       }
-      var one = Comparison.of(rate, plan.a().name(), plan.b().name(), rounds);
-      comparisons.add(one);
-      results.add(result(one, csv));
+      comparisons.add(Comparison.of(rate, plan.a().name(), plan.b().name(), rounds));
     }
-    folder.write(plan, new Findings(results), csv.toString());
     return comparisons;
-  }
-
-  private static Result result(Comparison one, StringBuilder csv) {
-    var metrics = new LinkedHashMap<String, Map<String, Spread.Written>>();
-    for (var metric : METRICS) {
-      var sides = new LinkedHashMap<String, Spread>();
-      sides.put("a", one.a(metric));
-      sides.put("b", one.b(metric));
-      sides.put("difference", one.difference(metric));
-      metrics.put(metric.key(), written(csv, one, metric.key(), sides));
-    }
-    var ofRequest = Map.of("difference", one.cellCpuPerProxyRequest());
-    var key = "cellCpuMicrosPerProxyRequest";
-    metrics.put(key, written(csv, one, key, ofRequest));
-    var pairs =
-        one.rounds().stream().map(round -> new Pair(round.a().runId(), round.b().runId())).toList();
-    return new Result(
-        Numbers.exact(one.ratePerSec()), pairs.size(), one.discarded(), pairs, metrics);
-  }
-
-  /** A metric's sides as the document has them; adds their lines to the CSV. */
-  private static Map<String, Spread.Written> written(
-      StringBuilder csv, Comparison one, String metric, Map<String, Spread> sides) {
-    var json = new LinkedHashMap<String, Spread.Written>();
-    sides.forEach(
-        (side, spread) -> {
-          json.put(side, spread.written());
-          csv.append(spread.csv(Rates.plain(one.ratePerSec()), metric, side));
-        });
-    return json;
   }
 }

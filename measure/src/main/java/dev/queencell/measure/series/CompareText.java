@@ -7,11 +7,7 @@ import java.util.List;
 final class CompareText {
   private CompareText() {}
 
-  /**
-   * Says what came out.
-   *
-   * @param rounds how many were planned
-   */
+  /** Says what came out of so many planned rounds. */
   static String render(int rounds, List<Comparison> comparisons) {
     var text = new StringBuilder();
     for (var one : comparisons) {
@@ -36,7 +32,7 @@ final class CompareText {
     var table = new TextTable("", one.nameA(), one.nameB(), difference);
     for (var metric : CompareCommand.METRICS) {
       table.row(
-          metric.title(),
+          metric.title,
           one.a(metric).text(metric),
           one.b(metric).text(metric),
           one.difference(metric).text(metric));

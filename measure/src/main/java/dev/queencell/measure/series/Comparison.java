@@ -23,14 +23,14 @@ public record Comparison(
       return a.isVerified() && b.isVerified();
     }
 
+    boolean isOfProxy() {
+      return a.text("target").equals(PROXY) && b.text("target").equals(BROKER);
+    }
+
     /** a − b; NaN when one of them is not known. */
     public double difference(Metric metric) {
       return metric.of(a) - metric.of(b);
     }
-  }
-
-  public Comparison {
-    rounds = List.copyOf(rounds);
   }
 
   /** All rounds that were measured at a rate. */
@@ -41,12 +41,7 @@ public record Comparison(
 
   /** Whether the difference is what the proxy costs. */
   public boolean isOfProxy() {
-    return !rounds.isEmpty()
-        && rounds.stream()
-            .allMatch(
-                round ->
-                    round.a().text("target").equals(PROXY)
-                        && round.b().text("target").equals(BROKER));
+    return !rounds.isEmpty() && rounds.stream().allMatch(Round::isOfProxy);
   }
 
   public Spread a(Metric metric) {

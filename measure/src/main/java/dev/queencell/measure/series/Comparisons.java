@@ -3,6 +3,7 @@ package dev.queencell.measure.series;
 import dev.queencell.measure.point.Point;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -27,34 +28,24 @@ public final class Comparisons {
   }
 
   private static List<Comparison> planned(JsonNode document, List<Point> points) {
-    var plan = document.path("plan");
-    return document
-        .path("results")
-        .valueStream()
-        .map(
-            result ->
-                new Comparison(
-                    result.path("ratePerSec").asDouble(Double.NaN),
-                    plan.path("a").path("name").asString("a"),
-                    plan.path("b").path("name").asString("b"),
-                    rounds(result.path("points"), points),
-                    result.path("discardedRounds").asInt(0)))
-        .toList();
-  }
-
-  /** The rounds of which both points are here. */
-  private static List<Comparison.Round> rounds(JsonNode pairs, List<Point> points) {
-    var rounds = new ArrayList<Comparison.Round>();
-    for (var pair : pairs) {
-      var a =
-          points.stream().filter(one -> one.runId().equals(pair.path("a").asString(""))).findAny();
-      var b =
-          points.stream().filter(one -> one.runId().equals(pair.path("b").asString(""))).findAny();
-      if (a.isPresent() && b.isPresent()) {
-        rounds.add(new Comparison.Round(a.get(), b.get()));
+    var nameA = document.at("/plan/a/name").asString("a");
+    var nameB = document.at("/plan/b/name").asString("b");
+    var byRunId = points.stream().collect(Collectors.toMap(Point::runId, point -> point));
+    var comparisons = new ArrayList<Comparison>();
+    for (var result : document.path("results")) {
+      var rounds = new ArrayList<Comparison.Round>();
+      for (var pair : result.path("points")) {
+        var a = byRunId.get(pair.path("a").asString(""));
+        var b = byRunId.get(pair.path("b").asString(""));
+        if (a != null && b != null) {
+          rounds.add(new Comparison.Round(a, b));
+        }
       }
+      double rate = result.path("ratePerSec").asDouble(Double.NaN);
+      int discarded = result.path("discardedRounds").asInt(0);
+      comparisons.add(new Comparison(rate, nameA, nameB, rounds, discarded));
     }
-    return rounds;
+    return comparisons;
   }
 
   private static List<Comparison> inferred(List<Point> points) {

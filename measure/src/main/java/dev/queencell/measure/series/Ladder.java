@@ -1,6 +1,5 @@
 package dev.queencell.measure.series;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,7 +24,7 @@ record Ladder(LadderPlan plan, List<Rung> rungs) {
   private static final double NARROW_ENOUGH = 1.04;
 
   Ladder {
-    rungs = rungs.stream().sorted(Comparator.comparingDouble(Rung::ratePerSec)).toList();
+    rungs = rungs.stream().sorted(Rung.BY_RATE).toList();
   }
 
   /** The rate to be measured next; nothing when the ladder is done. */
@@ -85,7 +84,7 @@ record Ladder(LadderPlan plan, List<Rung> rungs) {
         : Optional.of(Rates.between(lowRate, highRate));
   }
 
-  private Optional<Rung> rung(double rate) {
+  Optional<Rung> rung(double rate) {
     return rungs.stream().filter(rung -> rung.ratePerSec() == rate).findFirst();
   }
 }

@@ -1,9 +1,17 @@
 package dev.queencell.measure.series;
 
+import dev.queencell.cell.output.Csv;
+import dev.queencell.cell.output.Json;
+import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.Point;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -16,21 +24,33 @@ import picocli.CommandLine.Parameters;
     name = "ladder",
     description = "Plans a ladder of rates, says which step comes next, and finds the ceiling.",
     mixinStandardHelpOptions = true)
-public final class LadderCommand extends SeriesCommand {
+public final class LadderCommand extends SeriesCommand<LadderPlan> {
   private static final double FROM_DEFAULT = 500;
   private static final double TO_DEFAULT = 16_000;
 
   /** Two steps double the rate. */
   private static final double FACTOR_DEFAULT = 1.4142;
 
-  private static final int REFINE_MAX = 10;
+  /** What of a point stands in the ladder's files. */
+  private static final List<Metric> METRICS =
+      List.of(
+          Metric.OFFERED,
+          Metric.PUSHED,
+          Metric.DELIVERED,
+          Metric.P50,
+          Metric.P99,
+          Metric.P999,
+          Metric.CELL_CORES,
+          Metric.CELL_CPU,
+          Metric.THROTTLED,
+          Metric.COMMITS,
+          Metric.WAL_BYTES,
+          Metric.LOADER_CORES);
 
-  /** Starts as a command line needs it. */
   public LadderCommand() {
-    super(SeriesFolder.Kind.LADDER);
+    super(SeriesFolder.Kind.LADDER, LadderPlan.class);
   }
 
-  /** Starts or resumes a ladder. */
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
   void begin(
       @Option(names = "--out", required = true) Path out,
@@ -49,41 +69,34 @@ public final class LadderCommand extends SeriesCommand {
       @Option(names = "--resume") boolean resume,
       @Parameters(description = "The loader's options, after --.") List<String> loaderOptions)
       throws IOException {
-    if (refine < 0 || refine > REFINE_MAX) {
-      throw wrong("--refine is %d; it takes 0 to %d".formatted(refine, REFINE_MAX));
-    }
-    if (!(p99LimitMs > 0)) {
-      throw wrong("--p99-limit-ms is %s; it takes milliseconds above 0".formatted(p99LimitMs));
-    }
-    try {
-      var plan =
-          new LadderPlan(
-              target,
-              shape,
-              loaderOptions == null ? List.of() : loaderOptions,
-              rates(rates, from, to, step, factor),
-              refine,
-              p99LimitMs,
-              LadderPlan.ACHIEVED_SHARE_MIN,
-              seconds,
-              drainSeconds,
-              warmupSeconds);
-      new LadderFolder(folder(out)).begin(plan, resume);
-    } catch (IllegalArgumentException e) {
-      throw wrong(e);
-    }
+    begin(
+        out,
+        resume,
+        () ->
+            new LadderPlan(
+                target,
+                shape,
+                loaderOptions == null ? List.of() : loaderOptions,
+                rates(rates, from, to, step, factor),
+                refine,
+                p99LimitMs,
+                LadderPlan.ACHIEVED_SHARE_MIN,
+                seconds,
+                drainSeconds,
+                warmupSeconds));
   }
 
-  private List<Double> rates(
+  private static List<Double> rates(
       List<Double> rates, Double from, Double to, Double step, Double factor) {
     if (rates != null) {
       if (from != null || to != null || step != null || factor != null) {
-        throw wrong("--rates goes without --from, --to, --step and --factor");
+        throw new IllegalArgumentException(
+            "--rates goes without --from, --to, --step and --factor");
       }
       return Rates.listed(rates);
     }
     if (step != null && factor != null) {
-      throw wrong("it takes --step or --factor, not both");
+      throw new IllegalArgumentException("it takes --step or --factor, not both");
     }
     double first = from == null ? FROM_DEFAULT : from;
     double last = to == null ? Math.max(TO_DEFAULT, first) : to;
@@ -93,20 +106,19 @@ public final class LadderCommand extends SeriesCommand {
   }
 
   @Override
-  Optional<Planned> next(SeriesFolder folder) throws IOException {
-    return new LadderFolder(folder)
-        .read()
-        .next()
-        .map(rate -> new Planned(Rates.plain(rate), LadderFolder.name(rate)));
+  Optional<Planned> next(SeriesFolder folder, LadderPlan plan) throws IOException {
+    return read(folder, plan).next().map(rate -> new Planned(Rates.plain(rate), name(rate)));
   }
 
-  /** Takes a measured step in and prints a line about it. */
   @Command(name = "add", description = "Takes the point of a rate in and prints how it went.")
   void add(
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--rate", required = true) double rate)
       throws IOException {
-    var rung = new LadderFolder(folder(out)).add(rate);
+    var folder = folder(out);
+    var ladder = read(folder, folder.plan(LadderPlan.class), rate);
+    save(folder, ladder);
+    var rung = ladder.rung(rate);
     if (rung.isEmpty()) {
       throw new IOException("the point at %s/s left no whole summary".formatted(Rates.plain(rate)));
     }
@@ -114,10 +126,67 @@ public final class LadderCommand extends SeriesCommand {
   }
 
   @Override
-  boolean show(SeriesFolder folder) throws IOException {
-    var ladder = new LadderFolder(folder).read();
+  boolean show(SeriesFolder folder, LadderPlan plan) throws IOException {
+    var ladder = read(folder, plan);
     print(LadderText.table(ladder) + "\n" + LadderText.chart(ladder) + "\n");
     print("%s%n".formatted(LadderText.ceiling(ladder)));
     return ladder.ceiling().isPresent();
+  }
+
+  @Override
+  void write(SeriesFolder folder, LadderPlan plan) throws IOException {
+    save(folder, read(folder, plan));
+  }
+
+  /** What the run id of a step begins with. */
+  private static String name(double rate) {
+    return "rate-" + Rates.plain(rate);
+  }
+
+  /** The steps that are here: at the plan's rates, those of the document, and the added ones. */
+  private static Ladder read(SeriesFolder folder, LadderPlan plan, Double... added)
+      throws IOException {
+    var rates = new TreeSet<>(plan.rates());
+    rates.addAll(List.of(added));
+    if (folder.isBegun()) {
+      folder.document().path("rungs").forEach(row -> rates.add(row.path("ratePerSec").asDouble()));
+    }
+    var rungs = new ArrayList<Rung>();
+    for (double rate : rates) {
+      folder.point(name(rate)).ifPresent(point -> rungs.add(Rung.of(rate, point, plan)));
+    }
+    return new Ladder(plan, rungs);
+  }
+
+  private static void save(SeriesFolder folder, Ladder ladder) throws IOException {
+    var findings = Json.object().put("finished", ladder.next().isEmpty());
+    findings
+        .putObject("ceiling")
+        .put("ratePerSec", ladder.ceiling().map(Rung::ratePerSec).map(Numbers::exact).orElse(null))
+        .put("runId", ladder.ceiling().map(rung -> rung.point().runId()).orElse(null))
+        .put("limitedBy", ladder.limitedBy().isEmpty() ? null : ladder.limitedBy())
+        .put("limitRunId", ladder.limit().map(rung -> rung.point().runId()).orElse(null))
+        .put("text", LadderText.ceiling(ladder));
+    var rows = ladder.rungs().stream().map(LadderCommand::row).toList();
+    var head = row(new Rung(0, Point.of("", Json.object()), "")).keySet();
+    var csv = new StringBuilder(Csv.line(List.copyOf(head)));
+    rows.forEach(row -> csv.append(Csv.line(new ArrayList<>(row.values()))));
+    folder.write(ladder.plan(), findings.putPOJO("rungs", rows), csv);
+  }
+
+  /** A step as both of the ladder's files have it. */
+  private static Map<String, Object> row(Rung rung) {
+    var point = rung.point();
+    var row = new LinkedHashMap<String, Object>();
+    row.put("ratePerSec", Numbers.exact(rung.ratePerSec()));
+    row.put("runId", point.runId());
+    row.put("passes", rung.passes());
+    row.put("failure", rung.passes() ? null : rung.failure());
+    row.put("verdict", point.text("verdict"));
+    row.put("achievedShare", Numbers.exact(rung.achievedShare()));
+    METRICS.forEach(metric -> row.put(metric.key, Numbers.exact(metric.of(point))));
+    row.put("loaderSaturated", point.flag("loaderSaturated"));
+    row.put("limitedBy", point.text("limitedBy"));
+    return row;
   }
 }

@@ -27,8 +27,16 @@ record LadderPlan(
 
   static final double ACHIEVED_SHARE_MIN = 0.97;
 
+  private static final int REFINE_MAX = 10;
+
   LadderPlan {
-    loaderOptions = List.copyOf(loaderOptions);
-    rates = List.copyOf(rates);
+    if (refine < 0 || refine > REFINE_MAX) {
+      throw new IllegalArgumentException(
+          "--refine is %d; it takes 0 to %d".formatted(refine, REFINE_MAX));
+    }
+    if (!(p99LimitMs > 0)) {
+      throw new IllegalArgumentException(
+          "--p99-limit-ms is %s; it takes milliseconds above 0".formatted(p99LimitMs));
+    }
   }
 }

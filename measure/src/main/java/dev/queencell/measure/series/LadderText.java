@@ -4,7 +4,6 @@ import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.file.Numbers;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A ladder for a terminal: a line per step, a table, a chart, and the ceiling in words. */
@@ -28,26 +27,22 @@ final class LadderText {
   static String line(Rung rung) {
     return "delivered %s/s, p99 %s ms, %s cores, %s CPU µs/msg: %s"
         .formatted(
-            Metric.DELIVERED.text(Metric.DELIVERED.of(rung.point())),
-            Metric.P99.text(Metric.P99.of(rung.point())),
-            Metric.CELL_CORES.text(Metric.CELL_CORES.of(rung.point())),
-            Metric.CELL_CPU.text(Metric.CELL_CPU.of(rung.point())),
+            Metric.DELIVERED.text(rung.point()),
+            Metric.P99.text(rung.point()),
+            Metric.CELL_CORES.text(rung.point()),
+            Metric.CELL_CPU.text(rung.point()),
             rung.passes() ? "passed" : rung.failure());
   }
 
   static String table(Ladder ladder) {
-    var header =
-        Stream.of(
-                Stream.of("rate/s"),
-                COLUMNS.stream().map(Metric::title),
-                Stream.of("limited by", "result"))
-            .flatMap(titles -> titles)
-            .toArray(String[]::new);
-    var table = new TextTable(header);
+    var header = new ArrayList<>(List.of("rate/s"));
+    COLUMNS.forEach(metric -> header.add(metric.title));
+    header.addAll(List.of("limited by", "result"));
+    var table = new TextTable(header.toArray(String[]::new));
     for (var rung : ladder.rungs()) {
       var cells = new ArrayList<String>();
       cells.add(Rates.plain(rung.ratePerSec()));
-      COLUMNS.forEach(metric -> cells.add(metric.text(metric.of(rung.point()))));
+      COLUMNS.forEach(metric -> cells.add(metric.text(rung.point())));
       cells.add(rung.point().text("limitedBy"));
       cells.add(rung.passes() ? "passed" : rung.failure());
       table.row(cells.toArray());
@@ -69,45 +64,33 @@ final class LadderText {
       table.row(
           Rates.plain(rung.ratePerSec()),
           "#".repeat(delivered) + ".".repeat(offered - delivered),
-          magnitude(Metric.P99.of(rung.point())) + Metric.P99.text(Metric.P99.of(rung.point())));
+          magnitude(Metric.P99.of(rung.point())) + Metric.P99.text(rung.point()));
     }
     return table.render();
   }
 
   /** Where the ceiling is and what it is made of. */
   static String ceiling(Ladder ladder) {
-    var text = new StringBuilder();
     var ceiling = ladder.ceiling();
     var limit = ladder.limit();
-    if (ceiling.isEmpty() && limit.isEmpty()) {
+    if (ladder.rungs().isEmpty()) {
       return "no step was measured";
     }
-    text.append(
-        ceiling
-            .map(
-                rung ->
-                    "ceiling %s/s%s"
-                        .formatted(
-                            Rates.plain(rung.ratePerSec()),
-                            ladder.next().isEmpty() ? "" : " so far, the ladder is not finished"))
-            .orElse("no rate passed"));
-    text.append(
-        limit
-            .map(
-                rung ->
-                    ", limited by %s: at %s/s %s, %s throttled"
-                        .formatted(
-                            ladder.limitedBy(),
-                            Rates.plain(rung.ratePerSec()),
-                            rung.failure(),
-                            Numbers.percent(Metric.THROTTLED.of(rung.point()))))
-            .orElse(", and no higher rate was tried"));
-    if (Stream.of(ceiling, limit)
-        .flatMap(Optional::stream)
-        .anyMatch(rung -> rung.point().flag("loaderSaturated"))) {
-      text.append("; the loader was saturated, so latencies are partly its own");
-    }
-    return text.toString();
+    var open = ladder.next().isEmpty() ? "" : " so far, the ladder is not finished";
+    var found =
+        ceiling.map(rung -> "ceiling %s/s%s".formatted(Rates.plain(rung.ratePerSec()), open));
+    var why = limit.map(rung -> "limited by %s: %s".formatted(ladder.limitedBy(), failure(rung)));
+    boolean saturated =
+        Stream.concat(ceiling.stream(), limit.stream())
+            .anyMatch(rung -> rung.point().flag("loaderSaturated"));
+    var text = found.orElse("no rate passed") + ", " + why.orElse("and no higher rate was tried");
+    return saturated ? text + "; the loader was saturated, so latencies are partly its own" : text;
+  }
+
+  private static String failure(Rung rung) {
+    var rate = Rates.plain(rung.ratePerSec());
+    var throttled = Numbers.percent(Metric.THROTTLED.of(rung.point()));
+    return "at %s/s %s, %s throttled".formatted(rate, rung.failure(), throttled);
   }
 
   private static int cells(double share) {

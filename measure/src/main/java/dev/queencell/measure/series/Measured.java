@@ -29,11 +29,6 @@ public record Measured(
     Map<String, JsonNode> comparisons,
     List<String> problems) {
 
-  /** Points without a word of the scripts that measured them. */
-  public static Measured of(List<Point> points) {
-    return new Measured(points, Map.of(), Map.of(), List.of());
-  }
-
   /**
    * Reads all points of the folders in the order of their starts (of their rates where no start is
    * known), and what the scripts that measured them left.

@@ -5,77 +5,59 @@ import dev.queencell.measure.point.Point;
 import java.util.List;
 
 /**
- * A number of a point as the tables and files of a series show it.
- *
- * @param key its name in the files
- * @param source where it stands in the summary
- * @param title its name in a table
- * @param decimals how exact a table shows it
- * @param scale what a table multiplies it with
+ * A number of a point in a series: its key in the series' files, its source in the summary, and its
+ * title and decimals in a table.
  */
-public record Metric(String key, String source, String title, int decimals, double scale) {
-  public static final Metric OFFERED = same("offeredPerSec", "offered/s", 0);
-  public static final Metric PUSHED = same("achievedPushPerSec", "pushed/s", 0);
-  public static final Metric DELIVERED = same("deliveredPerSec", "delivered/s", 0);
-  public static final Metric P50 = latency("p50", "p50 ms");
-  public static final Metric P90 = latency("p90", "p90 ms");
-  public static final Metric P99 = latency("p99", "p99 ms");
-  public static final Metric P999 = latency("p999", "p99.9 ms");
-  public static final Metric CELL_CORES = same("cellCores", "cell cores", 2);
-  public static final Metric CELL_CPU = same("cellCpuMicrosPerMessage", "cell CPU µs/msg", 0);
-  public static final Metric THROTTLED =
-      new Metric("throttledShare", "throttledShare", "throttled %", 1, 100);
-  public static final Metric COMMITS = same("commitsPerMessage", "commits/msg", 3);
-  public static final Metric WAL_BYTES = same("walBytesPerMessage", "WAL B/msg", 0);
-  public static final Metric LOADER_CORES = same("loaderCores", "loader cores", 2);
+public enum Metric {
+  OFFERED("offeredPerSec", "offered/s", 0),
+  PUSHED("achievedPushPerSec", "pushed/s", 0),
+  DELIVERED("deliveredPerSec", "delivered/s", 0),
+  CELL_CORES("cellCores", "cell cores", 2),
+  CELL_CPU("cellCpuMicrosPerMessage", "cell CPU µs/msg", 0),
+  THROTTLED("throttledShare", "throttled %", 1),
+  COMMITS("commitsPerMessage", "commits/msg", 3),
+  WAL_BYTES("walBytesPerMessage", "WAL B/msg", 0),
+  FSYNC("walFsyncMicrosMean", "mean sync µs", 0),
+  LOADER_CORES("loaderCores", "loader cores", 2),
+  LOADER_CPU("loaderCpuMicrosPerMessage", "loader CPU µs/msg", 0),
+  PROXY_REQUEST_CPU("proxyCpuMicrosPerRequest", "proxy CPU µs/request", 1),
+  PROXY_REQUESTS("proxyRequestsPerMessage", "proxy requests/msg", 3),
+  P50("p50Ms", "latencyMs.p50", "p50 ms", 1),
+  P90("p90Ms", "latencyMs.p90", "p90 ms", 1),
+  P99("p99Ms", "latencyMs.p99", "p99 ms", 1),
+  P999("p999Ms", "latencyMs.p999", "p99.9 ms", 1),
+  BROKER_CPU("brokerCpuMicrosPerMessage", "cpuMicrosPerMessage.broker", "broker CPU µs/msg", 1),
+  PROXY_CPU("proxyCpuMicrosPerMessage", "cpuMicrosPerMessage.proxy", "proxy CPU µs/msg", 1),
+  PG_CPU("pgCpuMicrosPerMessage", "cpuMicrosPerMessage.pg", "pg CPU µs/msg", 1),
+  BROKER_ALLOCATED(
+      "brokerAllocatedBytesPerMessage",
+      "allocatedBytesPerMessage.broker",
+      "broker allocated B/msg",
+      0),
+  PROXY_ALLOCATED(
+      "proxyAllocatedBytesPerMessage",
+      "allocatedBytesPerMessage.proxy",
+      "proxy allocated B/msg",
+      0),
+  BROKER_MEMORY("brokerMemoryPeakBytes", "memoryPeakBytes.broker", "broker peak MiB", 0),
+  PROXY_MEMORY("proxyMemoryPeakBytes", "memoryPeakBytes.proxy", "proxy peak MiB", 0),
+  PG_MEMORY("pgMemoryPeakBytes", "memoryPeakBytes.pg", "pg peak MiB", 0),
+  CELL_MEMORY("sliceMemoryPeakBytes", "memoryPeakBytes.slice", "cell peak MiB", 0);
 
-  public static final Metric LOADER_CPU = same("loaderCpuMicrosPerMessage", "loader CPU µs/msg", 0);
-  public static final Metric PROXY_REQUEST_CPU =
-      same("proxyCpuMicrosPerRequest", "proxy CPU µs/request", 1);
-  public static final Metric PROXY_REQUESTS =
-      same("proxyRequestsPerMessage", "proxy requests/msg", 3);
-  public static final Metric BROKER_CPU = cpu("broker");
-  public static final Metric PROXY_CPU = cpu("proxy");
-  public static final Metric PG_CPU = cpu("pg");
-  public static final Metric BROKER_ALLOCATED = allocated("broker");
-  public static final Metric PROXY_ALLOCATED = allocated("proxy");
-  public static final Metric BROKER_MEMORY = memory("broker");
-  public static final Metric PROXY_MEMORY = memory("proxy");
-  public static final Metric PG_MEMORY = memory("pg");
-  public static final Metric CELL_MEMORY = memory("slice");
-  public static final Metric FSYNC = same("walFsyncMicrosMean", "mean sync µs", 0);
+  final String key;
+  final String title;
+  private final String source;
+  private final int decimals;
 
-  private static final double PER_MIB = 1 / (1024.0 * 1024.0);
-
-  private static Metric cpu(String unit) {
-    return new Metric(
-        unit + "CpuMicrosPerMessage", "cpuMicrosPerMessage." + unit, unit + " CPU µs/msg", 1, 1);
+  Metric(String key, String title, int decimals) {
+    this(key, key, title, decimals);
   }
 
-  private static Metric allocated(String unit) {
-    return new Metric(
-        unit + "AllocatedBytesPerMessage",
-        "allocatedBytesPerMessage." + unit,
-        unit + " allocated B/msg",
-        0,
-        1);
-  }
-
-  private static Metric memory(String unit) {
-    return new Metric(
-        unit + "MemoryPeakBytes",
-        "memoryPeakBytes." + unit,
-        (unit.equals("slice") ? "cell" : unit) + " peak MiB",
-        0,
-        PER_MIB);
-  }
-
-  private static Metric same(String key, String title, int decimals) {
-    return new Metric(key, key, title, decimals, 1);
-  }
-
-  private static Metric latency(String percentile, String title) {
-    return new Metric(percentile + "Ms", "latencyMs." + percentile, title, 1, 1);
+  Metric(String key, String source, String title, int decimals) {
+    this.key = key;
+    this.source = source;
+    this.title = title;
+    this.decimals = decimals;
   }
 
   /**
@@ -92,8 +74,18 @@ public record Metric(String key, String source, String title, int decimals, doub
     return Spread.of(points.stream().mapToDouble(this::of));
   }
 
-  /** As a table shows it. */
+  String text(Point point) {
+    return text(of(point));
+  }
+
+  /** As a table shows it, in the unit of the title. */
   String text(double value) {
-    return Numbers.rounded(value * scale, decimals);
+    double shown =
+        switch (this) {
+          case THROTTLED -> value * 100;
+          case BROKER_MEMORY, PROXY_MEMORY, PG_MEMORY, CELL_MEMORY -> value / (1024 * 1024);
+          default -> value;
+        };
+    return Numbers.rounded(shown, decimals);
   }
 }

@@ -3,8 +3,8 @@ package dev.queencell.measure.series;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The rates of a ladder's steps, ascending, each once. */
 final class Rates {
@@ -21,12 +21,8 @@ final class Rates {
     if (!(factor >= 1.01 && factor <= 100)) {
       throw new IllegalArgumentException("--factor is %s; it takes 1.01 to 100".formatted(factor));
     }
-    var rates = new ArrayList<Double>();
-    for (double rate = from; rate <= to * 1.0001; rate *= factor) {
-      rates.add(Math.min(to, twoDigits(rate)));
-      checkCount(rates);
-    }
-    return ascending(rates);
+    var rates = Stream.iterate(from, rate -> rate <= to * 1.0001, rate -> rate * factor);
+    return ascending(rates.map(rate -> Math.min(to, twoDigits(rate))));
   }
 
   /** Each rate a fixed step above the one before. */
@@ -35,12 +31,8 @@ final class Rates {
     if (!(step > 0)) {
       throw new IllegalArgumentException("--step is %s; it takes a rate above 0".formatted(step));
     }
-    var rates = new ArrayList<Double>();
-    for (int i = 0; from + i * step <= to * 1.0001; i++) {
-      rates.add(from + i * step);
-      checkCount(rates);
-    }
-    return ascending(rates);
+    var rates = Stream.iterate(0, i -> i + 1).map(i -> from + i * step);
+    return ascending(rates.takeWhile(rate -> rate <= to * 1.0001));
   }
 
   /** The given rates in ascending order. */
@@ -51,8 +43,7 @@ final class Rates {
             "--rates has %s; it takes rates above 0, up to 10000000".formatted(plain(rate)));
       }
     }
-    checkCount(rates);
-    return ascending(rates);
+    return ascending(rates.stream());
   }
 
   /** Between two rates by ratio, at two significant digits where that tells it from both. */
@@ -79,13 +70,11 @@ final class Rates {
     }
   }
 
-  private static void checkCount(List<Double> rates) {
-    if (rates.size() > STEPS_MAX) {
+  private static List<Double> ascending(Stream<Double> rates) {
+    var first = rates.limit(STEPS_MAX + 1).toList();
+    if (first.size() > STEPS_MAX) {
       throw new IllegalArgumentException("these are more than %d rates".formatted(STEPS_MAX));
     }
-  }
-
-  private static List<Double> ascending(List<Double> rates) {
-    return rates.stream().sorted().distinct().toList();
+    return first.stream().sorted().distinct().toList();
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.measure.series;
 
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
+import java.util.Comparator;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -11,6 +12,8 @@ import tools.jackson.databind.JsonNode;
  * @param failure why it does not count, in words; empty when it does
  */
 public record Rung(double ratePerSec, Point point, String failure) {
+  static final Comparator<Rung> BY_RATE = Comparator.comparingDouble(Rung::ratePerSec);
+
   /** Why a step does not count, worst first. */
   enum Outcome {
     /** Messages are not accounted for. */

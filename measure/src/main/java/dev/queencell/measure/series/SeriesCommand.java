@@ -4,7 +4,9 @@ import dev.queencell.measure.point.Point;
 import dev.queencell.measure.summary.PointTable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -16,35 +18,33 @@ import picocli.CommandLine.Spec;
  * which point is to be measured until there is none, and {@code show} prints what they say
  * together. What is there counts, so that a series that was interrupted goes on where it ended.
  */
-public abstract class SeriesCommand implements Runnable {
+public abstract class SeriesCommand<P extends Record> implements Runnable {
   /** Exit status of {@code show} when nothing that was measured counts. */
   private static final int NOTHING_COUNTS = 3;
 
   private final SeriesFolder.Kind kind;
+  private final Class<P> planType;
   @Spec private CommandSpec spec;
 
-  SeriesCommand(SeriesFolder.Kind kind) {
+  SeriesCommand(SeriesFolder.Kind kind, Class<P> planType) {
     this.kind = kind;
+    this.planType = planType;
   }
 
-  /**
-   * A point that is to be measured.
-   *
-   * @param what of the series it is, as the script reads it
-   * @param name that its run id begins with
-   */
+  /** A point to be measured: the words that tell the script which, and the stem of its run id. */
   record Planned(String what, String name) {}
 
   @Override
   public void run() {
-    throw wrong("it takes one of " + String.join(", ", spec.subcommands().keySet()));
+    var subcommands = String.join(", ", spec.subcommands().keySet());
+    throw new ParameterException(spec.commandLine(), "it takes one of " + subcommands);
   }
 
   /** Prints what the next point is and a free run id for it; nothing when there is none. */
   @Command(name = "next", description = "Prints what comes next and a RUN-ID for it, if any.")
   public void next(@Option(names = "--out", required = true) Path out) throws IOException {
     var folder = folder(out);
-    var next = next(folder);
+    var next = next(folder, folder.plan(planType));
     if (next.isPresent()) {
       print("%s %s%n".formatted(next.get().what(), folder.freeRunId(next.get().name())));
     }
@@ -62,17 +62,25 @@ public abstract class SeriesCommand implements Runnable {
   /** Writes both files anew and prints the tables; exit status 3 when nothing counts. */
   @Command(name = "show", description = "Writes the files and prints the tables.")
   public int show(@Option(names = "--out", required = true) Path out) throws IOException {
-    return show(folder(out)) ? 0 : NOTHING_COUNTS;
+    return show(folder(out), folder(out).plan(planType)) ? 0 : NOTHING_COUNTS;
   }
 
-  abstract Optional<Planned> next(SeriesFolder folder) throws IOException;
+  /** Begins or resumes a series. A plan that can't be made is a mistake of the caller's. */
+  final void begin(Path out, boolean resume, Supplier<P> planner) throws IOException {
+    try {
+      var plan = planner.get();
+      folder(out).checkPlan(plan, resume);
+      write(folder(out), plan);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
 
-  /** Prints what was found, and says whether anything counts. */
-  abstract boolean show(SeriesFolder folder) throws IOException;
+  /** The point to be measured next; nothing when the series is done. */
+  abstract Optional<Planned> next(SeriesFolder folder, P plan) throws IOException;
 
   /** The first of these that was not measured to its end. */
-  static Optional<Planned> missing(SeriesFolder folder, Iterable<Planned> points)
-      throws IOException {
+  static Optional<Planned> missing(SeriesFolder folder, List<Planned> points) throws IOException {
     for (var point : points) {
       if (folder.point(point.name()).isEmpty()) {
         return Optional.of(point);
@@ -81,17 +89,14 @@ public abstract class SeriesCommand implements Runnable {
     return Optional.empty();
   }
 
+  /** Writes both files anew from the points that are there. */
+  abstract void write(SeriesFolder folder, P plan) throws IOException;
+
+  /** Prints what was found, and says whether anything counts. */
+  abstract boolean show(SeriesFolder folder, P plan) throws IOException;
+
   final SeriesFolder folder(Path out) {
     return new SeriesFolder(out, kind);
-  }
-
-  /** A mistake of the caller's. */
-  final ParameterException wrong(String text) {
-    return new ParameterException(spec.commandLine(), text);
-  }
-
-  final ParameterException wrong(IllegalArgumentException cause) {
-    return new ParameterException(spec.commandLine(), cause.getMessage(), cause);
   }
 
   final void print(String text) {

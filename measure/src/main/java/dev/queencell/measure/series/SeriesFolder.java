@@ -1,6 +1,5 @@
 package dev.queencell.measure.series;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.point.Point;
@@ -9,8 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.MapperFeature;
-import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -21,42 +18,14 @@ import tools.jackson.databind.node.ObjectNode;
 record SeriesFolder(Path path, Kind kind) {
   private static final int TRIES_MAX = 100;
 
-  /** Plans are records; their fields stand in the file as they do in the class. */
-  private static final JsonMapper PLANS =
-      Json.mapper()
-          .rebuild()
-          .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
-          .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-          .build();
-
-  private record Document(String kind, Record plan, @JsonUnwrapped Record findings) {}
-
-  /** What a series is. */
-  enum Kind {
-    LADDER("ladder", "ladder"),
-    COMPARISON("compare", "comparison"),
-    BENCH("bench", "bench");
-
-    private final String stem;
-    private final String word;
-
-    /**
-     * A kind.
-     *
-     * @param stem of its files' names
-     * @param word as its document says it
-     */
-    Kind(String stem, String word) {
-      this.stem = stem;
-      this.word = word;
-    }
+  /** A kind of series: the stem of its files' names, and the word that its document has for it. */
+  record Kind(String stem, String word) {
+    static final Kind LADDER = new Kind("ladder", "ladder");
+    static final Kind COMPARISON = new Kind("compare", "comparison");
+    static final Kind BENCH = new Kind("bench", "bench");
 
     String json() {
       return stem + ".json";
-    }
-
-    String word() {
-      return word;
     }
   }
 
@@ -114,7 +83,8 @@ record SeriesFolder(Path path, Kind kind) {
 
   /** What was asked for when the series began. */
   <P> P plan(Class<P> type) throws IOException {
-    return PLANS.treeToValue(document().path("plan"), type);
+    var reader = Json.mapper().reader().without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+    return reader.treeToValue(document().path("plan"), type);
   }
 
   /**
@@ -133,7 +103,7 @@ record SeriesFolder(Path path, Kind kind) {
               .formatted(kind.word(), path));
     }
     var before = document().path("plan");
-    for (var wanted : PLANS.valueToTree(plan).properties()) {
+    for (var wanted : Json.mapper().valueToTree(plan).properties()) {
       // As text: a whole number that was read is of another type than one that is to be written.
       var had = before.path(wanted.getKey()).toString();
       if (!had.equals(wanted.getValue().toString())) {
@@ -145,9 +115,10 @@ record SeriesFolder(Path path, Kind kind) {
   }
 
   /** Writes both files, the document with these findings behind its plan. */
-  void write(Record plan, Record findings, String csv) throws IOException {
+  void write(Record plan, ObjectNode findings, CharSequence csv) throws IOException {
     Files.createDirectories(path);
-    JsonFile.write(path.resolve(kind.json()), new Document(kind.word(), plan, findings));
-    JsonFile.replace(path.resolve(kind.stem + ".csv"), csv);
+    var document = Json.object().put("kind", kind.word()).putPOJO("plan", plan);
+    JsonFile.write(path.resolve(kind.json()), document.setAll(findings));
+    JsonFile.replace(path.resolve(kind.stem + ".csv"), csv.toString());
   }
 }

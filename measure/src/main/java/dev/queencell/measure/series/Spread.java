@@ -2,12 +2,10 @@ package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.Csv;
 import dev.queencell.measure.file.Numbers;
-import java.math.BigDecimal;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What several rounds say of one number.
@@ -32,24 +30,14 @@ public record Spread(double median, double min, double max, int rounds) {
     return "%s (%s..%s)".formatted(metric.text(median), metric.text(min), metric.text(max));
   }
 
-  /** A spread as a series' files have it; a number that is not known is null. */
-  record Written(BigDecimal median, BigDecimal min, BigDecimal max, int rounds) {}
-
-  Written written() {
-    return new Written(Numbers.exact(median), Numbers.exact(min), Numbers.exact(max), rounds);
-  }
-
-  /** The head of a file that has a {@link #csv} line for each number. */
-  static String csvHead(String... what) {
-    return Csv.line(
-        Stream.concat(Stream.of(what), Stream.of("median", "min", "max", "rounds")).toList());
-  }
-
-  /** A line that says what this is of, and then the numbers. */
-  String csv(Object... what) {
-    var cells = new ArrayList<>(List.of(what));
-    var written = written();
-    Collections.addAll(cells, written.median(), written.min(), written.max(), rounds);
-    return Csv.line(cells);
+  /** Writes the numbers into a series' document, and behind their labels into its CSV. */
+  void writeTo(ObjectNode json, StringBuilder csv, String... labels) {
+    var numbers = new LinkedHashMap<String, Object>();
+    numbers.put("median", Numbers.exact(median));
+    numbers.put("min", Numbers.exact(min));
+    numbers.put("max", Numbers.exact(max));
+    numbers.put("rounds", rounds);
+    numbers.forEach(json::putPOJO);
+    csv.append(Csv.line(Stream.concat(Stream.of(labels), numbers.values().stream()).toList()));
   }
 }

@@ -29,10 +29,13 @@ class LadderFigureTest {
 
   @Test
   void aLadderNeedsTwoRatesOfOneTarget() {
-    assertTrue(Climb.of(Measured.of(List.of(point("proxy", 500), point("proxy", 500)))).isEmpty());
+    assertTrue(
+        Climb.of(PointBuilder.measured(List.of(point("proxy", 500), point("proxy", 500))))
+            .isEmpty());
     var ladders =
         Climb.of(
-            Measured.of(List.of(point("proxy", 1000), point("proxy", 500), point("broker", 500))));
+            PointBuilder.measured(
+                List.of(point("proxy", 1000), point("proxy", 500), point("broker", 500))));
     assertEquals(1, ladders.size());
     assertFalse(ladders.getFirst().isJudged());
     assertEquals(List.of(500.0, 1000.0), rates(ladders.getFirst()));
@@ -43,9 +46,10 @@ class LadderFigureTest {
     var one = configured("mode=openloop push-batch=100 run-id=a rate=500 verify=true", 500);
     var two = configured("mode=openloop push-batch=100 run-id=b rate=900 verify=true", 900);
     var other = configured("mode=openloop push-batch=1 run-id=c rate=700 verify=true", 700);
-    assertTrue(Climb.of(Measured.of(List.of(one, other))).isEmpty());
+    assertTrue(Climb.of(PointBuilder.measured(List.of(one, other))).isEmpty());
     assertEquals(
-        List.of(500.0, 900.0), rates(Climb.of(Measured.of(List.of(one, other, two))).getFirst()));
+        List.of(500.0, 900.0),
+        rates(Climb.of(PointBuilder.measured(List.of(one, other, two))).getFirst()));
   }
 
   private static Point configured(String config, int rate) {
@@ -75,7 +79,7 @@ class LadderFigureTest {
         panes.getFirst().series().stream().filter(one -> one.mark() == Mark.SCATTER).toList();
     assertEquals(List.of(new Series.Dot(1000, 998)), rings.getFirst().dots());
     var limits = panes.get(1).series().stream().filter(one -> one.mark() == Mark.LIMIT).toList();
-    assertEquals(1000, limits.getFirst().max());
+    assertEquals(1000, limits.getFirst().dots().getFirst().y());
   }
 
   @Test

@@ -13,7 +13,7 @@ class PercentilesTest {
     for (int i = 1; i <= 1000; i++) {
       histogram.recordValue(i * 1000L);
     }
-    var points = Percentiles.curve("all", "delivered", histogram).dots();
+    var points = Percentiles.curve(histogram);
     assertEquals(3, points.getLast().x(), 1e-9);
     assertEquals(999, points.getLast().y(), 1);
     double atNinety =
@@ -27,7 +27,7 @@ class PercentilesTest {
 
   @Test
   void nothingMeasuredIsNothingDrawn() {
-    assertTrue(Percentiles.curve("none", "delivered", null).isEmpty());
-    assertTrue(Percentiles.curve("none", "delivered", new Histogram(3)).isEmpty());
+    assertTrue(Percentiles.curve(null).isEmpty());
+    assertTrue(Percentiles.curve(new Histogram(3)).isEmpty());
   }
 }

@@ -58,9 +58,9 @@ class TimeFiguresTest {
         unit(1000, "slice", Map.of("cpuMicros", 900_000L, "throttledPeriods", 4L, "periods", 10L)));
     var figure =
         new TimeFigures(started().usage(usage).summary("{\"capCpus\": 1.0}").build(), 1).cpu();
-    assertEquals(0.25, figure.panes().get(0).series().get(0).max(), EXACT);
+    assertEquals(0.25, figure.panes().get(0).series().get(0).dots().getFirst().y(), EXACT);
     assertEquals("cap", figure.panes().get(0).series().get(1).name());
-    assertEquals(0.4, figure.panes().get(1).series().get(0).max(), EXACT);
+    assertEquals(0.4, figure.panes().get(1).series().get(0).dots().getFirst().y(), EXACT);
   }
 
   @Test

@@ -91,7 +91,7 @@ class ComparisonsTest {
   }
 
   private static List<Comparison> compared(List<Point> points) {
-    return Comparisons.in(Measured.of(points));
+    return Comparisons.in(PointBuilder.measured(points));
   }
 
   private static Point named(String runId, int micros) {

@@ -3,6 +3,7 @@ package dev.queencell.measure.series;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.cell.output.Json;
 import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,11 @@ class SpreadTest {
     var none = Spread.of(DoubleStream.of(Double.NaN, Double.POSITIVE_INFINITY));
     assertEquals(0, none.rounds());
     assertEquals("?", none.text(Metric.P50));
-    assertTrue(none.written().median() == null);
+    var json = Json.object();
+    var csv = new StringBuilder();
+    none.writeTo(json, csv, "p50Ms");
+    assertTrue(json.toString().contains("\"median\":null"));
+    assertEquals("p50Ms,,,,0\n", csv.toString());
   }
 
   @Test
