@@ -1,6 +1,7 @@
 package dev.queencell.measure;
 
 import dev.queencell.cell.output.Program;
+import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.page.Page;
 import dev.queencell.measure.page.Pictures;
 import dev.queencell.measure.series.Measured;
@@ -15,25 +16,18 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * What {@code tools/report.sh} runs: reads the points of some folders and writes a page about them.
  * Exit 2 for a wrong command line, 1 when there is nothing to report or a file can't be written; a
  * report about failed points is a report all the same.
  */
-@Command(
-    name = "report.sh",
-    description = "Writes one HTML page about measured points.",
-    mixinStandardHelpOptions = true)
-public final class ReportMain implements Callable<Integer> {
+@Command(name = "report.sh", description = "Writes one HTML page about measured points.")
+public final class ReportMain extends Subcommand implements Callable<Integer> {
   private static final String HTML = ".html";
-
-  @Spec private CommandSpec spec;
 
   @Parameters(arity = "1..*", paramLabel = "DIR", description = "Folders with points.")
   private List<Path> folders;
@@ -135,7 +129,7 @@ public final class ReportMain implements Callable<Integer> {
   }
 
   private void say(Object line) {
-    spec.commandLine().getOut().println(line);
+    print(line + "\n");
   }
 
   private static int wrongUse(ParameterException e, String[] args) {

@@ -1,5 +1,6 @@
 package dev.queencell.measure.relay;
 
+import dev.queencell.cell.output.Subcommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -8,10 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code measure.jar relay}: carries connections, and does to them what the lines on its standard
@@ -20,13 +19,10 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "relay",
-    description = "Carries TCP connections, and delays, stalls or cuts them as its input says.",
-    mixinStandardHelpOptions = true)
-public final class RelayCommand implements Callable<Integer> {
+    description = "Carries TCP connections, and delays, stalls or cuts them as its input says.")
+public final class RelayCommand extends Subcommand implements Callable<Integer> {
   private static final Pattern TARGET = Pattern.compile("([^:]+):([0-9]{1,5})");
   private static final Pattern LINE = Pattern.compile("pass|stall|cut|delay ([0-9]{1,6})");
-
-  @Spec private CommandSpec spec;
 
   @Option(names = "--listen", required = true, description = "Port on the loopback address.")
   private int port;
@@ -44,9 +40,9 @@ public final class RelayCommand implements Callable<Integer> {
     var address = new InetSocketAddress(target.group(1), Integer.parseInt(target.group(2)));
     try (var relay = Relay.open(port, address);
         var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-      answer("ok pass");
+      print("ok pass\n");
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-        answer(obey(relay, line));
+        print(obey(relay, line) + "\n");
       }
     }
     return 0;
@@ -65,10 +61,5 @@ public final class RelayCommand implements Callable<Integer> {
           default -> Relay.Mode.delay(Long.parseLong(match.group(1)));
         });
     return "ok " + line;
-  }
-
-  private void answer(String text) {
-    spec.commandLine().getOut().println(text);
-    spec.commandLine().getOut().flush();
   }
 }

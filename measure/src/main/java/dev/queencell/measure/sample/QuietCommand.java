@@ -1,13 +1,12 @@
 package dev.queencell.measure.sample;
 
+import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.file.JsonFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code measure.jar quiet}: looks for a moment whether others use this machine, so that a point is
@@ -15,12 +14,9 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "quiet",
-    description = "Tells whether the machine is quiet enough to measure a point; exits 3 if not.",
-    mixinStandardHelpOptions = true)
-public final class QuietCommand implements Callable<Integer> {
+    description = "Tells whether the machine is quiet enough to measure a point; exits 3 if not.")
+public final class QuietCommand extends Subcommand implements Callable<Integer> {
   private static final int NOT_QUIET = 3;
-
-  @Spec private CommandSpec spec;
 
   @Option(names = "--home", required = true, description = "The cell's home.")
   private Path home;
@@ -46,8 +42,7 @@ public final class QuietCommand implements Callable<Integer> {
     int cpus = Runtime.getRuntime().availableProcessors();
     var seen = Neighbours.between(before, after, cpus, pointPid);
     JsonFile.write(report, seen.json(forced));
-    spec.commandLine().getOut().println(seen.text());
-    spec.commandLine().getOut().flush();
+    print(seen.text() + "\n");
     return seen.isQuiet() ? 0 : NOT_QUIET;
   }
 }

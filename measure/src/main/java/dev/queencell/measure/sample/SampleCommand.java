@@ -1,6 +1,7 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.output.Subcommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +14,8 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code measure.jar sample}: records a point until it is told to stop by SIGTERM or SIGINT, or
  * until the process that started it is gone.
  */
-@Command(
-    name = "sample",
-    description = "Records what a cell uses, once a second, until SIGTERM.",
-    mixinStandardHelpOptions = true)
-public final class SampleCommand implements Callable<Integer> {
+@Command(name = "sample", description = "Records what a cell uses, once a second, until SIGTERM.")
+public final class SampleCommand extends Subcommand implements Callable<Integer> {
   @Option(names = "--home", required = true, description = "The cell's home.")
   private Path home;
 

@@ -19,8 +19,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench",
-    description = "Plans points of several shapes, says which comes next, and makes their table.",
-    mixinStandardHelpOptions = true)
+    description = "Plans points of several shapes, says which comes next, and makes their table.")
 public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
   private static final List<Metric> METRICS =
       List.of(

@@ -22,8 +22,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "ladder",
-    description = "Plans a ladder of rates, says which step comes next, and finds the ceiling.",
-    mixinStandardHelpOptions = true)
+    description = "Plans a ladder of rates, says which step comes next, and finds the ceiling.")
 public final class LadderCommand extends SeriesCommand<LadderPlan> {
   private static final double FROM_DEFAULT = 500;
   private static final double TO_DEFAULT = 16_000;

@@ -28,15 +28,13 @@ public record Rung(double ratePerSec, Point point, String failure) {
   /** A step as the plan judges it. */
   static Rung of(double ratePerSec, Point point, LadderPlan plan) {
     var rung = new Rung(ratePerSec, point, "");
+    var verdict = point.text("verdict");
+    var p99 = Numbers.rounded(Metric.P99.of(point), 0);
     var failure =
         switch (rung.outcome(plan)) {
-          case VERDICT ->
-              "verdict " + (point.text("verdict").isEmpty() ? "missing" : point.text("verdict"));
+          case VERDICT -> "verdict " + (verdict.isEmpty() ? "missing" : verdict);
           case ACHIEVED -> "achieved " + Numbers.percent(rung.achievedShare()) + " of offered";
-          case P99 ->
-              "p99 %s ms over %s ms"
-                  .formatted(
-                      Numbers.rounded(Metric.P99.of(point), 0), Rates.plain(plan.p99LimitMs()));
+          case P99 -> "p99 %s ms over %s ms".formatted(p99, Rates.plain(plan.p99LimitMs()));
           case PASSED -> "";
         };
     return new Rung(ratePerSec, point, failure);

@@ -1,5 +1,6 @@
 package dev.queencell.measure.series;
 
+import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.summary.PointTable;
 import java.io.IOException;
@@ -8,23 +9,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * What a script asks that measures a series: {@code begin} writes the plan, then {@code next} says
  * which point is to be measured until there is none, and {@code show} prints what they say
  * together. What is there counts, so that a series that was interrupted goes on where it ended.
  */
-public abstract class SeriesCommand<P extends Record> implements Runnable {
+public abstract class SeriesCommand<P extends Record> extends Subcommand implements Runnable {
   /** Exit status of {@code show} when nothing that was measured counts. */
   private static final int NOTHING_COUNTS = 3;
 
   private final SeriesFolder.Kind kind;
   private final Class<P> planType;
-  @Spec private CommandSpec spec;
 
   SeriesCommand(SeriesFolder.Kind kind, Class<P> planType) {
     this.kind = kind;
@@ -97,11 +95,5 @@ public abstract class SeriesCommand<P extends Record> implements Runnable {
 
   final SeriesFolder folder(Path out) {
     return new SeriesFolder(out, kind);
-  }
-
-  final void print(String text) {
-    var out = spec.commandLine().getOut();
-    out.print(text);
-    out.flush();
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.measure.soak;
 
 import dev.queencell.cell.output.Csv;
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.file.Numbers;
@@ -15,9 +16,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code measure.jar soak}: one check of a run that is under way. Adds a row to the record and
@@ -25,14 +24,11 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "soak",
-    description = "Looks once at a long run and says whether something grows for good (exit 4).",
-    mixinStandardHelpOptions = true)
-public final class SoakCommand implements Callable<Integer> {
+    description = "Looks once at a long run and says whether something grows for good (exit 4).")
+public final class SoakCommand extends Subcommand implements Callable<Integer> {
   static final int EXIT_TREND = 4;
   private static final double MIB = 1024.0 * 1024;
   private static final String ROW = "%5s %8s %11s %9s %10s %9s %8s  %s%n";
-
-  @Spec private CommandSpec spec;
 
   @Option(names = "--out", required = true, description = "Folder of the record.")
   private Path out;
@@ -76,7 +72,7 @@ public final class SoakCommand implements Callable<Integer> {
     checks.add(now);
     var findings = Watched.findings(last ? before : checks, warmUp);
     conclude(checks, findings);
-    print(checks, findings);
+    printRow(checks, findings);
     return findings.isEmpty() || last ? 0 : EXIT_TREND;
   }
 
@@ -89,7 +85,7 @@ public final class SoakCommand implements Callable<Integer> {
     JsonFile.write(out.resolve(runId + ".soak.json"), document);
   }
 
-  private void print(List<Check> checks, List<Watched.Finding> findings) {
+  private void printRow(List<Check> checks, List<Watched.Finding> findings) {
     PrintWriter console = spec.commandLine().getOut();
     if (checks.size() == 1) {
       var resident = "resident MiB (" + String.join(" ", Check.PROCESSES) + ")";

@@ -1,24 +1,19 @@
 package dev.queencell.measure.summary;
 
+import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.point.Point;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code measure.jar summary}: writes {@code RUN-ID.summary.json} and prints the point as a table.
  */
-@Command(
-    name = "summary",
-    description = "Joins the files of a measured point into its summary.",
-    mixinStandardHelpOptions = true)
-public final class SummaryCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
+@Command(name = "summary", description = "Joins the files of a measured point into its summary.")
+public final class SummaryCommand extends Subcommand implements Callable<Integer> {
 
   @Option(names = "--out", required = true, description = "Folder of the record.")
   private Path out;
@@ -31,8 +26,7 @@ public final class SummaryCommand implements Callable<Integer> {
     var counters = ServiceCounters.read(out.resolve(runId + ".metrics.csv"));
     var summary = Summary.of(Point.recorded(out, runId), counters);
     JsonFile.write(out.resolve(runId + ".summary.json"), summary);
-    spec.commandLine().getOut().print(PointTable.render(Point.of(runId, summary)));
-    spec.commandLine().getOut().flush();
+    print(PointTable.render(Point.of(runId, summary)));
     return 0;
   }
 }
