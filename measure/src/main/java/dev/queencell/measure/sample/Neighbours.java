@@ -2,7 +2,6 @@ package dev.queencell.measure.sample;
 
 import dev.queencell.cell.output.Json;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -104,9 +103,10 @@ record Neighbours(
 
   private static boolean isPoint(ProcFs processes, long pid) {
     var arguments = processes.arguments(pid);
+    // Not as paths: under LANG=C, Path.of refuses letters outside ASCII.
     return arguments.size() > 1
-        && Path.of(arguments.get(0)).endsWith("bash")
-        && Path.of(arguments.get(1)).endsWith(POINT_SCRIPT);
+        && ("/" + arguments.get(0)).endsWith("/bash")
+        && ("/" + arguments.get(1)).endsWith("/" + POINT_SCRIPT);
   }
 
   boolean isQuiet() {

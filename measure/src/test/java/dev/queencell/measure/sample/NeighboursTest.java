@@ -104,6 +104,13 @@ class NeighboursTest {
   }
 
   @Test
+  void aPointInAFolderWithAnAccentIsSeenInAnyLocale() throws IOException {
+    machine.process(STRANGER, 1, 0, 800);
+    machine.arguments(STRANGER, "/bin/bash", "/café/runpt.sh");
+    assertFalse(between(look(0), look(2)).isQuiet());
+  }
+
+  @Test
   void whoOnlyReadsOrEditsTheScriptIsNoPoint() throws IOException {
     machine.process(STRANGER, 1, 0, 800);
     machine.arguments(STRANGER, "vi", "runpt.sh");
