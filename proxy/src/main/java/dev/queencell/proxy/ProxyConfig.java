@@ -39,15 +39,15 @@ record ProxyConfig(
     int adminPort,
     URI state,
     String edgeToken,
-    Directory.Times known,
     Path spoolFolder,
     long meterFlushMs,
-    int batchRows,
     long drainMs,
     long reconcileMs,
+    int batchRows,
     int replicas,
     boolean links,
     int warmUpMs,
+    Directory.Times known,
     EdgePolicy policy) {
 
   private static final int PORT_MAX = 65_535;
@@ -68,8 +68,8 @@ record ProxyConfig(
     // A port that the system chooses has no neighbour to count on.
     int adminPort =
         settings.integer("QUEENCELL_PROXY_ADMIN_PORT", port == 0 ? 0 : port + 1, 0, PORT_MAX);
-    var tlsCert = settings.text("QUEEN_PROXY_TLS_CERT", null);
-    var tlsKey = settings.text("QUEEN_PROXY_TLS_KEY", null);
+    var tlsCert = path(settings, "QUEEN_PROXY_TLS_CERT");
+    var tlsKey = path(settings, "QUEEN_PROXY_TLS_KEY");
     if ((tlsCert == null) != (tlsKey == null)) {
       settings.problem("TLS takes both QUEEN_PROXY_TLS_CERT and QUEEN_PROXY_TLS_KEY; one is set");
     }
@@ -80,37 +80,33 @@ record ProxyConfig(
           "QUEENCELL_EDGE_TOKEN is not set; it takes the edge token of the tenant-state service");
     }
     refuseUnsupported(settings);
-    var folder = settings.text("QUEEN_PROXY_SPOOL_DIR", null);
-    long flushMs = settings.number("QUEEN_PROXY_METER_FLUSH_MS", 15_000, 10, HOUR_MS);
-    long drainMs = settings.number("QUEEN_PROXY_SHUTDOWN_DRAIN_MS", 5_000, 0, HOUR_MS);
-    long reconcileMs = settings.number("QUEEN_PROXY_RECONCILE_MS", 60_000, 10, HOUR_MS);
-    int batchRows =
-        settings.integer(
-            "QUEENCELL_PROXY_BATCH_ROWS", Meter.BATCH_ROWS_MAX, 1, Meter.BATCH_ROWS_MAX);
-    int replicas = settings.integer("QUEENCELL_PROXY_REPLICAS", 1, 1, REPLICAS_MAX);
-    boolean links = settings.flag("QUEENCELL_PROXY_LINK", true);
-    int warmUpMs = WarmUp.readLimitMs(settings);
-    var known = known(settings);
-    var policy = policy(settings);
+    var config =
+        new ProxyConfig(
+            host,
+            port,
+            tlsCert,
+            tlsKey,
+            adminPort,
+            state,
+            edgeToken,
+            path(settings, "QUEEN_PROXY_SPOOL_DIR"),
+            settings.number("QUEEN_PROXY_METER_FLUSH_MS", 15_000, 10, HOUR_MS),
+            settings.number("QUEEN_PROXY_SHUTDOWN_DRAIN_MS", 5_000, 0, HOUR_MS),
+            settings.number("QUEEN_PROXY_RECONCILE_MS", 60_000, 10, HOUR_MS),
+            settings.integer(
+                "QUEENCELL_PROXY_BATCH_ROWS", Meter.BATCH_ROWS_MAX, 1, Meter.BATCH_ROWS_MAX),
+            settings.integer("QUEENCELL_PROXY_REPLICAS", 1, 1, REPLICAS_MAX),
+            settings.flag("QUEENCELL_PROXY_LINK", true),
+            WarmUp.readLimitMs(settings),
+            known(settings),
+            policy(settings));
     settings.conclude();
-    return new ProxyConfig(
-        host,
-        port,
-        tlsCert == null ? null : Path.of(tlsCert),
-        tlsKey == null ? null : Path.of(tlsKey),
-        adminPort,
-        state,
-        edgeToken,
-        known,
-        folder == null ? null : Path.of(folder),
-        flushMs,
-        batchRows,
-        drainMs,
-        reconcileMs,
-        replicas,
-        links,
-        warmUpMs,
-        policy);
+    return config;
+  }
+
+  private static Path path(Settings settings, String name) {
+    var text = settings.text(name, null);
+    return text == null ? null : Path.of(text);
   }
 
   @Override
@@ -182,7 +178,6 @@ record ProxyConfig(
 
   /** Starting without what was asked for would be worse than not starting. */
   private static void refuseUnsupported(Settings settings) {
-
     for (var name :
         new String[] {
           "QUEEN_PROXY_JWT_SECRET", "QUEEN_PROXY_JWT_ED25519_PEM", "QUEEN_PROXY_JWT_ED25519_PUB_PEM"

@@ -11,11 +11,11 @@ import dev.queencell.http.server.Tls;
 import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
+import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.Snapshot;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
-import dev.queencell.proxy.directory.StateService;
 import dev.queencell.proxy.directory.UsedKeys;
+import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgeApi;
 import dev.queencell.proxy.edge.Enforcement;
 import dev.queencell.proxy.inventory.BrokerInventory;
@@ -29,11 +29,14 @@ import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import io.github.bucket4j.TimeMeter;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,10 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class ProxyMain implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ProxyMain.class);
 
-  /** The two services start side by side. */
-  private static final long STATE_START_MS = 10_000;
-
-  private static final long STATE_RETRY_MS = 200;
+  /** Quotas with a series: the fullest. */
+  private static final int QUOTAS_MAX = 200;
 
   /** What {@link #close()} closes, last started first. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
@@ -108,88 +109,80 @@ public final class ProxyMain implements AutoCloseable {
   private void assemble(ProxyConfig config) {
     var metrics = opened(new EdgeMetrics());
     var calls = opened(new HttpCalls());
-    var client = new StateClient(calls, config.state(), config.edgeToken());
-    var state = new StateService(client);
+    var policy = config.policy();
+    var state = new StateClient(calls, config.state(), config.edgeToken());
     var directory = new Directory(state, config.known(), Ticker.systemTicker());
     var folder = opened(SpoolFolder.take(config.spoolFolder())).path();
-    var snapshot = opened(Snapshot.start(folder, config.edgeToken(), directory));
-    var shared =
-        config.replicas() == 1
-            ? null
-            : opened(new SharedLimits(client, TimeMeter.SYSTEM_NANOTIME, config.replicas()));
+    var snapshot = opened(new Snapshot(folder, config.edgeToken(), directory));
+    var shared = config.replicas() == 1 ? null : share(state, config.replicas(), metrics);
     var cell = new CellUse(TimeMeter.SYSTEM_NANOTIME, shared);
-    var enforcement = new Enforcement(config.policy().enforce());
-    var changes = new Changes(state, cell, snapshot, enforcement);
-    var follower = opened(follow(state, directory, changes, snapshot, config));
+    var follower = opened(new ChangeFollower(state, directory));
     var usedKeys = opened(new UsedKeys(state));
     var brokers = new AsyncClient(config.links());
     var owners = opened(new Owners(calls, gone -> brokers.breakOff(gone.host(), gone.port())));
-    var inventory = new BrokerInventory(calls, owners, config.policy().tenantHeader());
+    var inventory = new BrokerInventory(calls, owners, policy.tenantHeader());
     var meter =
         opened(
-            Meter.start(
+            new Meter(
                 folder,
-                new StateUsageSink(client),
+                new StateUsageSink(state),
                 InstantSource.system(),
                 config.meterFlushMs(),
                 config.batchRows(),
                 config.drainMs()));
-    var reconciler = opened(new Reconciler(state, client, inventory, cell, config.reconcileMs()));
+    var edge =
+        new Edge(
+            policy,
+            state,
+            directory,
+            usedKeys,
+            cell,
+            brokers,
+            owners,
+            inventory,
+            meter,
+            new Enforcement(policy.enforce()),
+            metrics);
+    follower.start(
+        (kind, clusterId) -> {
+          snapshot.touch();
+          edge.changed(kind, clusterId);
+        });
+    metrics.gauge(
+        "change_feed_connected",
+        "1 while the tenant state's changes are followed",
+        () -> follower.isConnected() ? 1 : 0);
+    var reconciler = opened(new Reconciler(state, inventory, cell, config.reconcileMs()));
     metrics.gauge("reconcile_rounds", "Looks at all clusters' brokers", reconciler::rounds);
-    var gauges = new Gauges(metrics);
-    gauges.show(directory, follower, cell, brokers);
-    gauges.show(client);
-    gauges.show(reconciler);
-    gauges.show(meter, enforcement, shared);
+    metrics.gauges(
+        "quota_used_ratio", "The used share of a cluster's quota", () -> fullestQuotas(reconciler));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
-    tenants =
-        opened(
-            EdgeApi.start(
-                config.host(),
-                config.port(),
-                tls,
-                config.policy(),
-                new EdgeApi.Parts(
-                    directory,
-                    usedKeys,
-                    cell,
-                    brokers,
-                    owners,
-                    () -> follower.wasConnectedWithin(config.known().graceMs()),
-                    inventory,
-                    meter,
-                    client,
-                    enforcement,
-                    metrics)));
-    changes.tell(tenants);
+    BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
+    tenants = opened(new EdgeApi(config.host(), config.port(), tls, edge, knowsTenants));
     var warmUp = opened(new WarmUp(config.warmUpMs()));
     // Last, so that its health answer also says that the tenants' port is open.
     admin = opened(AdminApi.start(config.adminPort(), metrics, BuildIdentity.read(), warmUp));
     warmUp.start(metrics::requestCount, new ProxyRehearsal(config));
   }
 
-  private static ChangeFollower follow(
-      StateService state,
-      Directory directory,
-      Changes changes,
-      Snapshot snapshot,
-      ProxyConfig config) {
-    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(STATE_START_MS);
-    while (true) {
-      try {
-        return ChangeFollower.start(state, directory, changes);
-      } catch (StateAwayException e) {
-        if (snapshot.isUsable()) {
-          LOG.warn("{}; starting with what was known before", e.getMessage());
-          return ChangeFollower.startAway(state, directory, changes);
-        }
-        if (System.nanoTime() - deadlineNs >= 0) {
-          throw new IllegalStateException(
-              "no tenant state at %s: %s".formatted(config.state(), e.getMessage()), e);
-        }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(STATE_RETRY_MS));
-      }
-    }
+  private SharedLimits share(StateClient state, int replicas, EdgeMetrics metrics) {
+    var shared = opened(new SharedLimits(state, TimeMeter.SYSTEM_NANOTIME, replicas));
+    metrics.gauge("shared_limit_calls", "Calls for reserves", shared::roundTrips);
+    metrics.gauge(
+        "shared_limit_fallbacks", "Decisions without the tenant state", shared::fallbacks);
+    return shared;
+  }
+
+  private static List<MultiGauge.Row<Number>> fullestQuotas(Reconciler reconciler) {
+    return reconciler.quotas().stream()
+        .sorted(Comparator.comparingDouble(QuotaUse::ratio).reversed())
+        .limit(QUOTAS_MAX)
+        .map(use -> MultiGauge.Row.of(tags(use), use.ratio()))
+        .toList();
+  }
+
+  private static Tags tags(QuotaUse use) {
+    return Tags.of("cluster", use.cluster(), "tenant", use.tenant(), "limit", use.limit());
   }
 
   private <T extends AutoCloseable> T opened(T part) {

@@ -8,8 +8,8 @@ import dev.queencell.http.warmup.SampleTraffic;
 import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;
-import dev.queencell.proxy.directory.StateService;
 import dev.queencell.proxy.directory.UsedKeys;
+import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgeApi;
 import dev.queencell.proxy.edge.Enforcement;
 import dev.queencell.proxy.inventory.BrokerInventory;
@@ -22,21 +22,14 @@ import dev.queencell.proxy.upstream.Owners;
 import io.github.bucket4j.TimeMeter;
 import java.net.URI;
 import java.time.InstantSource;
-import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
 /**
  * The proxy's warm-up: a second listener on loopback, with its own directory, limits, meter and
  * metrics, in front of a {@link SampleCell}. Brokers and the tenant state see nothing of it.
  */
-final class ProxyRehearsal implements WarmUp.Rehearsal {
+record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
   private static final long METER_MS = 1_000;
-
-  private final ProxyConfig config;
-
-  ProxyRehearsal(ProxyConfig config) {
-    this.config = config;
-  }
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -52,7 +45,7 @@ final class ProxyRehearsal implements WarmUp.Rehearsal {
                 new HttpServer.Async(sample, sample, client));
         var folder = SpoolFolder.scratch();
         var meter =
-            Meter.start(
+            new Meter(
                 folder.path(),
                 _ -> UsageSink.Outcome.TAKEN,
                 InstantSource.system(),
@@ -62,33 +55,27 @@ final class ProxyRehearsal implements WarmUp.Rehearsal {
         var calls = new HttpCalls()) {
       var address = URI.create("http://%s:%d".formatted(SampleTraffic.HOST, cell.port()));
       var state = new StateClient(calls, address, "sample");
-      var service = new StateService(state);
       try (var metrics = new EdgeMetrics();
-          var usedKeys = new UsedKeys(service);
+          var usedKeys = new UsedKeys(state);
           var owners = new Owners(calls, _ -> {})) {
-        var parts =
-            new EdgeApi.Parts(
-                new Directory(service, config.known(), Ticker.systemTicker()),
+        var edge =
+            new Edge(
+                config.policy(),
+                state,
+                new Directory(state, config.known(), Ticker.systemTicker()),
                 usedKeys,
                 new CellUse(TimeMeter.SYSTEM_NANOTIME, null),
                 new AsyncClient(config.links()),
                 owners,
-                () -> true,
                 new BrokerInventory(calls, owners, true),
                 meter,
-                state,
                 new Enforcement(false),
                 metrics);
-        return serve(parts, client, goesOn);
+        try (var api = new EdgeApi(SampleTraffic.HOST, 0, null, edge, () -> true)) {
+          return new SampleTraffic(client, api.port(), "Authorization: Bearer qk_sample\r\n")
+              .run(goesOn);
+        }
       }
-    }
-  }
-
-  private int serve(EdgeApi.Parts parts, AsyncClient client, BooleanSupplier goesOn)
-      throws InterruptedException, ExecutionException {
-    try (var edge = EdgeApi.start(SampleTraffic.HOST, 0, null, config.policy(), parts)) {
-      return new SampleTraffic(client, edge.port(), "Authorization: Bearer qk_sample\r\n")
-          .run(goesOn);
     }
   }
 }

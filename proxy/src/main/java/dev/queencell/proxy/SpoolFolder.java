@@ -11,18 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The folder that this process alone writes to, held by a lock until it is closed. */
-final class SpoolFolder implements AutoCloseable {
+record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SpoolFolder.class);
-
-  private final Path path;
-  private final FileChannel lock;
-  private final boolean temporary;
-
-  private SpoolFolder(Path path, FileChannel lock, boolean temporary) {
-    this.path = path;
-    this.lock = lock;
-    this.temporary = temporary;
-  }
 
   /**
    * Takes the folder, and makes it if it is not there.
@@ -58,14 +48,10 @@ final class SpoolFolder implements AutoCloseable {
     return new SpoolFolder(taken.path, taken.lock, true);
   }
 
-  Path path() {
-    return path;
-  }
-
   @Override
   public void close() throws IOException {
     lock.close();
-    if (temporary && !holdsUsage()) {
+    if (isTemporary && !holdsUsage()) {
       try (var files = Files.list(path)) {
         for (var file : files.toList()) {
           Files.delete(file);

@@ -6,7 +6,6 @@ import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.Snapshot;
 import dev.queencell.proxy.directory.StateClient;
-import dev.queencell.proxy.directory.StateService;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -72,8 +71,8 @@ class KilledProxyIT {
       var client = new StateClient(calls, bench.state.url(), TenantState.EDGE_TOKEN);
       var copy = Files.createTempDirectory(folder, "copy");
       Files.copy(folder.resolve("spool/" + FILE), copy.resolve(FILE));
-      var known = new Directory(new StateService(client), times, Ticker.systemTicker());
-      try (var _ = Snapshot.start(copy, TenantState.EDGE_TOKEN, known)) {
+      var known = new Directory(client, times, Ticker.systemTicker());
+      try (var _ = new Snapshot(copy, TenantState.EDGE_TOKEN, known)) {
         return known.keys() == tenants && known.clusters() == 2L * tenants;
       }
     } catch (NoSuchFileException e) {

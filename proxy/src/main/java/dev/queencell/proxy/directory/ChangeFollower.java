@@ -1,10 +1,10 @@
 package dev.queencell.proxy.directory;
 
-import java.util.concurrent.CountDownLatch;
+import dev.queencell.http.Interrupts;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Follows the change feed on a thread of its own, so that what was revoked or suspended stops
@@ -30,42 +30,58 @@ public final class ChangeFollower implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChangeFollower.class);
   private static final long RETRY_PAUSE_MS = 250;
 
-  private final StateService service;
+  /** The two services start side by side. */
+  private static final long START_WAIT_MS = 10_000;
+
+  private static final long START_PAUSE_MS = 200;
+
+  private final StateClient service;
   private final Directory directory;
-  private final Listener listener;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
+  private final Thread thread = Thread.ofVirtual().name("change-feed").unstarted(this::follow);
+  private final Optional<StateClient.Feed> firstPage;
+  private Listener listener;
+  private volatile boolean closed;
   private volatile boolean connected;
   private volatile long lostAtNanos = System.nanoTime();
   private String epoch;
   private long next;
 
-  private ChangeFollower(StateService service, Directory directory, Listener listener) {
+  /**
+   * Takes a position in the feed. Waits for the service unless the directory knows some clusters.
+   *
+   * @throws IllegalStateException when the service does not come
+   */
+  public ChangeFollower(StateClient service, Directory directory) {
     this.service = service;
     this.directory = directory;
-    this.listener = listener;
-    this.thread = Thread.ofVirtual().name("change-feed").unstarted(this::follow);
+    this.firstPage = awaitService();
   }
 
-  /**
-   * Takes a position in the feed and follows it from there.
-   *
-   * @throws StateAwayException when the service is not there yet
-   */
-  public static ChangeFollower start(StateService service, Directory directory, Listener listener) {
-    var follower = new ChangeFollower(service, directory, listener);
-    follower.take(service.feedStart());
-    follower.connected = true;
-    follower.thread.start();
-    return follower;
+  private Optional<StateClient.Feed> awaitService() {
+    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_WAIT_MS);
+    while (true) {
+      try {
+        return Optional.of(service.feedStart());
+      } catch (StateAwayException e) {
+        if (directory.clusters() > 0) {
+          LOG.warn("{}; starting with what was known before", e.getMessage());
+          return Optional.empty();
+        }
+        if (System.nanoTime() - deadlineNs >= 0) {
+          throw new IllegalStateException(
+              "no tenant state at %s: %s".formatted(service.base, e.getMessage()), e);
+        }
+        Interrupts.sleep(START_PAUSE_MS);
+      }
+    }
   }
 
-  /** Follows from whenever the service is there: until then, what is remembered has to do. */
-  public static ChangeFollower startAway(
-      StateService service, Directory directory, Listener listener) {
-    var follower = new ChangeFollower(service, directory, listener);
-    follower.thread.start();
-    return follower;
+  /** Follows the feed from that position, or from whenever the service is there. */
+  public void start(Listener told) {
+    listener = told;
+    firstPage.ifPresent(this::take);
+    connected = firstPage.isPresent();
+    thread.start();
   }
 
   /** True while the feed answers. */
@@ -81,43 +97,39 @@ public final class ChangeFollower implements AutoCloseable {
   /** Stops following; the interrupt cuts the connection of a running poll. */
   @Override
   public void close() {
-    closing.countDown();
+    closed = true;
     thread.interrupt();
   }
 
   private void follow() {
-    while (closing.getCount() > 0) {
+    while (!closed) {
       try {
         take(epoch == null ? service.feedStart() : service.feedAfter(epoch, next));
         noteConnected();
       } catch (StateAwayException e) {
         noteAway(e);
-        pause();
+        Interrupts.sleep(RETRY_PAUSE_MS);
       } catch (RuntimeException e) {
         LOG.error("a page of the change feed is unusable; forgetting everything", e);
         directory.doubtAll();
         listener.changed(Listener.ALL, "");
-        pause();
+        Interrupts.sleep(RETRY_PAUSE_MS);
       }
     }
   }
 
-  private void take(StateService.Feed page) {
+  private void take(StateClient.Feed page) {
     if (page.reset()) {
       directory.doubtAll();
       listener.changed(Listener.ALL, "");
     }
     for (var change : page.changes()) {
-      apply(change);
+      directory.forget(change);
+      listener.changed(
+          change.path("kind").asString(Listener.ALL), change.path("cluster_id").asString(""));
     }
     epoch = page.epoch();
     next = page.next();
-  }
-
-  private void apply(JsonNode change) {
-    directory.forget(change);
-    listener.changed(
-        change.path("kind").asString(Listener.ALL), change.path("cluster_id").asString(""));
   }
 
   private void noteConnected() {
@@ -128,20 +140,10 @@ public final class ChangeFollower implements AutoCloseable {
   }
 
   private void noteAway(StateAwayException e) {
-    if (connected && closing.getCount() > 0) {
+    if (connected && !closed) {
       lostAtNanos = System.nanoTime();
       connected = false;
       LOG.warn("{}; working from memory", e.getMessage());
-    }
-  }
-
-  private void pause() {
-    try {
-      if (closing.await(RETRY_PAUSE_MS, TimeUnit.MILLISECONDS)) {
-        LOG.debug("closing");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 }

@@ -20,6 +20,11 @@ public record ClusterLimits(
 
   public static final long UNLIMITED = -1;
 
+  /** True when the plan caps the number of queues or of their partitions. */
+  public boolean capsQueues() {
+    return queues != UNLIMITED || partitionsPerQueue != UNLIMITED;
+  }
+
   static ClusterLimits of(JsonNode limits) {
     return new ClusterLimits(
         read(limits, "max_req_per_sec"),

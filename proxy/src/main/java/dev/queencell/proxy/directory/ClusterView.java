@@ -5,6 +5,7 @@ import dev.queencell.proxy.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -39,7 +40,6 @@ public record ClusterView(
   public record Blocks(boolean storage, boolean monthly) {}
 
   static ClusterView of(JsonNode view) {
-
     var secret = view.at("/cell/secret");
     return new ClusterView(
         view.get("id").stringValue(),
@@ -54,6 +54,16 @@ public record ClusterView(
         view.at("/cell/slug").stringValue(),
         CellBrokers.read(view.path("cell")),
         secret.isString() ? SCHEME + secret.stringValue() : null);
+  }
+
+  /** Gives the headers by which a broker knows the tenant and trusts the proxy. */
+  public void identify(boolean tenantHeader, BiConsumer<String, String> header) {
+    if (tenantHeader) {
+      header.accept("x-queen-tenant", brokerTenantUuid);
+    }
+    if (cellAuthorization != null) {
+      header.accept("Authorization", cellAuthorization);
+    }
   }
 
   /** The same view as the tenant state words it. */
@@ -83,13 +93,8 @@ public record ClusterView(
   }
 
   private static Set<Feature> features(JsonNode flags) {
-    var features = EnumSet.noneOf(Feature.class);
-    for (var feature : Feature.values()) {
-      var flag = flags.path(feature.wireName());
-      if (flag.isBoolean() && flag.booleanValue()) {
-        features.add(feature);
-      }
-    }
+    var features = EnumSet.allOf(Feature.class);
+    features.removeIf(feature -> !flags.path(feature.wireName()).booleanValue(false));
     return features;
   }
 }

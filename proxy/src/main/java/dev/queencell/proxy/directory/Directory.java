@@ -1,7 +1,6 @@
 package dev.queencell.proxy.directory;
 
 import com.github.benmanes.caffeine.cache.Ticker;
-import java.time.Instant;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -11,9 +10,10 @@ import tools.jackson.databind.JsonNode;
  * Clusters, keys and sessions by the names that requests carry. See {@link Remembered} for how long
  * what is known stays good.
  *
- * <p>Thread-safe. Every lookup may throw {@link StateAwayException}.
+ * <p>Thread-safe. A lookup that may ask the service can throw {@link StateAwayException}; any other
+ * one throws {@link NotRememberedException} where it would have to ask.
  */
-public final class Directory implements Names {
+public final class Directory {
   /**
    * How long what the service said is used.
    *
@@ -25,82 +25,61 @@ public final class Directory implements Names {
 
   private static final Logger LOG = LoggerFactory.getLogger(Directory.class);
 
-  /** Who was refused may have been made since. */
-  private static final long ABSENT_TTL_MS = 10_000;
-
   private static final long CLUSTERS_MAX = 100_000;
   private static final long KEYS_MAX = 200_000;
   private static final long SESSIONS_MAX = 20_000;
 
-  private final Remembered<ClusterView> bySlug;
-  private final Remembered<ClusterView> byId;
-  private final Remembered<KeyView> keys;
-  private final SessionMemory sessions;
+  // The snapshot saves and restores these three.
+  final Remembered<ClusterView> bySlug;
+  final Remembered<ClusterView> byId;
+  final Remembered<KeyView> keys;
+
+  private final Remembered<SessionView> sessions;
+  private final StateClient service;
   private final Absence absence;
-  private volatile Remembered.Listener listener = isNews -> {};
-  private final Names memory = new Memory();
+  private volatile Remembered.Listener listener = _ -> {};
 
-  public Directory(StateService service, Times kept, Ticker clock) {
-    absence = new Absence(clock, kept.retryMs());
-    var times =
-        new Remembered.Times(kept.ttlMs(), Math.min(kept.ttlMs(), ABSENT_TTL_MS), kept.graceMs());
-    bySlug =
-        new Remembered<>(service::clusterBySlug, times, CLUSTERS_MAX, clock, absence, this::loaded);
-    byId =
-        new Remembered<>(service::clusterById, times, CLUSTERS_MAX, clock, absence, this::loaded);
-    keys = new Remembered<>(service::keyByHash, times, KEYS_MAX, clock, absence, this::loaded);
-    sessions =
-        new SessionMemory(service, times, SESSIONS_MAX, clock, new Absence(clock, kept.retryMs()));
+  public Directory(StateClient service, Times times, Ticker clock) {
+    this.service = service;
+    absence = new Absence(clock, times.retryMs());
+    bySlug = new Remembered<>(times, CLUSTERS_MAX, clock, absence, this::loaded);
+    byId = new Remembered<>(times, CLUSTERS_MAX, clock, absence, this::loaded);
+    keys = new Remembered<>(times, KEYS_MAX, clock, absence, this::loaded);
+    // Apart: what a session asks, and how that fails, is up to whoever sent it.
+    var sessionAbsence = new Absence(clock, times.retryMs());
+    sessions = new Remembered<>(times, SESSIONS_MAX, clock, sessionAbsence, _ -> {});
   }
 
-  /**
-   * The same without ever asking: whatever would have to ask throws {@link NotRememberedException}
-   * instead. Sessions always do.
-   */
-  public Names memory() {
-    return memory;
+  public Optional<ClusterView> clusterBySlug(String slug, boolean mayAsk) {
+    return mayAsk ? bySlug.get(slug, service::clusterBySlug) : bySlug.remembered(slug);
   }
 
-  private final class Memory implements Names {
-    @Override
-    public Optional<ClusterView> clusterBySlug(String slug) {
-      return bySlug.remembered(slug);
-    }
+  public Optional<ClusterView> clusterById(String id, boolean mayAsk) {
+    return mayAsk ? byId.get(id, service::clusterById) : byId.remembered(id);
+  }
 
-    @Override
-    public Optional<ClusterView> clusterById(String id) {
-      return byId.remembered(id);
-    }
+  /** A live key, by the lower-case hex SHA-256 of the whole key. */
+  public Optional<KeyView> keyByHash(String hash, boolean mayAsk) {
+    return mayAsk ? keys.get(hash, service::keyByHash) : keys.remembered(hash);
+  }
 
-    @Override
-    public Optional<KeyView> keyByHash(String hash) {
-      return keys.remembered(hash);
-    }
-
-    @Override
-    public SessionView session(SessionQuestion question) {
+  /** What a session may do, or why it may not. No answer outlives the session's own end. */
+  public SessionView session(SessionQuestion question, boolean mayAsk) {
+    if (!mayAsk) {
       throw NotRememberedException.INSTANCE;
     }
+    var session = liveSession(question);
+    if (session.isEmpty()) {
+      sessions.forget(question.hash());
+      session = liveSession(question);
+    }
+    return session.orElseThrow(() -> new StateAwayException("the session has ended", null));
   }
 
-  @Override
-  public Optional<ClusterView> clusterBySlug(String slug) {
-    return bySlug.get(slug);
-  }
-
-  @Override
-  public Optional<ClusterView> clusterById(String id) {
-    return byId.get(id);
-  }
-
-  @Override
-  public Optional<KeyView> keyByHash(String hash) {
-    return keys.get(hash);
-  }
-
-  @Override
-  public SessionView session(SessionQuestion question) {
-    return sessions.get(question, Instant.now());
+  private Optional<SessionView> liveSession(SessionQuestion question) {
+    return sessions
+        .get(question.hash(), _ -> Optional.of(service.session(question)))
+        .filter(view -> !view.hasEnded());
   }
 
   /**
@@ -137,11 +116,13 @@ public final class Directory implements Names {
         if (bySlug.forget(slug)) {
           Thread.ofVirtual().name("ask-again").start(() -> askAgain(slug));
         }
-        byId.forget(change.path("cluster_id").asString(""));
-        sessions.forgetCluster(change.path("cluster_id").asString(""));
+        var id = change.path("cluster_id").asString("");
+        byId.forget(id);
+        sessions.forgetWhere(view -> view.cluster() == null || view.cluster().id().equals(id));
       }
       case "key" -> keys.forget(change.path("key_hash").asString(""));
-      case "session" -> sessions.forgetSession(change.path("jti").asString(""));
+      case "session" ->
+          sessions.forgetWhere(view -> view.jti().equals(change.path("jti").asString("")));
       case "settings" -> {
         // Nothing of it is kept here.
       }
@@ -170,27 +151,9 @@ public final class Directory implements Names {
   /** A cluster in use: its next request need not wait, and a snapshot has it. */
   private void askAgain(String slug) {
     try {
-      bySlug.get(slug);
+      clusterBySlug(slug, true);
     } catch (StateAwayException e) {
       LOG.debug("{} is asked for when it is needed: {}", slug, e.getMessage());
     }
-  }
-
-  void restoreCluster(ClusterView cluster, long ageMs) {
-    bySlug.restore(cluster.slug(), cluster, ageMs);
-    byId.restore(cluster.id(), cluster, ageMs);
-  }
-
-  void restoreKey(String hash, KeyView key, long ageMs) {
-    keys.restore(hash, key, ageMs);
-  }
-
-  void forEachCluster(Remembered.Visitor<ClusterView> visitor) {
-    bySlug.forEach(visitor);
-    byId.forEach(visitor);
-  }
-
-  void forEachKey(Remembered.Visitor<KeyView> visitor) {
-    keys.forEach(visitor);
   }
 }

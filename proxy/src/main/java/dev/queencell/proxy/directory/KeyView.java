@@ -10,13 +10,9 @@ import tools.jackson.databind.node.ObjectNode;
 /** A live API key: what it is bound to and good for. The key itself is nowhere in it. */
 public record KeyView(String id, String clusterId, Set<Scope> scopes) {
   static KeyView of(JsonNode view) {
-    var scopes = EnumSet.noneOf(Scope.class);
+    var scopes = EnumSet.allOf(Scope.class);
     var names = view.get("scopes").valueStream().map(JsonNode::stringValue).toList();
-    for (var scope : Scope.values()) {
-      if (names.contains(scope.wireName())) {
-        scopes.add(scope);
-      }
-    }
+    scopes.removeIf(scope -> !names.contains(scope.wireName()));
     return new KeyView(view.get("id").stringValue(), view.get("cluster_id").stringValue(), scopes);
   }
 

@@ -10,6 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Answers of the tenant-state service, kept for a while. An answer, also "there is none", is good
@@ -24,20 +26,9 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 final class Remembered<V> {
-  /**
-   * How long what is kept.
-   *
-   * @param ttlMs of a found value
-   * @param absentTtlMs of "there is none"
-   * @param graceMs beyond the time to live, while the service is away
-   */
-  record Times(long ttlMs, long absentTtlMs, long graceMs) {}
 
-  /** Is shown what is remembered. */
-  @FunctionalInterface
-  interface Visitor<V> {
-    void visit(String key, V value, long ageMs);
-  }
+  /** A value that the service gave so long ago. */
+  record Known<V>(String key, V value, long ageMs) {}
 
   /** Hears when the service has said something, on the thread that asked: it must not wait. */
   @FunctionalInterface
@@ -50,18 +41,8 @@ final class Remembered<V> {
     void loaded(boolean isNews);
   }
 
-  private static final class Entry<V> {
-    final Optional<V> value;
-    final long loadedAtNs;
-
-    /** Came from an earlier process: the service has not said so to this one. */
-    boolean restored;
-
-    Entry(Optional<V> value, long loadedAtNs) {
-      this.value = value;
-      this.loadedAtNs = loadedAtNs;
-    }
-  }
+  /** An answer. A restored one came from an earlier process, and only stands in. */
+  private record Entry<V>(Optional<V> value, long loadedAtNs, boolean restored) {}
 
   /** A question under way, which others may wait for. */
   private static final class Question<V> extends CompletableFuture<Optional<V>> {
@@ -69,8 +50,10 @@ final class Remembered<V> {
     volatile boolean outrun;
   }
 
-  private final Function<String, Optional<V>> source;
-  private final Times times;
+  /** Who was refused may have been made since. */
+  private static final long ABSENT_TTL_MS = 10_000;
+
+  private final Directory.Times times;
   private final Ticker clock;
   private final Absence absence;
   private final Listener listener;
@@ -80,19 +63,8 @@ final class Remembered<V> {
   /** Entries from before are doubted. */
   private volatile long trustedSinceNs;
 
-  /**
-   * @param source asks the service; throws {@link StateAwayException} when it can't
-   * @param entriesMax bound of what is kept
-   * @param absence of that service
-   */
   Remembered(
-      Function<String, Optional<V>> source,
-      Times times,
-      long entriesMax,
-      Ticker clock,
-      Absence absence,
-      Listener listener) {
-    this.source = source;
+      Directory.Times times, long entriesMax, Ticker clock, Absence absence, Listener listener) {
     this.times = times;
     this.clock = clock;
     this.absence = absence;
@@ -110,14 +82,15 @@ final class Remembered<V> {
   /**
    * The value of a key, or nothing if the service says so.
    *
+   * @param source asks the service
    * @throws StateAwayException when the service is away and nothing usable is remembered
    */
-  Optional<V> get(String key) {
+  Optional<V> get(String key, Function<String, Optional<V>> source) {
     var entry = entries.getIfPresent(key);
-    if (entry != null && (isFresh(entry) || (!isPastGrace(entry) && absence.leaveAlone()))) {
+    if (entry != null && (isFresh(entry) || (isInGrace(ageMs(entry)) && absence.leaveAlone()))) {
       return entry.value;
     }
-    return ask(key);
+    return ask(key, source);
   }
 
   /**
@@ -127,7 +100,7 @@ final class Remembered<V> {
    */
   Optional<V> remembered(String key) {
     var entry = entries.getIfPresent(key);
-    if (entry != null && (isFresh(entry) || (!isPastGrace(entry) && absence.isLeftAlone()))) {
+    if (entry != null && (isFresh(entry) || (isInGrace(ageMs(entry)) && absence.isLeftAlone()))) {
       return entry.value;
     }
     throw NotRememberedException.INSTANCE;
@@ -142,6 +115,12 @@ final class Remembered<V> {
     return entries.asMap().remove(key) != null;
   }
 
+  /** Drops the values that meet a condition, and outruns all questions: any may bring one. */
+  void forgetWhere(Predicate<V> condition) {
+    running.keySet().forEach(this::forget);
+    entries.asMap().values().removeIf(entry -> entry.value.filter(condition).isPresent());
+  }
+
   /** Has everything asked again before its next use. */
   void doubtAll() {
     trustedSinceNs = clock.read();
@@ -154,26 +133,17 @@ final class Remembered<V> {
    * @param ageMs since the service said so
    */
   void restore(String key, V value, long ageMs) {
-    if (ageMs >= 0 && ageMs < times.ttlMs() + times.graceMs()) {
+    if (ageMs >= 0 && isInGrace(ageMs)) {
       long loadedAtNs = clock.read() - TimeUnit.MILLISECONDS.toNanos(ageMs);
-      var entry = new Entry<>(Optional.of(value), loadedAtNs);
-      entry.restored = true;
-      entries.put(key, entry);
+      entries.put(key, new Entry<>(Optional.of(value), loadedAtNs, true));
     }
   }
 
-  /** Shows everything that was found, with its age in milliseconds. */
-  void forEach(Visitor<V> visitor) {
-    entries
-        .asMap()
-        .forEach(
-            (key, entry) ->
-                entry.value.ifPresent(
-                    value ->
-                        visitor.visit(
-                            key,
-                            value,
-                            TimeUnit.NANOSECONDS.toMillis(clock.read() - entry.loadedAtNs))));
+  /** Every value that was found. */
+  Stream<Known<V>> known() {
+    return entries.asMap().entrySet().stream()
+        .filter(one -> one.getValue().value.isPresent())
+        .map(one -> new Known<>(one.getKey(), one.getValue().value.get(), ageMs(one.getValue())));
   }
 
   long size() {
@@ -181,25 +151,26 @@ final class Remembered<V> {
   }
 
   private boolean isFresh(Entry<V> entry) {
-    long ttlMs = entry.value.isPresent() ? times.ttlMs() : times.absentTtlMs();
-    return !entry.restored
-        && entry.loadedAtNs - trustedSinceNs >= 0
-        && clock.read() - entry.loadedAtNs < TimeUnit.MILLISECONDS.toNanos(ttlMs);
+    long ttlMs = entry.value.isPresent() ? times.ttlMs() : Math.min(times.ttlMs(), ABSENT_TTL_MS);
+    return !entry.restored && entry.loadedAtNs - trustedSinceNs >= 0 && ageMs(entry) < ttlMs;
   }
 
-  private boolean isPastGrace(Entry<V> entry) {
-    long keptMs = times.ttlMs() + times.graceMs();
-    return clock.read() - entry.loadedAtNs >= TimeUnit.MILLISECONDS.toNanos(keptMs);
+  private boolean isInGrace(long ageMs) {
+    return ageMs < times.ttlMs() + times.graceMs();
   }
 
-  private Optional<V> ask(String key) {
+  private long ageMs(Entry<V> entry) {
+    return TimeUnit.NANOSECONDS.toMillis(clock.read() - entry.loadedAtNs);
+  }
+
+  private Optional<V> ask(String key, Function<String, Optional<V>> source) {
     var mine = new Question<V>();
     var others = running.putIfAbsent(key, mine);
     if (others != null) {
       return await(others);
     }
     try {
-      var value = load(key, mine);
+      var value = load(key, source, mine);
       mine.complete(value);
       return value;
     } catch (RuntimeException e) {
@@ -210,7 +181,7 @@ final class Remembered<V> {
     }
   }
 
-  private Optional<V> load(String key, Question<V> question) {
+  private Optional<V> load(String key, Function<String, Optional<V>> source, Question<V> question) {
     var known = entries.getIfPresent(key);
     if (known != null && isFresh(known)) {
       return known.value;
@@ -219,7 +190,7 @@ final class Remembered<V> {
     try {
       var value = source.apply(key);
       absence.ended();
-      entries.put(key, new Entry<>(value, askedAtNs));
+      entries.put(key, new Entry<>(value, askedAtNs, false));
       if (question.outrun) {
         entries.invalidate(key);
       } else {
@@ -228,7 +199,12 @@ final class Remembered<V> {
       return value;
     } catch (StateAwayException e) {
       absence.began();
-      return standIn(key, e);
+      // The old answer stands in, unless it was forgotten meanwhile.
+      var old = entries.getIfPresent(key);
+      if (old == null || !isInGrace(ageMs(old))) {
+        throw e;
+      }
+      return old.value;
     }
   }
 
@@ -239,23 +215,11 @@ final class Remembered<V> {
     }
   }
 
-  /** The old answer, if it was not forgotten meanwhile and its grace has not ended. */
-  private Optional<V> standIn(String key, StateAwayException away) {
-    var old = entries.getIfPresent(key);
-    if (old == null || isPastGrace(old)) {
-      throw away;
-    }
-    return old.value;
-  }
-
   private Optional<V> await(Question<V> others) {
     try {
       return others.join();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof StateAwayException away) {
-        throw away;
-      }
-      throw e;
+      throw e.getCause() instanceof StateAwayException away ? away : e;
     }
   }
 }

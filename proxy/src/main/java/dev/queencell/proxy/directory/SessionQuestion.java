@@ -2,7 +2,6 @@ package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.token.Sha256;
-import java.util.Objects;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -20,14 +19,7 @@ public record SessionQuestion(String token, String clusterId, String actCluster,
 
   /** What an answer is kept under: the token itself is kept nowhere. */
   String hash() {
-    var text =
-        String.join(
-            "\n",
-            token,
-            Objects.requireNonNullElse(clusterId, ""),
-            Objects.requireNonNullElse(actCluster, ""),
-            Boolean.toString(shared));
-    return Sha256.hex(text);
+    return Sha256.hex(body().toString());
   }
 
   ObjectNode body() {

@@ -1,20 +1,21 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.proxy.route.Role;
+import dev.queencell.proxy.route.Scope;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /**
  * What a person's session may do, or why it may not.
  *
- * @param role on {@code cluster}; null on a refusal and for a word that this build doesn't know
+ * @param scopes of the person's role on {@code cluster}
  * @param refusal null when there is none
  */
 public record SessionView(
     String jti,
-    Role role,
+    Set<Scope> scopes,
     boolean operator,
     Instant expiresAt,
     ClusterView cluster,
@@ -23,7 +24,7 @@ public record SessionView(
   static SessionView of(JsonNode view) {
     return new SessionView(
         view.path("jti").asString(""),
-        Role.of(view.path("role").asString("")),
+        Scope.ofRole(view.path("role").asString("")),
         view.path("operator").asBoolean(false),
         instant(view.path("expires_at").asString("")),
         ClusterView.of(view.get("cluster")),
@@ -34,7 +35,11 @@ public record SessionView(
     var problem =
         new HttpProblem(
             status, answer.path("error").asString("refused"), answer.path("code").asString(null));
-    return new SessionView("", null, false, Instant.MAX, null, problem);
+    return new SessionView("", Set.of(), false, Instant.MAX, null, problem);
+  }
+
+  boolean hasEnded() {
+    return !Instant.now().isBefore(expiresAt);
   }
 
   private static Instant instant(String text) {

@@ -1,8 +1,10 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.http.token.Sha256;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -11,17 +13,15 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
 
 /**
  * What the directory knows, on disk, so that a proxy which is restarted while the tenant state is
@@ -45,7 +45,7 @@ public final class Snapshot implements AutoCloseable {
   private static final long CONFIRMED_MS = 10_000;
 
   /** Between two writes, however much changes. */
-  private static final long PAUSE_MS = 200;
+  private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** And so many times as long as a write took: it is never most of what a large proxy does. */
   private static final long PAUSE_WRITES = 9;
@@ -61,35 +61,22 @@ public final class Snapshot implements AutoCloseable {
   private final SecretKeySpec seal;
   private final Directory directory;
   private final SecureRandom random = new SecureRandom();
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition wanted = lock.newCondition();
   private final Thread thread;
   private final long startNs = System.nanoTime();
 
-  /** When to write, by this object's own clock; guarded by the lock. */
+  /** When to write, by this object's own clock; guarded by the monitor. */
   private long dueNs = NOTHING_DUE;
 
   private boolean closing;
 
-  private Snapshot(Path folder, String edgeToken, Directory directory) {
-    this.file = folder.resolve(FILE);
-    this.seal = key(edgeToken);
-    this.directory = directory;
-    this.thread = Thread.ofVirtual().name("snapshot").unstarted(this::run);
-  }
-
   /** Has the directory know what an earlier process knew, and writes from now on. */
-  public static Snapshot start(Path folder, String edgeToken, Directory directory) {
-    var snapshot = new Snapshot(folder, edgeToken, directory);
-    snapshot.restore();
-    directory.listen(snapshot::loaded);
-    snapshot.thread.start();
-    return snapshot;
-  }
-
-  /** True when there is something to start from without the tenant state. */
-  public boolean isUsable() {
-    return directory.clusters() > 0;
+  public Snapshot(Path folder, String edgeToken, Directory directory) {
+    this.file = folder.resolve(FILE);
+    this.seal = new SecretKeySpec(Sha256.of("queencell directory snapshot\n" + edgeToken), "AES");
+    this.directory = directory;
+    restore();
+    directory.listen(isNews -> writeIn(isNews ? 0 : CONFIRMED_MS));
+    this.thread = Thread.ofVirtual().name("snapshot").start(this::run);
   }
 
   /** Something changed: what is on disk is no longer true. */
@@ -97,20 +84,11 @@ public final class Snapshot implements AutoCloseable {
     writeIn(0);
   }
 
-  private void loaded(boolean isNews) {
-    writeIn(isNews ? 0 : CONFIRMED_MS);
-  }
-
-  private void writeIn(long ms) {
-    lock.lock();
-    try {
-      long wantedNs = sinceStartNs() + TimeUnit.MILLISECONDS.toNanos(ms);
-      if (wantedNs < dueNs) {
-        dueNs = wantedNs;
-        wanted.signalAll();
-      }
-    } finally {
-      lock.unlock();
+  private synchronized void writeIn(long ms) {
+    long wantedNs = sinceStartNs() + TimeUnit.MILLISECONDS.toNanos(ms);
+    if (wantedNs < dueNs) {
+      dueNs = wantedNs;
+      notifyAll();
     }
   }
 
@@ -120,79 +98,50 @@ public final class Snapshot implements AutoCloseable {
 
   @Override
   public void close() {
-    lock.lock();
-    try {
+    synchronized (this) {
       closing = true;
-      wanted.signalAll();
-    } finally {
-      lock.unlock();
+      notifyAll();
     }
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(2));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Interrupts.await(() -> thread.join(Duration.ofSeconds(2)));
   }
 
   private void run() {
     try {
+      long earliestNs = 0;
       boolean last = false;
       while (!last) {
-        last = await();
-        long beganNs = System.nanoTime();
+        last = await(earliestNs);
+        long beganNs = sinceStartNs();
         write();
-        if (!last) {
-          long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-          pause(Math.max(PAUSE_MS, PAUSE_WRITES * tookMs));
-        }
+        long endedNs = sinceStartNs();
+        earliestNs = endedNs + Math.max(PAUSE_NS, PAUSE_WRITES * (endedNs - beganNs));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Until something is due; true when it is the last time. */
-  private boolean await() throws InterruptedException {
-    lock.lock();
-    try {
-      while (!closing && dueNs > sinceStartNs()) {
-        var _ = wanted.awaitNanos(dueNs - sinceStartNs());
-      }
-      dueNs = NOTHING_DUE;
-      return closing;
-    } finally {
-      lock.unlock();
+  /** Waits until a write is due and the pause is over; true when the write is the last one. */
+  private synchronized boolean await(long earliestNs) throws InterruptedException {
+    while (!closing && Math.max(dueNs, earliestNs) > sinceStartNs()) {
+      TimeUnit.NANOSECONDS.timedWait(this, Math.max(dueNs, earliestNs) - sinceStartNs());
     }
-  }
-
-  private void pause(long ms) throws InterruptedException {
-    lock.lock();
-    try {
-      long leftNs = TimeUnit.MILLISECONDS.toNanos(ms);
-      while (!closing && leftNs > 0) {
-        leftNs = wanted.awaitNanos(leftNs);
-      }
-    } finally {
-      lock.unlock();
-    }
+    dueNs = NOTHING_DUE;
+    return closing;
   }
 
   private void write() {
     var document = Json.object().put("written_ms", System.currentTimeMillis());
     var clusters = document.putArray("clusters");
-    directory.forEachCluster(
-        (ignored, cluster, ageMs) -> {
-          if (clusters.size() < ENTRIES_MAX) {
-            clusters.addObject().put("age_ms", ageMs).set("view", cluster.json());
-          }
-        });
+    var known = Stream.concat(directory.bySlug.known(), directory.byId.known());
+    for (var cluster : known.limit(ENTRIES_MAX).toList()) {
+      clusters.addObject().put("age_ms", cluster.ageMs()).set("view", cluster.value().json());
+    }
     var keys = document.putArray("keys");
-    directory.forEachKey(
-        (hash, key, ageMs) -> {
-          if (keys.size() < ENTRIES_MAX) {
-            keys.addObject().put("hash", hash).put("age_ms", ageMs).set("view", key.json());
-          }
-        });
+    for (var key : directory.keys.known().limit(ENTRIES_MAX).toList()) {
+      var entry = keys.addObject().put("hash", key.key());
+      entry.put("age_ms", key.ageMs()).set("view", key.value().json());
+    }
     try {
       replace(sealed(Json.bytes(document)));
     } catch (IOException | GeneralSecurityException e) {
@@ -216,12 +165,14 @@ public final class Snapshot implements AutoCloseable {
       }
       var document = Json.mapper().readTree(opened(Files.readAllBytes(file)));
       long sinceMs = System.currentTimeMillis() - document.path("written_ms").asLong();
-      for (JsonNode entry : document.path("clusters")) {
-        directory.restoreCluster(
-            ClusterView.of(entry.path("view")), sinceMs + entry.path("age_ms").asLong());
+      for (var entry : document.path("clusters")) {
+        var cluster = ClusterView.of(entry.path("view"));
+        long ageMs = sinceMs + entry.path("age_ms").asLong();
+        directory.bySlug.restore(cluster.slug(), cluster, ageMs);
+        directory.byId.restore(cluster.id(), cluster, ageMs);
       }
-      for (JsonNode entry : document.path("keys")) {
-        directory.restoreKey(
+      for (var entry : document.path("keys")) {
+        directory.keys.restore(
             entry.path("hash").asString(""),
             KeyView.of(entry.path("view")),
             sinceMs + entry.path("age_ms").asLong());
@@ -239,9 +190,7 @@ public final class Snapshot implements AutoCloseable {
     var cipher = Cipher.getInstance("AES/GCM/NoPadding");
     cipher.init(Cipher.ENCRYPT_MODE, seal, new GCMParameterSpec(TAG_BITS, nonce));
     var text = cipher.doFinal(plain);
-    var all = Arrays.copyOf(nonce, NONCE_BYTES + text.length);
-    System.arraycopy(text, 0, all, NONCE_BYTES, text.length);
-    return all;
+    return ByteBuffer.allocate(NONCE_BYTES + text.length).put(nonce).put(text).array();
   }
 
   private byte[] opened(byte[] all) throws GeneralSecurityException {
@@ -251,9 +200,5 @@ public final class Snapshot implements AutoCloseable {
     var cipher = Cipher.getInstance("AES/GCM/NoPadding");
     cipher.init(Cipher.DECRYPT_MODE, seal, new GCMParameterSpec(TAG_BITS, all, 0, NONCE_BYTES));
     return cipher.doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES);
-  }
-
-  private static SecretKeySpec key(String edgeToken) {
-    return new SecretKeySpec(Sha256.of("queencell directory snapshot\n" + edgeToken), "AES");
   }
 }

@@ -1,11 +1,10 @@
 package dev.queencell.proxy.directory;
 
-import java.util.ArrayList;
+import dev.queencell.http.Housekeeping;
+import dev.queencell.http.Json;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,16 +20,13 @@ public final class UsedKeys implements AutoCloseable {
   private static final int BATCH_MAX = 1000;
   private static final int NOTED_MAX = 100_000;
 
-  private final StateService service;
+  private final StateClient service;
   private final Set<String> noted = ConcurrentHashMap.newKeySet();
-  private final ScheduledExecutorService telling =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("used-keys").factory());
+  private final Housekeeping telling = new Housekeeping("used-keys");
 
-  public UsedKeys(StateService service) {
+  public UsedKeys(StateClient service) {
     this.service = service;
-    var _ =
-        telling.scheduleWithFixedDelay(
-            this::flush, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
+    telling.every("tell which keys were used", INTERVAL_MS, INTERVAL_MS, this::flush);
   }
 
   /** Costs one lookup for a key that was noted already. */
@@ -42,23 +38,18 @@ public final class UsedKeys implements AutoCloseable {
 
   @Override
   public void close() {
-    telling.shutdownNow();
+    telling.close();
   }
 
   private void flush() {
-    var batch = new ArrayList<String>();
-    var keyIds = noted.iterator();
     try {
-      while (keyIds.hasNext()) {
-        batch.add(keyIds.next());
-        keyIds.remove();
-        if (batch.size() == BATCH_MAX || !keyIds.hasNext()) {
-          service.markUsed(batch);
-          batch.clear();
-        }
+      for (var batch : noted.stream().gather(Gatherers.windowFixed(BATCH_MAX)).toList()) {
+        var body = Json.object();
+        batch.forEach(body.putArray("key_ids")::add);
+        service.require("POST", "/api/edge/keys/used", body);
+        batch.forEach(noted::remove);
       }
     } catch (StateAwayException e) {
-      batch.forEach(this::note);
       LOG.debug("which keys were used is told later: {}", e.getMessage());
     }
   }

@@ -1,15 +1,17 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.link.Upload;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.ExhaustedException;
 import dev.queencell.proxy.body.PushScan;
+import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.route.Feature;
 import dev.queencell.proxy.route.Route;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -17,95 +19,86 @@ import java.util.stream.Stream;
  * Judges one request in the contract's order of evaluation and has it forwarded. Refusals are
  * thrown as {@link HttpProblem}.
  *
+ * <p>Pushes, pops and acknowledgements are mostly judged on the selector's thread. Everything else
+ * takes a thread of its own, which may wait: for the tenant state, for a large body or one of
+ * unknown length, for the broker's word about queues.
+ *
  * <p>Serves one request, one step at a time.
  */
 final class Admission {
   /** The broker's own bound; the body becomes a tree here. */
   private static final int FETCH_BYTES_MAX = 1024 * 1024;
 
-  private final BrokerRoutes.Parts parts;
-  private final LimitCheck quota;
+  private final Edge edge;
   private final HttpExchange http;
   private final Exchange exchange;
-  private final Forwarding forward;
+  private final Reply reply;
 
-  Admission(BrokerRoutes.Parts parts, Exchange exchange) {
-    this.parts = parts;
-    this.quota = parts.quota();
-    this.http = exchange.http();
-    this.exchange = exchange;
-    this.forward = new Forwarding(parts, exchange);
+  Admission(Edge edge, HttpExchange http, Route route) {
+    this.edge = edge;
+    this.http = http;
+    this.exchange = new Exchange(http, route, edge.memory.share());
+    this.reply = new Reply(edge, exchange);
   }
 
-  /** Serves an admitted request with a small body, on the selector's thread. */
-  void begin(int bodyBytes) {
-    forward.guarded(
+  /** Serves a frequent request without a thread; false, and nothing taken, when it needs one. */
+  boolean begin() {
+    if (http.waitsForGoAhead()
+        || !exchange.hasSmallBody()
+        || exchange.bodyLength > edge.policy.bodyBytesMax()) {
+      return false;
+    }
+    ClusterView cluster;
+    try {
+      cluster = edge.gatekeeper.admit(exchange, false);
+    } catch (NotRememberedException | HttpProblem e) {
+      return false;
+    }
+    if (edge.cell.mayAsk(cluster) || !exchange.share.tryTake(exchange.bodyLength)) {
+      return false;
+    }
+    edge.directRequests.increment();
+    guarded(
         () -> {
-          quota.takeRequest(exchange.pass());
-          http.readBody(
-              bodyBytes,
-              body -> forward.guarded(() -> inspectAtOnce(body)),
-              () -> forward.guarded(this::bodyBroke));
+          takeRequest(cluster);
+          if (exchange.route == Route.CONSUME_OTHER) {
+            forward(null);
+          } else {
+            readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
+          }
         });
+    return true;
   }
 
   /** Serves any request, on a thread of its own. */
   void serve() {
     forwardAfter(
         () -> {
-          var cluster = parts.gatekeeper().admit(exchange);
-          exchange.admittedTo(cluster, parts.cell().of(cluster));
-          quota.takeRequest(exchange.pass());
-          return audited(inspected());
+          takeRequest(edge.gatekeeper.admit(exchange, true));
+          return inspected();
         });
   }
 
-  /** Has a person's change written to the audit trail; answers the body as far as it is read. */
-  private byte[] audited(byte[] read) {
-    var session = SessionCalls.changingSession(exchange);
-    if (session == null) {
-      return read;
-    }
-    var body = read == null ? body() : read;
-    parts.sessionCalls().note(session, exchange, body);
-    return body;
-  }
-
-  private void bodyBroke() {
-    throw exchange.route() == Route.CONSUME_OTHER
-        ? Refusals.bodyCutShort()
-        : HttpServer.brokenBody();
+  private void takeRequest(ClusterView cluster) {
+    exchange.limits = new LimitCheck(edge.rules, cluster, edge.cell.of(cluster));
+    exchange.limits.takeRequest();
   }
 
   private void inspectAtOnce(byte[] body) {
-    if (exchange.route() != Route.CONSUME_OTHER) {
-      exchange.tookBody(body.length);
-    }
-    var found =
-        exchange.route() == Route.PUSH
-            ? quota.look(exchange.pass(), body, PushScan.Shape.PUSH)
-            : null;
-    if (found == null || LimitCheck.partitionsAreKnown(exchange.pass(), found)) {
-      take(found, true);
-      forward.begin(body);
+    exchange.bytesIn = body.length;
+    var limits = exchange.limits;
+    var found = exchange.route == Route.PUSH ? limits.look(body, PushScan.Shape.PUSH) : null;
+    if (found == null || limits.partitionsAreKnown(found)) {
+      limits.take(found, true);
+      forward(body);
     } else {
       // The broker may have to be asked about a new partition.
-      Thread.ofVirtual()
-          .name("admit")
-          .start(
-              () ->
-                  forwardAfter(
-                      () -> {
-                        take(found, false);
-                        return body;
-                      }));
-    }
-  }
-
-  private void take(PushScan.Found found, boolean partitionsAreKnown) {
-    quota.take(exchange.pass(), found, partitionsAreKnown);
-    if (found != null) {
-      exchange.pushes(found);
+      Supplier<byte[]> asking =
+          () -> {
+            limits.take(found, false);
+            return body;
+          };
+      Thread.ofVirtual().name("admit").start(() -> forwardAfter(asking));
     }
   }
 
@@ -120,80 +113,72 @@ final class Admission {
     try {
       body = inspecting.get();
     } catch (RuntimeException | Error e) {
-      http.execute(() -> forward.end(e));
+      http.execute(() -> reply.refuse(e));
       return;
     }
-    http.execute(() -> forward.guarded(() -> forward(body)));
+    http.execute(() -> guarded(() -> forward(body)));
   }
 
-  private void forward(byte[] read) {
-    long bodyBytes = exchange.bodyLength();
-    if (read != null) {
-      forward.begin(read);
-    } else if (bodyBytes < 0 || bodyBytes > Relay.ONE_PIECE_BYTES_MAX) {
-      forward.begin(new Upload(http.body(), bodyBytes));
+  private void forward(byte[] body) {
+    if (body == null && exchange.hasSmallBody()) {
+      readSmallBody(this::forward, Refusals::bodyCutShort);
     } else {
-      http.readBody(
-          (int) bodyBytes,
-          body -> forward.guarded(() -> forward.begin(body)),
-          () ->
-              forward.guarded(
-                  () -> {
-                    throw Refusals.bodyCutShort();
-                  }));
+      new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
     }
   }
 
-  /** The body of a route that has to be looked at, which it then was; null for all others. */
-  private byte[] inspected() {
-    return switch (exchange.route()) {
-      case PUSH -> push(body());
-      case EPHEMERAL_PUSH -> {
-        var body = body();
-        quota.takeEphemeral(exchange.pass(), body);
-        yield body;
-      }
-      case TRANSACTION -> mixed(PushScan.Shape.TRANSACTION);
-      case STREAMS_CYCLE -> mixed(PushScan.Shape.CYCLE);
-      case KV_BATCH -> mixed(PushScan.Shape.KV);
-      case TIMERS_BATCH -> mixed(PushScan.Shape.TIMERS);
-      case KV_PUT -> {
-        var body = body();
-        addState(body.length);
-        yield body;
-      }
-      case FETCH -> fetch();
-      case CONFIGURE -> {
-        var body = body();
-        parts.management().configure(exchange.pass(), body);
-        yield body;
-      }
-      case DLQ_REPLAY -> {
-        var body = body();
-        parts.management().replay(exchange.pass(), body);
-        yield body;
-      }
-      case DLQ_REPLAY_JOB -> {
-        var body = body();
-        parts.management().replayJob(exchange.pass(), body);
-        yield body;
-      }
-      // Its connection is watched while it waits, so that its body must be out of the way.
-      case EPHEMERAL_POP, POP -> exchange.bodyLength() == 0 ? null : body();
-      default -> null;
-    };
+  private void readSmallBody(Consumer<byte[]> next, Supplier<HttpProblem> broken) {
+    http.readBody(
+        (int) exchange.bodyLength,
+        body -> guarded(() -> next.accept(body)),
+        () -> reply.refuse(broken.get()));
   }
 
-  private byte[] push(byte[] body) {
-    take(quota.look(exchange.pass(), body, PushScan.Shape.PUSH), false);
+  private void guarded(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException | Error e) {
+      reply.refuse(e);
+    }
+  }
+
+  /** Reads the body if a limit or the audit trail needs it; null otherwise. */
+  private byte[] inspected() {
+    var limits = exchange.limits;
+    var read =
+        switch (exchange.route) {
+          case PUSH -> inspect(body -> limits.take(limits.look(body, PushScan.Shape.PUSH), false));
+          case EPHEMERAL_PUSH -> inspect(limits::takeEphemeral);
+          case TRANSACTION -> inspect(body -> mixed(body, PushScan.Shape.TRANSACTION));
+          case STREAMS_CYCLE -> inspect(body -> mixed(body, PushScan.Shape.CYCLE));
+          case KV_BATCH -> inspect(body -> mixed(body, PushScan.Shape.KV));
+          case TIMERS_BATCH -> inspect(body -> mixed(body, PushScan.Shape.TIMERS));
+          case KV_PUT -> inspect(body -> limits.addState(body.length));
+          case FETCH -> inspect(this::fetch);
+          case CONFIGURE -> inspect(new ManagementBodies(limits)::configure);
+          case DLQ_REPLAY -> inspect(new ManagementBodies(limits)::replay);
+          case DLQ_REPLAY_JOB -> inspect(new ManagementBodies(limits)::replayJob);
+          // Its connection is watched while it waits, so that its body must be out of the way.
+          case EPHEMERAL_POP, POP -> exchange.bodyLength == 0 ? null : body();
+          default -> null;
+        };
+    if (SessionCalls.isAudited(exchange)) {
+      read = read == null ? body() : read;
+      new SessionCalls(edge.state).note(exchange, read);
+    }
+    return read;
+  }
+
+  private byte[] inspect(Consumer<byte[]> check) {
+    var body = body();
+    check.accept(body);
     return body;
   }
 
   /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
-  private byte[] mixed(PushScan.Shape shape) {
-    var body = body();
-    var found = quota.look(exchange.pass(), body, shape);
-    var block = parts.gatekeeper().pushBlock(exchange.cluster());
+  private void mixed(byte[] body, PushScan.Shape shape) {
+    var found = exchange.limits.look(body, shape);
+    var block = edge.gatekeeper.pushBlock(exchange.cluster());
     if (block != null && !passesBlock(found, shape)) {
       if (shape == PushScan.Shape.TIMERS) {
         http.answerHeader(
@@ -203,19 +188,22 @@ final class Admission {
     }
     if (found == null) {
       if (shape == PushScan.Shape.TRANSACTION && !mayHaveRiders(body)) {
-        return body;
+        return;
       }
       // The broker might find riders or schedules where this parser found no JSON.
       throw Refusals.invalidRequest("bad body: not valid JSON");
     }
     var state = found.state();
-    require(state.hasKv(), Feature.KV);
-    require(state.hasTimers(), Feature.TIMERS);
-    if (found.items() > 0) {
-      take(found, false);
+    if (state.hasKv()) {
+      Gatekeeper.require(exchange.cluster(), Feature.KV);
     }
-    addState(state.bytes());
-    return body;
+    if (state.hasTimers()) {
+      Gatekeeper.require(exchange.cluster(), Feature.TIMERS);
+    }
+    if (found.items() > 0) {
+      exchange.limits.take(found, false);
+    }
+    exchange.limits.addState(state.bytes());
   }
 
   /** Whether the name of a rider, or an escape that could spell one, stands anywhere in a body. */
@@ -227,30 +215,22 @@ final class Admission {
   private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
     boolean cyclePasses =
         shape == PushScan.Shape.CYCLE
-            && !exchange.use().storage().isFarOver(exchange.cluster().limits().retainedBytes());
+            && !exchange
+                .limits
+                .use
+                .storage()
+                .isFarOver(exchange.cluster().limits().retainedBytes());
     return found != null
         && found.items() == 0
         && !found.state().grows()
         && (cyclePasses || found.state().hasKv() || found.state().hasTimers());
   }
 
-  private void require(boolean used, Feature feature) {
-    if (used && !exchange.cluster().features().contains(feature)) {
-      throw Refusals.featureGated(feature.wireName());
-    }
-  }
-
-  private void addState(long bytes) {
-    exchange.use().storage().addState(bytes, exchange.cluster().limits().retainedBytes());
-  }
-
-  private byte[] fetch() {
-    var body = body();
+  private void fetch(byte[] body) {
     if (body.length > FETCH_BYTES_MAX) {
       throw tooLarge(FETCH_BYTES_MAX);
     }
-    exchange.fetches(PopQuery.ofFetch(body));
-    return body;
+    exchange.waiting = PopQuery.ofFetch(body);
   }
 
   /**
@@ -260,15 +240,15 @@ final class Admission {
    *     when it breaks off or stands still
    */
   private byte[] body() {
-    long announced = exchange.bodyLength();
-    long bytesMax = parts.policy().bodyBytesMax();
+    long announced = exchange.bodyLength;
+    long bytesMax = edge.policy.bodyBytesMax();
     if (announced > bytesMax) {
       throw tooLarge(bytesMax);
     }
     byte[] body;
     http.hurry();
     try {
-      body = parts.memory().read(http.body(), announced, bytesMax, exchange.share());
+      body = edge.memory.read(http.body(), announced, bytesMax, exchange.share);
     } catch (IOException e) {
       throw HttpServer.brokenBody(e);
     } catch (ExhaustedException e) {
@@ -282,7 +262,7 @@ final class Admission {
     if (body.length < announced) {
       throw HttpServer.brokenBody();
     }
-    exchange.tookBody(body.length);
+    exchange.bytesIn = body.length;
     return body;
   }
 

@@ -1,13 +1,16 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.link.AnswerReceiver;
+import dev.queencell.http.link.Call;
+import dev.queencell.http.link.Upload;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
 import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
+import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 
 /**
  * How often and how long one request is sent to its broker: until it is answered, as long as its
@@ -27,27 +30,41 @@ final class Attempts {
 
   private static final int EARLY_SHARE = 10;
 
+  private static final byte[] NOTHING = new byte[0];
+
+  private final Edge edge;
   private final EdgePolicy policy;
   private final Exchange exchange;
   private final PopQuery query;
   private final String leaseId;
-  private final UnaryOperator<ClusterView> newest;
+  private final byte[] body;
+  private final Upload upload;
   private ClusterView cluster;
+  private BrokerAddress owner;
   private boolean again;
   private boolean inDoubt;
 
-  Attempts(EdgePolicy policy, Exchange exchange, UnaryOperator<ClusterView> newest) {
-    this.newest = newest;
-    this.cluster = exchange.cluster();
-    this.policy = policy;
+  /**
+   * @param body null when the client still sends it
+   */
+  Attempts(Edge edge, Exchange exchange, byte[] body) {
+    this.edge = edge;
+    this.policy = edge.policy;
     this.exchange = exchange;
-    this.query = exchange.waiting();
-    this.leaseId = exchange.route() == Route.POP ? LeaseIds.next() : null;
+    this.cluster = exchange.cluster();
+    this.query = exchange.waiting;
+    this.leaseId = exchange.route == Route.POP ? LeaseIds.next() : null;
+    this.body = body == null ? NOTHING : body;
+    this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
   }
 
-  /** Whether it is a pop or a fetch that waits for messages. */
-  boolean waits() {
-    return query.waits();
+  /** Whether the body passes from the client to the broker in pieces. */
+  boolean uploads() {
+    return upload != null;
+  }
+
+  int bytesInMemory() {
+    return body.length;
   }
 
   /**
@@ -55,7 +72,7 @@ final class Attempts {
    * must not come twice. An acknowledgement does no harm, and spares others the wait for a lease.
    */
   boolean endsWithClient() {
-    return !Harmless.isAcknowledgement(exchange);
+    return !uploads() && !Harmless.isAcknowledgement(exchange);
   }
 
   CellBrokers cell() {
@@ -64,7 +81,7 @@ final class Attempts {
 
   /** Sends the next try to the cluster's present cell: the cluster may have moved during a wait. */
   void followCluster() {
-    cluster = newest.apply(cluster);
+    cluster = edge.directory.newest(cluster);
   }
 
   /**
@@ -72,32 +89,63 @@ final class Attempts {
    * push says that it may have been stored.
    */
   private String pathAndQuery() {
-    if (inDoubt && exchange.route() == Route.PUSH) {
-      return exchange.rawPath() + "?again=true";
+    if (inDoubt && exchange.route == Route.PUSH) {
+      return exchange.uri.getPath() + "?again=true";
     }
-    return again && sharesItsWait()
-        ? PopQuery.withTimeout(exchange.rawPathAndQuery(), Math.max(1, leftMs(popMs())))
-        : exchange.rawPathAndQuery();
+    if (again && sharesItsWait()) {
+      long leftMs = Math.max(1, leftMs(popMs()));
+      return exchange.uri.getPath() + "?" + PopQuery.withTimeout(exchange.uri.getQuery(), leftMs);
+    }
+    return exchange.uri.getPathQuery();
   }
 
-  /** The head of the next try, with room for a body behind it. */
-  RequestBytes head(BrokerAddress to, byte[] body) {
-    var head = new RequestBytes(exchange.method(), pathAndQuery(), to.host(), to.port(), body);
-    ForwardedHeaders.toBroker(exchange.headers(), cluster, policy.tenantHeader(), head::header);
+  /** The next try, to the broker that owns the cell now; the caller sends it. */
+  Call call(long timeoutMs, AnswerReceiver receiver) {
+    owner = edge.owners.of(cell());
+    boolean repeatable = exchange.reads() && !uploads();
+    var call =
+        edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
+    if (uploads()) {
+      call.with(upload);
+    } else if (isBodyApart()) {
+      call.with(body);
+    }
+    if (exchange.method.equals("HEAD")) {
+      call.forHead();
+    }
+    return exchange.route.isFrequent() ? call : call.overHttp();
+  }
+
+  /** The head of the next try, and its body unless that is sent apart. */
+  private ByteBuffer request() {
+    var inline = isBodyApart() ? NOTHING : body;
+    var head = new RequestBytes(exchange.method, pathAndQuery(), owner, inline);
+    ForwardedHeaders.toBroker(exchange.headers, head);
+    cluster.identify(policy.tenantHeader(), head::header);
     if (leaseId != null) {
       head.header(ForwardedHeaders.LEASE, leaseId);
     }
-    return head;
+    if (uploads()) {
+      upload.announce(head::header);
+    } else if (body.length > 0 || !exchange.reads()) {
+      head.header("Content-Length", Integer.toString(body.length));
+    }
+    return head.end(inline);
   }
 
-  /** Every try from here on has only the rest of the request's time. */
-  void repeat() {
+  private boolean isBodyApart() {
+    return body.length > Exchange.ONE_PIECE_BYTES_MAX;
+  }
+
+  /** A call is about to be sent once more, with only the rest of the request's time. */
+  void repeat(Call call) {
     again = true;
+    call.replace(request(), timeoutMs());
   }
 
   /** How long the broker may take for the next try. */
   long timeoutMs() {
-    if (waits()) {
+    if (query.waits()) {
       return (again && sharesItsWait() ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
           + policy.longPollMarginMs();
     }
@@ -109,46 +157,40 @@ final class Attempts {
    * Whether it may be sent again.
    *
    * @param trouble null for an answer that is none of these
-   * @param body null when it came from the client in pieces, of which some are gone
    */
-  boolean mayRepeat(Trouble trouble, byte[] body) {
+  boolean mayRepeat(Trouble trouble) {
     if (trouble == null || policy.brokerWaitMs() == 0) {
       return false;
     }
     return switch (trouble) {
       case UNREACHABLE, REFUSED -> true;
-      case IN_DOUBT -> body != null && Harmless.isTwice(exchange, body);
+      case IN_DOUBT -> !uploads() && Harmless.isTwice(exchange, body);
       case SILENT -> false;
     };
   }
 
-  /**
-   * The request as one that waits for its broker.
-   *
-   * @param bytes of memory that it holds
-   */
-  WaitingRoom.Guest guest(Trouble trouble, long bytes, Runnable back, Runnable late) {
-    repeat();
+  /** Lets the request wait for its broker; null when it may not, or when there is no room. */
+  WaitingRoom.Ticket awaitBroker(Trouble trouble, Runnable back, Runnable late) {
+    // Others may wait for the memory of the last resort, and of a begun upload some is gone.
+    if (exchange.share.isLastResort() || (uploads() && upload.isBegun()) || !mayRepeat(trouble)) {
+      return null;
+    }
+    again = true;
     inDoubt |= trouble == Trouble.IN_DOUBT;
     // A broker whose database is away keeps pushes on its disk.
-    boolean needsOwner = exchange.route() != Route.PUSH || trouble != Trouble.UNREACHABLE;
+    boolean needsOwner = exchange.route != Route.PUSH || trouble != Trouble.UNREACHABLE;
     long waitMs = sharesItsWait() ? popMs() : policy.brokerWaitMs();
-    return new WaitingRoom.Guest(
-        cell(),
-        exchange.cluster().id(),
-        !waits(),
-        bytes,
-        needsOwner,
-        exchange.startedNs() + TimeUnit.MILLISECONDS.toNanos(waitMs),
-        back,
-        late);
+    long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
+    return edge.room.enter(
+        new WaitingRoom.Guest(
+            cell(), cluster.id(), !query.waits(), body.length, needsOwner, deadlineNs, back, late));
   }
 
   /**
    * All tries of a pop share one wait. The wait of a fetch is in its body, which is never changed.
    */
   private boolean sharesItsWait() {
-    return waits() && exchange.route().mayWait();
+    return query.waits() && exchange.route.mayWait();
   }
 
   private long popMs() {
@@ -157,6 +199,6 @@ final class Attempts {
   }
 
   private long leftMs(long wholeMs) {
-    return wholeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startedNs());
+    return wholeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startedNs);
   }
 }

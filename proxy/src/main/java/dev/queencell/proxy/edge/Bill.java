@@ -3,7 +3,6 @@ package dev.queencell.proxy.edge;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;
-import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClass;
@@ -18,45 +17,37 @@ import org.eclipse.jetty.http.HttpStatus;
  * <p>Not thread-safe; one use.
  */
 final class Bill {
-  private final Meter meter;
-  private final LimitNotes notes;
+  private final Edge edge;
   private final Exchange exchange;
   private final UsageClass usageClass;
   private final AnswerCount counter;
   private boolean requestMetered;
   private boolean settled;
   private long messagesMetered;
-  private long bytesOut;
+  private long bytesUnmetered;
 
-  Bill(Meter meter, LimitNotes notes, Exchange exchange, int status) {
-    this.meter = meter;
-    this.notes = notes;
+  Bill(Edge edge, Exchange exchange, int status) {
+    this.edge = edge;
     this.exchange = exchange;
-    this.usageClass = usageClass(exchange.route());
+    this.usageClass = usageClass(exchange.route);
     this.counter = HttpStatus.isSuccess(status) ? counter(exchange) : null;
   }
 
   /** A request that the broker never answered: it counts, and nothing else does. */
-  static void unanswered(Meter meter, Exchange exchange) {
-    meter.add(
-        exchange.use().clusterUuid(), usageClass(exchange.route()), 1, 0, exchange.bytesIn(), 0);
-    giveBack(exchange, 0);
+  static void unanswered(Edge edge, Exchange exchange) {
+    new Bill(edge, exchange, HttpStatus.BAD_GATEWAY_502).settle();
   }
 
   /** True when the count is known only at the end, so that the last piece has to wait for it. */
   boolean needsEnd() {
-    return exchange.route() == Route.TRANSACTION || exchange.route() == Route.STREAMS_CYCLE;
+    return exchange.route == Route.TRANSACTION || exchange.route == Route.STREAMS_CYCLE;
   }
 
-  /** The next piece, which has not gone out yet. */
+  /** Counts the next piece; {@link #meter} or {@link #settle} must follow before it goes out. */
   void feed(byte[] piece, int length) {
-    bytesOut += length;
-    if (counter == null) {
-      return;
-    }
-    counter.feed(piece, 0, length);
-    if (!needsEnd()) {
-      meterMessages();
+    bytesUnmetered += length;
+    if (counter != null) {
+      counter.feed(piece, 0, length);
     }
   }
 
@@ -66,58 +57,40 @@ final class Bill {
       return;
     }
     settled = true;
-    meterMessages();
-    meterRest();
-    if (counter instanceof MemberCount push && 2 * push.buffered() > exchange.pushItems()) {
-      notes.spooling(exchange.cluster());
+    meter();
+    if (counter instanceof MemberCount push && 2 * push.buffered() > exchange.limits.pushItems()) {
+      edge.notes.spooling(exchange.cluster());
     }
-    giveBack(exchange, counter == null ? 0 : counter.count());
+    exchange.limits.stored(messagesMetered);
   }
 
-  private void meterMessages() {
-    long more = counter == null ? 0 : counter.count() - messagesMetered;
-    if (more == 0) {
-      return;
+  /** Meters what was counted since the last time, and the request itself at the first time. */
+  void meter() {
+    var cluster = exchange.limits.use.clusterUuid();
+    long messages = counter == null ? 0 : counter.count() - messagesMetered;
+    messagesMetered += messages;
+    var messageClass = messageClass(exchange.route);
+    if (messageClass != usageClass && messages != 0) {
+      edge.meter.add(cluster, messageClass, 0, messages, 0, 0);
     }
-    messagesMetered += more;
-    var messageClass = messageClass(exchange.route());
-    boolean same = messageClass == usageClass && !requestMetered;
-    meter.add(
-        exchange.use().clusterUuid(),
-        messageClass,
-        same ? 1 : 0,
-        more,
-        same ? exchange.bytesIn() : 0,
-        0);
-    requestMetered |= same;
-    if (exchange.route().mayWait()) {
-      LimitCheck.debitDelivered(exchange.pass(), more);
-    }
-  }
-
-  private void meterRest() {
-    meter.add(
-        exchange.use().clusterUuid(),
+    edge.meter.add(
+        cluster,
         usageClass,
         requestMetered ? 0 : 1,
-        0,
-        requestMetered ? 0 : exchange.bytesIn(),
-        bytesOut);
-  }
-
-  /** Room that was taken for messages which were not stored. */
-  private static void giveBack(Exchange exchange, long stored) {
-    long items = exchange.pushItems();
-    long bytes = exchange.pushBytes();
-    if (items > 0 && bytes > 0 && stored < items) {
-      exchange.use().storage().giveBack(bytes - bytes * stored / items);
+        messageClass == usageClass ? messages : 0,
+        requestMetered ? 0 : exchange.bytesIn,
+        bytesUnmetered);
+    requestMetered = true;
+    bytesUnmetered = 0;
+    if (messages != 0 && exchange.route.mayWait()) {
+      exchange.limits.debitDelivered(messages);
     }
   }
 
   private static AnswerCount counter(Exchange exchange) {
-    return switch (exchange.route()) {
+    return switch (exchange.route) {
       case PUSH -> new MemberCount(MemberCount.Of.PUSH);
-      case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.pushItems());
+      case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());
       case POP, EPHEMERAL_POP -> new DeliveryCount();
       case STREAMS_CYCLE -> new MemberCount(MemberCount.Of.CYCLE);
       case DLQ_REPLAY, DLQ_RETRY -> new MemberCount(MemberCount.Of.REPLAY);

@@ -2,6 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.http.Numbers;
 import java.util.Set;
 
 /**
@@ -11,8 +12,6 @@ import java.util.Set;
  * @param problem what the tenant is told in the end; never an address of the cell's inside
  */
 record BrokerRefusal(Trouble trouble, HttpProblem problem) {
-  /** The header by which a broker says whether it carried out anything: no or unknown. */
-  static final String DONE = "x-queen-done";
 
   private static final int UNAVAILABLE = 503;
 
@@ -32,12 +31,12 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
   /**
    * Reads one.
    *
-   * @param done value of {@link #DONE}; null for none
+   * @param done value of {@link HttpProblem#DONE_HEADER}; null for none
    * @param retryAfter value of the header; null for none
    */
   static BrokerRefusal of(int status, String done, String retryAfter, byte[] body) {
     var said = Json.readObjectOrEmpty(body);
-    var text = said.path("error").asString(null);
+    var text = said.path("error").asString("the broker is not available");
     var code = said.path("code").asString(null);
     Trouble trouble = null;
     if (status == ELSEWHERE) {
@@ -49,20 +48,8 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
     } else if (code != null && UNDONE.contains(code)) {
       trouble = Trouble.REFUSED;
     }
-    var problem =
-        Refusals.passing(
-            UNAVAILABLE,
-            text == null ? "the broker is not available" : text,
-            code,
-            seconds(retryAfter));
+    int seconds = (int) Numbers.parse(retryAfter, 0, Integer.MAX_VALUE).orElse(0);
+    var problem = Refusals.passing(UNAVAILABLE, text, code, seconds);
     return new BrokerRefusal(trouble, problem);
-  }
-
-  private static int seconds(String retryAfter) {
-    try {
-      return retryAfter == null ? 0 : Integer.parseInt(retryAfter.strip());
-    } catch (NumberFormatException e) {
-      return 0;
-    }
   }
 }

@@ -7,37 +7,33 @@ import org.eclipse.jetty.http.HttpHeader;
 /**
  * Who a request says that it comes from. Only the hash of a key leaves this class, and the key
  * itself is never kept or printed.
+ *
+ * @param keyHash of a program's key, as lower-case hex SHA-256; null for none
+ * @param session the token of a person's session; null for none
  */
-sealed interface Credential {
-  /** A program's key, as lower-case hex SHA-256. */
-  record ApiKey(String hash) implements Credential {}
-
-  /** A person's session. */
-  record Session(String token) implements Credential {
-    @Override
-    public String toString() {
-      return "Session";
-    }
-  }
-
-  /** Nothing usable. */
-  record None() implements Credential {}
+record Credential(String keyHash, String session) {
+  private static final Credential NONE = new Credential(null, null);
+  private static final String SCHEME = "Bearer ";
+  private static final String KEY_PREFIX = "qk_";
+  private static final String COOKIE = "queen_session=";
+  private static final int KEY_CHARS_MAX = 512;
+  private static final int SESSION_CHARS_MAX = 4096;
 
   /**
    * Reads the headers: {@code Authorization} first, then the session's cookie. A browser that
    * follows a link to an API path, or that another site's page has send something, sends its cookie
    * without anybody having meant to: it counts as nothing.
    */
-  static Credential of(HttpFields headers, String method, boolean isApi) {
-    var bearer = Tokens.bearer(headers);
-    if (bearer != null) {
-      return bearer;
+  static Credential of(HttpFields headers, String path, boolean reads) {
+    var value = headers.get(HttpHeader.AUTHORIZATION);
+    if (value != null && value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
+      var token = value.substring(SCHEME.length()).strip();
+      boolean isKey = token.startsWith(KEY_PREFIX) && token.length() <= KEY_CHARS_MAX;
+      return isKey ? new Credential(Sha256.hex(token), null) : ofSession(token);
     }
-    var cookie = Tokens.cookie(headers);
+    boolean isApi = path.startsWith("/api/") || path.startsWith("/streams/");
     boolean followedLink = isApi && "navigate".equalsIgnoreCase(headers.get("Sec-Fetch-Mode"));
-    boolean reads = method.equals("GET") || method.equals("HEAD");
-    boolean fromElsewhere = !reads && isFromElsewhere(headers);
-    return cookie == null || followedLink || fromElsewhere ? new None() : new Session(cookie);
+    return followedLink || (!reads && isFromElsewhere(headers)) ? NONE : ofCookie(headers);
   }
 
   /**
@@ -56,46 +52,23 @@ sealed interface Credential {
         && !origin.equalsIgnoreCase("https://" + host);
   }
 
-  /** Finds tokens in headers. */
-  final class Tokens {
-    private static final String SCHEME = "Bearer ";
-    private static final String KEY_PREFIX = "qk_";
-    private static final String COOKIE = "queen_session=";
-    private static final int KEY_CHARS_MAX = 512;
-    private static final int SESSION_CHARS_MAX = 4096;
-
-    private Tokens() {}
-
-    private static Credential bearer(HttpFields headers) {
-      var value = headers.get(HttpHeader.AUTHORIZATION);
-      if (value == null || !value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
-        return null;
+  private static Credential ofCookie(HttpFields headers) {
+    for (var part : String.join(";", headers.getValuesList(HttpHeader.COOKIE)).split(";", -1)) {
+      var pair = part.strip();
+      if (pair.startsWith(COOKIE)) {
+        return ofSession(pair.substring(COOKIE.length()));
       }
-      var token = value.substring(SCHEME.length()).strip();
-      if (token.startsWith(KEY_PREFIX)) {
-        return token.length() <= KEY_CHARS_MAX ? new ApiKey(Sha256.hex(token)) : new None();
-      }
-      return isSession(token) ? new Session(token) : new None();
     }
+    return NONE;
+  }
 
-    private static String cookie(HttpFields headers) {
-      for (var field : headers) {
-        if (field.getHeader() != HttpHeader.COOKIE || field.getValue() == null) {
-          continue;
-        }
-        for (var part : field.getValue().split(";", -1)) {
-          var pair = part.strip();
-          if (pair.startsWith(COOKIE)) {
-            var token = pair.substring(COOKIE.length());
-            return isSession(token) && !token.startsWith(KEY_PREFIX) ? token : null;
-          }
-        }
-      }
-      return null;
-    }
+  private static Credential ofSession(String token) {
+    boolean fits = !token.isEmpty() && token.length() <= SESSION_CHARS_MAX;
+    return fits && !token.startsWith(KEY_PREFIX) ? new Credential(null, token) : NONE;
+  }
 
-    private static boolean isSession(String token) {
-      return !token.isEmpty() && token.length() <= SESSION_CHARS_MAX;
-    }
+  @Override
+  public String toString() {
+    return "Credential";
   }
 }

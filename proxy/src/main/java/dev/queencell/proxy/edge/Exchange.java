@@ -2,9 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
-import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.limit.ClusterUse;
 import dev.queencell.proxy.route.Route;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -12,25 +10,34 @@ import org.eclipse.jetty.http.HttpURI;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
 final class Exchange {
-  private static final long UNKNOWN_LENGTH = -1;
-  private static final long NO_BODY = 0;
+  /** What is not worth streaming, either way. */
+  static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
-  private final HttpExchange http;
-  private final String method;
-  private final HttpURI uri;
-  private final HttpFields headers;
-  private final Route route;
-  private final BodyMemory.Share share;
-  private final long startedNs = System.nanoTime();
-  private Pass pass;
-  private PopQuery fetchWait = PopQuery.AT_ONCE;
-  private long bytesIn;
-  private long pushItems;
-  private long pushBytes;
+  final HttpExchange http;
+  final String method;
+  final HttpFields headers;
+  final Route route;
+  final Credential credential;
+  final long startedNs = System.nanoTime();
 
-  /**
-   * @param share of the memory for bodies; whoever answers gives it back
-   */
+  /** As the client spelled it. */
+  final HttpURI uri;
+
+  /** 0 for no body, -1 for one that comes in chunks. */
+  final long bodyLength;
+
+  /** Of the memory for bodies; {@link Reply} gives it back. */
+  final BodyMemory.Share share;
+
+  /** Null until the request is admitted. */
+  LimitCheck limits;
+
+  /** Whether the broker may park the request, and for how long. */
+  PopQuery waiting;
+
+  /** Bytes of a body that was inspected. */
+  long bytesIn;
+
   Exchange(HttpExchange http, Route route, BodyMemory.Share share) {
     this.http = http;
     this.method = http.method();
@@ -38,87 +45,14 @@ final class Exchange {
     this.headers = http.headers();
     this.route = route;
     this.share = share;
-  }
-
-  HttpExchange http() {
-    return http;
-  }
-
-  BodyMemory.Share share() {
-    return share;
-  }
-
-  long startedNs() {
-    return startedNs;
-  }
-
-  void admittedTo(ClusterView cluster, ClusterUse use) {
-    pass = new Pass(cluster, use);
-  }
-
-  /** Null until it was admitted. */
-  Pass pass() {
-    return pass;
-  }
-
-  /** So many bytes of the body were read here. */
-  void tookBody(long bytes) {
-    bytesIn = bytes;
-  }
-
-  /** The body carries messages, for which room was taken. */
-  void pushes(PushScan.Found found) {
-    pushItems = found.items();
-    pushBytes = found.payloadBytes();
-  }
-
-  void fetches(PopQuery wait) {
-    fetchWait = wait;
-  }
-
-  /** Whether the broker may park it, and for how long. */
-  PopQuery waiting() {
-    return route.mayWait() ? PopQuery.of(rawQuery()) : fetchWait;
-  }
-
-  long bytesIn() {
-    return bytesIn;
-  }
-
-  long pushItems() {
-    return pushItems;
-  }
-
-  long pushBytes() {
-    return pushBytes;
-  }
-
-  Route route() {
-    return route;
+    this.credential = Credential.of(headers, uri.getPath(), reads());
+    this.waiting = route.mayWait() ? PopQuery.of(uri.getQuery()) : PopQuery.AT_ONCE;
+    boolean chunked = headers.contains(HttpHeader.TRANSFER_ENCODING);
+    this.bodyLength = chunked ? -1 : Math.max(0, headers.getLongField(HttpHeader.CONTENT_LENGTH));
   }
 
   ClusterView cluster() {
-    return pass.cluster();
-  }
-
-  ClusterUse use() {
-    return pass.use();
-  }
-
-  HttpFields headers() {
-    return headers;
-  }
-
-  /** Tells the client what is left of its limits, if there are any. */
-  void showLimits() {
-    var left = pass == null ? null : use().rateLeft();
-    if (left != null) {
-      http.answerHeader("RateLimit-Policy", use().ratePolicy()).answerHeader("RateLimit", left);
-    }
-  }
-
-  String method() {
-    return method;
+    return limits.cluster;
   }
 
   /** True for GET and HEAD. */
@@ -126,31 +60,8 @@ final class Exchange {
     return method.equals("GET") || method.equals("HEAD");
   }
 
-  /** As the client spelled it. */
-  String rawPath() {
-    return uri.getPath();
-  }
-
-  String rawPathAndQuery() {
-    return uri.getPathQuery();
-  }
-
-  /** True for what programs call, as opposed to pages that people look at. */
-  boolean isApi() {
-    var path = rawPath();
-    return path.startsWith("/api/") || path.startsWith("/streams/");
-  }
-
-  String rawQuery() {
-    return uri.getQuery();
-  }
-
-  /** Length of the body: 0 for none, -1 when it comes in chunks. */
-  long bodyLength() {
-    if (headers().contains(HttpHeader.TRANSFER_ENCODING)) {
-      return UNKNOWN_LENGTH;
-    }
-    long announced = headers().getLongField(HttpHeader.CONTENT_LENGTH);
-    return announced < 0 ? NO_BODY : announced;
+  /** True when the body has a known length and is not worth streaming. */
+  boolean hasSmallBody() {
+    return bodyLength >= 0 && bodyLength <= ONE_PIECE_BYTES_MAX;
   }
 }

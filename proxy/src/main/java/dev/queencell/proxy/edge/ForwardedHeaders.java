@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.proxy.upstream.RequestBytes;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
@@ -8,11 +9,9 @@ import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * Which headers cross the proxy. What belongs to one connection stays on its side; credentials and
- * whatever speaks of tenants or of the proxy's own business never reach the broker; the tenant and
- * the cell's credential are put in instead.
+ * whatever speaks of tenants or of the proxy's own business never reach the broker.
  */
 final class ForwardedHeaders {
-  static final String TENANT = "x-queen-tenant";
 
   /** What the lease of a pop is to be called. */
   static final String LEASE = "x-queen-lease";
@@ -30,7 +29,7 @@ final class ForwardedHeaders {
           "trailer",
           "transfer-encoding",
           "upgrade",
-          BrokerRefusal.DONE);
+          HttpProblem.DONE_HEADER);
 
   /** Never sent on to a broker. */
   private static final Set<String> CLIENT_ONLY =
@@ -42,7 +41,7 @@ final class ForwardedHeaders {
           "cookie",
           // A broker might do another thing than what was allowed.
           "x-http-method-override",
-          TENANT,
+          "x-queen-tenant",
           LEASE,
           Gatekeeper.ACT_CLUSTER,
           "x-queen-cp-token",
@@ -50,33 +49,20 @@ final class ForwardedHeaders {
 
   private ForwardedHeaders() {}
 
-  /** Is told the headers of a request to a broker, one by one. */
-  @FunctionalInterface
-  interface Broker {
-    void header(String name, String value);
-  }
-
   /** Puts on the request to the broker what it may know. */
-  static void toBroker(
-      HttpFields client, ClusterView cluster, boolean tenantHeader, Broker broker) {
-    var named = client.get(HttpHeader.CONNECTION);
+  static void toBroker(HttpFields client, RequestBytes broker) {
+    var named = client.getField(HttpHeader.CONNECTION);
     for (HttpField field : client) {
       var name = field.getLowerCaseName();
       if (!CONNECTION_ONLY.contains(name) && !CLIENT_ONLY.contains(name) && !isNamed(named, name)) {
         broker.header(field.getName(), field.getValue());
       }
     }
-    if (tenantHeader) {
-      broker.header(TENANT, cluster.brokerTenantUuid());
-    }
-    if (cluster.cellAuthorization() != null) {
-      broker.header("Authorization", cluster.cellAuthorization());
-    }
   }
 
   /** Puts on the answer to the client what the broker said. */
   static void toClient(HttpFields broker, HttpFields.Mutable client) {
-    var named = broker.get(HttpHeader.CONNECTION);
+    var named = broker.getField(HttpHeader.CONNECTION);
     for (HttpField field : broker) {
       var name = field.getLowerCaseName();
       if (!CONNECTION_ONLY.contains(name) && !isNamed(named, name)) {
@@ -86,15 +72,7 @@ final class ForwardedHeaders {
   }
 
   /** True when a {@code Connection} header claims the header for its own connection. */
-  private static boolean isNamed(String connection, String lowerCaseName) {
-    if (connection == null || connection.length() < lowerCaseName.length()) {
-      return false;
-    }
-    for (var token : connection.split(",", -1)) {
-      if (token.strip().equalsIgnoreCase(lowerCaseName)) {
-        return true;
-      }
-    }
-    return false;
+  private static boolean isNamed(HttpField connection, String name) {
+    return connection != null && connection.contains(name);
   }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.message.BasicHeader;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
@@ -23,10 +24,11 @@ import org.eclipse.jetty.http.HttpHeader;
  *
  * <p>Thread-safe.
  */
-final class FrontDoor {
+record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies trusted) {
   private static final String PREFIX = "/api/edge/front";
   private static final String CONTROL_PLANE = "/api/cp/";
   private static final String PROTOCOL = "X-Forwarded-Proto";
+  private static final Pattern PLAIN = Pattern.compile("[\\w/.~-]*");
   private static final int BODY_BYTES_MAX = 64 * 1024;
 
   /** A slow hash is meant to be slow. */
@@ -55,16 +57,6 @@ final class FrontDoor {
           "content-security-policy",
           "www-authenticate");
 
-  private final StateClient state;
-  private final Gatekeeper gatekeeper;
-  private final TrustedProxies trusted;
-
-  FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies trusted) {
-    this.state = state;
-    this.gatekeeper = gatekeeper;
-    this.trusted = trusted;
-  }
-
   /** True for the paths that go this way. An odd spelling is none of them. */
   static boolean carries(String rawPath) {
     boolean listed = rawPath.startsWith("/auth/") || rawPath.startsWith("/api/console/");
@@ -83,19 +75,13 @@ final class FrontDoor {
     }
     var body = HttpServer.body(ctx, BODY_BYTES_MAX);
     var prefix = isControlPlane(request.getHttpURI().getPath()) ? "" : PREFIX;
-    StateClient.Answer answer;
+    var target = prefix + request.getHttpURI().getPathQuery();
     try {
-      answer =
-          state.carry(
-              request.getMethod(),
-              prefix + request.getHttpURI().getPathQuery(),
-              headers(request),
-              body,
-              TIMEOUT_MS);
+      var answer = state.carry(request.getMethod(), target, headers(request), body, TIMEOUT_MS);
+      send(ctx, request, answer);
     } catch (StateAwayException e) {
       throw Refusals.notConfigured();
     }
-    send(ctx, request, answer);
   }
 
   private static void send(Context ctx, ServletContextRequest request, StateClient.Answer answer)
@@ -130,10 +116,10 @@ final class FrontDoor {
       headers.add(new BasicHeader(PROTOCOL, "https"));
     }
     var host = HostName.whole(client.get(HttpHeader.HOST));
-    if (gatekeeper.isShared(host, client)) {
+    if (gatekeeper.isShared(host, client, true)) {
       headers.add(new BasicHeader("x-queen-edge-shared", "true"));
     } else {
-      var cluster = gatekeeper.clusterAt(host);
+      var cluster = gatekeeper.clusterAt(host, true);
       if (cluster != null) {
         headers.add(new BasicHeader("x-queen-edge-cluster", cluster.id()));
       }
@@ -144,33 +130,16 @@ final class FrontDoor {
 
   /** Whom attempts to sign in are counted under. */
   private String client(ServletContextRequest request, HttpFields headers) {
-    return request.getConnectionMetaData().getRemoteSocketAddress()
-                instanceof InetSocketAddress peer
-            && peer.getAddress() != null
-        ? trusted
-            .client(
-                peer.getAddress(),
-                headers.getValuesList(HttpHeader.X_FORWARDED_FOR),
-                headers.get("X-Real-IP"))
-            .getHostAddress()
-        : "unknown";
+    var remote = request.getConnectionMetaData().getRemoteSocketAddress();
+    if (!(remote instanceof InetSocketAddress peer) || peer.getAddress() == null) {
+      return "unknown";
+    }
+    var forwardedFor = headers.getValuesList(HttpHeader.X_FORWARDED_FOR);
+    var client = trusted.client(peer.getAddress(), forwardedFor, headers.get("X-Real-IP"));
+    return client.getHostAddress();
   }
 
   private static boolean isPlain(String path) {
-    if (path.contains("//") || path.contains("/.")) {
-      return false;
-    }
-    for (int i = 0; i < path.length(); i++) {
-      char c = path.charAt(i);
-      boolean plain =
-          (c >= 'a' && c <= 'z')
-              || (c >= 'A' && c <= 'Z')
-              || (c >= '0' && c <= '9')
-              || "/-_.~".indexOf(c) >= 0;
-      if (!plain) {
-        return false;
-      }
-    }
-    return true;
+    return PLAIN.matcher(path).matches() && !path.contains("//") && !path.contains("/.");
   }
 }

@@ -5,13 +5,13 @@ import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.KeyView;
-import dev.queencell.proxy.directory.Names;
 import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.directory.SessionQuestion;
 import dev.queencell.proxy.directory.SessionView;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.limit.CellUse;
+import dev.queencell.proxy.route.Feature;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClass;
 import java.time.YearMonth;
@@ -26,62 +26,34 @@ import org.eclipse.jetty.http.HttpHeader;
  *
  * <p>Thread-safe.
  */
-final class Gatekeeper {
+record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePolicy policy) {
   static final String ACT_CLUSTER = "x-queen-act-cluster";
 
   /** A key with its cluster, or a session with the one that it acts on; the other is null. */
   private record Principal(KeyView key, SessionView session) {}
 
-  private final Directory directory;
-  private final UsedKeys usedKeys;
-  private final CellUse cell;
-  private final EdgePolicy policy;
-
-  Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePolicy policy) {
-    this.directory = directory;
-    this.usedKeys = usedKeys;
-    this.cell = cell;
-    this.policy = policy;
-  }
-
   /**
    * Lets a request pass.
    *
+   * @param mayAsk whether the caller can wait for the tenant state
    * @return the cluster that it is for
    * @throws HttpProblem the refusal
+   * @throws NotRememberedException when the caller would have to wait; nothing has come of it
    */
-  ClusterView admit(Exchange exchange) {
+  ClusterView admit(Exchange exchange, boolean mayAsk) {
     try {
-      return check(exchange, directory);
+      return check(exchange, mayAsk);
     } catch (StateAwayException e) {
       throw Refusals.stateAway();
     }
   }
 
-  /**
-   * The same for one that can't wait for the tenant state.
-   *
-   * @throws NotRememberedException when it would have to be asked; nothing has come of it
-   */
-  ClusterView admitFromMemory(Exchange exchange) {
-    return check(exchange, directory.memory());
-  }
-
-  /** See {@link Directory#newest}. */
-  ClusterView newest(ClusterView known) {
-    return directory.newest(known);
-  }
-
   /** The cluster that a host names, or null. */
-  ClusterView clusterAt(String host) {
-    return clusterAt(host, directory);
-  }
-
-  private ClusterView clusterAt(String host, Names names) {
+  ClusterView clusterAt(String host, boolean mayAsk) {
     var label = HostName.label(host);
-    var cluster = label == null ? null : names.clusterBySlug(label).orElse(null);
+    var cluster = label == null ? null : directory.clusterBySlug(label, mayAsk).orElse(null);
     if (cluster == null && policy.defaultCluster() != null) {
-      return names.clusterBySlug(policy.defaultCluster()).orElse(null);
+      return directory.clusterBySlug(policy.defaultCluster(), mayAsk).orElse(null);
     }
     return cluster;
   }
@@ -90,19 +62,16 @@ final class Gatekeeper {
    * Whether the credential names the cluster: on a shared host, and for a session that names a
    * cluster on a host that names none, such as the bare address of the console.
    */
-  boolean isShared(String host, HttpFields headers) {
-    return isShared(host, headers, directory);
-  }
-
-  private boolean isShared(String host, HttpFields headers, Names names) {
+  boolean isShared(String host, HttpFields headers, boolean mayAsk) {
     return policy.sharedHosts().contains(host)
-        || (headers.contains(ACT_CLUSTER) && clusterAt(host, names) == null);
+        || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayAsk) == null);
   }
 
   /** What stops pushes of a cluster, or null. */
   HttpProblem pushBlock(ClusterView cluster) {
     if (cluster.status() == ClusterStatus.PUSH_BLOCKED) {
-      return Refusals.pushBlocked();
+      return new HttpProblem(
+          403, "pushing is blocked for this cluster; consuming still works", "push_blocked");
     }
     var use = cell.ofKnown(cluster.id());
     boolean full =
@@ -116,47 +85,43 @@ final class Gatekeeper {
         : null;
   }
 
-  private ClusterView check(Exchange exchange, Names names) {
+  private ClusterView check(Exchange exchange, boolean mayAsk) {
     boolean sharing = !policy.sharedHosts().isEmpty();
-    var host = HostName.whole(exchange.headers().get(HttpHeader.HOST));
+    var host = HostName.whole(exchange.headers.get(HttpHeader.HOST));
     Principal principal = null;
-    ClusterView cluster;
-    if (isShared(host, exchange.headers(), names)) {
-      principal = authenticate(exchange, names, null, true);
-      cluster = clusterOf(principal, names);
+    ClusterView named;
+    if (isShared(host, exchange.headers, mayAsk)) {
+      principal = authenticate(exchange, mayAsk, null, true);
+      named = clusterOf(principal, mayAsk);
     } else {
-      cluster = clusterAt(host, names);
-      if (cluster == null) {
-        if (sharing) {
-          // Who holds no credential is not told which names exist.
-          authenticateAnywhere(exchange, names);
-        }
-        throw Refusals.clusterUnknown();
+      named = clusterAt(host, mayAsk);
+    }
+    if (named == null) {
+      if (sharing) {
+        // Who holds no credential is not told which names exist.
+        authenticateAnywhere(exchange, mayAsk);
       }
+      throw new HttpProblem(421, "no cluster answers to this host name", "cluster_unknown");
     }
     if (!sharing) {
-      refuseByStatus(cluster, exchange.route());
+      refuseByStatus(named, exchange.route);
     }
-    refuseByRoute(cluster, exchange.route());
+    refuseByRoute(named, exchange.route);
+    var cluster = named;
     if (principal == null) {
-      principal = authenticate(exchange, names, cluster, false);
-    }
-    return admitted(principal, names, cluster, exchange.route(), sharing);
-  }
-
-  private ClusterView admitted(
-      Principal principal, Names names, ClusterView named, Route route, boolean statusIsOpen) {
-    var cluster = clusterOf(principal, names);
-    if (principal.key() != null && !cluster.id().equals(named.id())) {
-      throw Refusals.keyMismatch();
+      principal = authenticate(exchange, mayAsk, named.id(), false);
+      cluster = clusterOf(principal, mayAsk);
     }
     if (!cluster.id().equals(named.id())) {
-      refuseByStatus(cluster, route);
-      refuseByRoute(cluster, route);
-    } else if (statusIsOpen) {
-      refuseByStatus(cluster, route);
+      if (principal.key() != null) {
+        throw new HttpProblem(403, "key/cluster mismatch", "forbidden");
+      }
+      refuseByStatus(cluster, exchange.route);
+      refuseByRoute(cluster, exchange.route);
+    } else if (sharing) {
+      refuseByStatus(cluster, exchange.route);
     }
-    authorize(principal, route.routeClass());
+    authorize(principal, exchange.route.routeClass());
     if (principal.key() != null) {
       usedKeys.note(principal.key().id());
       // The host's view is the one that the change feed keeps fresh by its slug.
@@ -165,48 +130,47 @@ final class Gatekeeper {
     return cluster;
   }
 
-  private static ClusterView clusterOf(Principal principal, Names names) {
+  private ClusterView clusterOf(Principal principal, boolean mayAsk) {
     if (principal.session() != null) {
       return principal.session().cluster();
     }
-    return names.clusterById(principal.key().clusterId()).orElseThrow(Refusals::unauthorized);
+    return directory
+        .clusterById(principal.key().clusterId(), mayAsk)
+        .orElseThrow(Refusals::unauthorized);
   }
 
-  private static Principal authenticate(
-      Exchange exchange, Names names, ClusterView cluster, boolean shared) {
-    return switch (Credential.of(exchange.headers(), exchange.method(), exchange.isApi())) {
-      case Credential.ApiKey key -> {
-        var view = names.keyByHash(key.hash()).orElseThrow(Refusals::unauthorized);
-        if (exchange.headers().contains(ACT_CLUSTER)) {
-          throw Refusals.keyCantAct();
-        }
-        yield new Principal(view, null);
+  private Principal authenticate(
+      Exchange exchange, boolean mayAsk, String clusterId, boolean shared) {
+    var credential = exchange.credential;
+    if (credential.keyHash() != null) {
+      var key =
+          directory.keyByHash(credential.keyHash(), mayAsk).orElseThrow(Refusals::unauthorized);
+      if (exchange.headers.contains(ACT_CLUSTER)) {
+        throw new HttpProblem(
+            403, "an API key is bound to its cluster; leave x-queen-act-cluster out", "forbidden");
       }
-      case Credential.Session session -> {
-        var view =
-            names.session(
-                new SessionQuestion(
-                    session.token(),
-                    cluster == null ? null : cluster.id(),
-                    exchange.headers().get(ACT_CLUSTER),
-                    shared));
-        if (view.refusal() != null) {
-          throw view.refusal();
-        }
-        yield new Principal(null, view);
-      }
-      case Credential.None none -> throw Refusals.unauthorized();
-    };
+      return new Principal(key, null);
+    }
+    if (credential.session() == null) {
+      throw Refusals.unauthorized();
+    }
+    var actCluster = exchange.headers.get(ACT_CLUSTER);
+    var question = new SessionQuestion(credential.session(), clusterId, actCluster, shared);
+    var session = directory.session(question, mayAsk);
+    if (session.refusal() != null) {
+      throw session.refusal();
+    }
+    return new Principal(null, session);
   }
 
   /** Any live credential will do. */
-  private static void authenticateAnywhere(Exchange exchange, Names names) {
+  private void authenticateAnywhere(Exchange exchange, boolean mayAsk) {
     try {
-      authenticate(exchange, names, null, false);
+      authenticate(exchange, mayAsk, null, false);
     } catch (HttpProblem e) {
       // A session that names no cluster is refused, but it is a session.
       if (e.status() == Refusals.unauthorized().status()
-          || exchange.headers().contains(ACT_CLUSTER)) {
+          || exchange.headers.contains(ACT_CLUSTER)) {
         throw e;
       }
     }
@@ -214,9 +178,9 @@ final class Gatekeeper {
 
   private void refuseByStatus(ClusterView cluster, Route route) {
     if (cluster.status() == ClusterStatus.SUSPENDED) {
-      throw Refusals.clusterSuspended();
+      throw new HttpProblem(403, "this cluster is suspended", "cluster_suspended");
     }
-    if (route.grows() && !route.mayOnlyShrink()) {
+    if (route.alwaysGrows()) {
       var block = pushBlock(cluster);
       if (block != null) {
         throw block;
@@ -231,9 +195,16 @@ final class Gatekeeper {
     if (closed) {
       throw Refusals.routeBlocked();
     }
-    var feature = route.feature();
-    if (feature != null && !cluster.features().contains(feature)) {
-      throw Refusals.featureGated(feature.wireName());
+    if (route.feature() != null) {
+      require(cluster, route.feature());
+    }
+  }
+
+  /** Refuses a feature that the plan lacks. */
+  static void require(ClusterView cluster, Feature feature) {
+    if (!cluster.features().contains(feature)) {
+      throw new HttpProblem(
+          403, "the plan of this cluster does not include " + feature.wireName(), "feature_gated");
     }
   }
 
@@ -245,11 +216,7 @@ final class Gatekeeper {
       }
       return;
     }
-    boolean allowed =
-        session == null
-            ? routeClass.allows(principal.key().scopes())
-            : routeClass.allows(session.role());
-    if (!allowed) {
+    if (!routeClass.allows(session == null ? principal.key().scopes() : session.scopes())) {
       throw Refusals.forbidden(
           session == null ? neededScope(routeClass) : "a role that may do it on this cluster");
     }

@@ -18,7 +18,7 @@ final class Harmless {
   private Harmless() {}
 
   static boolean isTwice(Exchange exchange, byte[] body) {
-    return switch (exchange.route()) {
+    return switch (exchange.route) {
       case POP, EPHEMERAL_POP, FETCH, READ -> true;
       case CONSUME_OTHER -> !isAcknowledgement(exchange) || all(body, "acknowledgments");
       case PUSH -> all(body, "items");
@@ -27,7 +27,7 @@ final class Harmless {
   }
 
   static boolean isAcknowledgement(Exchange exchange) {
-    return exchange.rawPath().startsWith(ACK);
+    return exchange.uri.getPath().startsWith(ACK);
   }
 
   private static boolean all(byte[] body, String list) {

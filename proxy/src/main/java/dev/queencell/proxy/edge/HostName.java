@@ -10,17 +10,11 @@ final class HostName {
 
   /** The whole name, lower-cased, without port and trailing dot; empty when there is none. */
   static String whole(String header) {
-    if (header == null) {
-      return "";
-    }
-    int end = header.length();
-    if (header.startsWith("[")) {
+    if (header == null || header.startsWith("[")) {
       return "";
     }
     int colon = header.indexOf(':');
-    if (colon >= 0) {
-      end = colon;
-    }
+    int end = colon < 0 ? header.length() : colon;
     if (end > 0 && header.charAt(end - 1) == '.') {
       end--;
     }

@@ -4,6 +4,7 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.body.UnreadableBodyException;
 import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.ClusterUse;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.QueueRegistry;
@@ -15,28 +16,47 @@ import java.util.Set;
  * How much a cluster may do: steps 7 to 11 of the contract. Sizes are always enforced; rates,
  * parked slots and the number of queues only when the operator said so, and noted otherwise.
  *
- * <p>Thread-safe.
+ * <p>In shadow mode a request that would have been refused is passed over: it goes on, but takes no
+ * more tokens and counts for no cap. So shadow mode decides as enforcing would.
+ *
+ * <p>Serves one request, one step at a time.
  */
 final class LimitCheck {
+  /** The parts that the checks of all requests share. */
+  record Rules(EdgePolicy policy, Enforcement enforcement, Inventory inventory, LimitNotes notes) {}
+
   private static final int PARKED_RETRY_SECONDS = 5;
 
-  private final EdgePolicy policy;
-  private final Enforcement enforcement;
-  private final Inventory inventory;
-  private final LimitNotes notes;
+  final ClusterView cluster;
+  final ClusterUse use;
+  private final ClusterLimits limits;
+  private final Rules rules;
+  private boolean passedOver;
 
-  LimitCheck(EdgePolicy policy, Enforcement enforcement, Inventory inventory, LimitNotes notes) {
-    this.policy = policy;
-    this.enforcement = enforcement;
-    this.inventory = inventory;
-    this.notes = notes;
+  // The messages for which room was taken.
+  private long pushItems;
+  private long pushBytes;
+
+  LimitCheck(Rules rules, ClusterView cluster, ClusterUse use) {
+    this.rules = rules;
+    this.cluster = cluster;
+    this.limits = cluster.limits();
+    this.use = use;
+  }
+
+  boolean isPassedOver() {
+    return passedOver;
+  }
+
+  long pushItems() {
+    return pushItems;
   }
 
   /** One request of any kind. */
-  void takeRequest(Pass pass) {
-    int waitSeconds = pass.use().takeRequest();
+  void takeRequest() {
+    int waitSeconds = use.takeRequest();
     if (waitSeconds != ClusterUse.GRANTED) {
-      refuse(pass, "requests", Refusals.rateLimited("request rate limit exceeded", waitSeconds));
+      refuse("requests", Refusals.rateLimited("request rate limit exceeded", waitSeconds));
     }
   }
 
@@ -44,24 +64,20 @@ final class LimitCheck {
    * What a body carries, if its size allows it; null when the broker has to refuse it. Takes
    * nothing.
    */
-  PushScan.Found look(Pass pass, byte[] body, PushScan.Shape shape) {
-    var limits = pass.cluster().limits();
-    boolean capsQueues =
-        limits.queues() != ClusterLimits.UNLIMITED
-            || limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
-    var found = scan(body, shape, capsQueues);
+  PushScan.Found look(byte[] body, PushScan.Shape shape) {
+    var found = scan(body, shape, limits.capsQueues() && shape != PushScan.Shape.EPHEMERAL);
     if (found == null) {
-      notes.unreadable(pass.cluster());
+      rules.notes.unreadable(cluster);
       return null;
     }
-    refuseOversize(limits, found, shape);
+    refuseOversize(found, shape);
     return found;
   }
 
   /** True when all partitions that a body names are known, so that nobody has to be asked. */
-  static boolean partitionsAreKnown(Pass pass, PushScan.Found found) {
+  boolean partitionsAreKnown(PushScan.Found found) {
     for (var pair : found.pairs()) {
-      if (!pass.use().queues().isKnown(pair.queue(), pair.partition(), pass.cluster().limits())) {
+      if (!use.queues().isKnown(pair.queue(), pair.partition(), limits)) {
         return false;
       }
     }
@@ -74,70 +90,71 @@ final class LimitCheck {
    * @param found from {@link #look}
    * @param partitionsAreKnown from {@link #partitionsAreKnown}; false may ask the broker
    */
-  void take(Pass pass, PushScan.Found found, boolean partitionsAreKnown) {
+  void take(PushScan.Found found, boolean partitionsAreKnown) {
     if (found == null) {
       return;
     }
     // Always enforced.
-    if (found.items() > 0
-        && !pass.use()
-            .storage()
-            .take(found.payloadBytes(), pass.cluster().limits().retainedBytes())) {
-      notes.blocked(pass.cluster(), "storage");
+    if (found.items() > 0 && !use.storage().take(found.payloadBytes(), limits.retainedBytes())) {
+      rules.notes.blocked(cluster, "storage");
       throw Refusals.storageExceeded();
     }
     try {
       if (!partitionsAreKnown) {
-        admit(pass, found.pairs());
+        admit(found.pairs());
       }
-      takeMessages(pass, found.items());
+      takeMessages(found.items());
     } catch (HttpProblem e) {
-      pass.use().storage().giveBack(found.payloadBytes());
+      use.storage().giveBack(found.payloadBytes());
       throw e;
+    }
+    pushItems = found.items();
+    pushBytes = found.payloadBytes();
+  }
+
+  /** The broker stored so many messages: gives back the room that was taken for the others. */
+  void stored(long items) {
+    if (pushBytes > 0 && items < pushItems) {
+      use.storage().giveBack(pushBytes - pushBytes * items / pushItems);
     }
   }
 
+  /** Counts values or timers that are on their way to the broker. */
+  void addState(long bytes) {
+    use.storage().addState(bytes, limits.retainedBytes());
+  }
+
   /** A body whose messages are kept in memory alone: it takes neither queues nor room. */
-  void takeEphemeral(Pass pass, byte[] body) {
-    var found = scan(body, PushScan.Shape.EPHEMERAL, false);
-    if (found == null) {
-      notes.unreadable(pass.cluster());
-      return;
+  void takeEphemeral(byte[] body) {
+    var found = look(body, PushScan.Shape.EPHEMERAL);
+    if (found != null) {
+      takeMessages(found.items());
     }
-    refuseOversize(pass.cluster().limits(), found, PushScan.Shape.EPHEMERAL);
-    takeMessages(pass, found.items());
   }
 
   /**
    * The partitions of a queue; empty when the plan does not cap them, or the broker does not say.
    */
-  Optional<Set<String>> partitionsOf(Pass pass, String queue) {
-    return pass.cluster().limits().partitionsPerQueue() == ClusterLimits.UNLIMITED
+  Optional<Set<String>> partitionsOf(String queue) {
+    return limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
         ? Optional.empty()
-        : inventory.partitions(pass.cluster(), queue);
+        : rules.inventory.partitions(cluster, queue);
   }
 
   /** Partitions that a request is about to create. */
-  void admit(Pass pass, List<PushScan.Pair> pairs) {
-    var limits = pass.cluster().limits();
+  void admit(List<PushScan.Pair> pairs) {
     for (var pair : pairs) {
-      if (pass.isPassedOver()) {
+      if (passedOver) {
         return;
       }
-      var verdict =
-          pass.use().queues().admit(pair.queue(), pair.partition(), pass.cluster(), inventory);
+      var verdict = use.queues().admit(pair.queue(), pair.partition(), cluster, rules.inventory);
       if (verdict == QueueRegistry.Verdict.TOO_MANY_QUEUES) {
-        refuse(
-            pass,
-            "queues",
-            Refusals.quotaExceeded("one more queue would exceed max_queues = " + limits.queues()));
+        refuseQuota("queues", "one more queue would exceed max_queues = " + limits.queues());
       } else if (verdict == QueueRegistry.Verdict.TOO_MANY_PARTITIONS) {
-        refuse(
-            pass,
+        refuseQuota(
             "partitions",
-            Refusals.quotaExceeded(
-                "one more partition of this queue would exceed max_partitions_per_queue = "
-                    + limits.partitionsPerQueue()));
+            "one more partition of this queue would exceed max_partitions_per_queue = "
+                + limits.partitionsPerQueue());
       }
     }
   }
@@ -148,50 +165,53 @@ final class LimitCheck {
    * @return true when it is one of the cluster's own slots, false when it is over the cap or was
    *     passed over before; the caller gives it back, unless this refuses
    */
-  boolean park(Pass pass) {
-    if (!pass.isPassedOver()) {
-      if (pass.use().park(policy.cellParkedMax())) {
+  boolean park() {
+    if (!passedOver) {
+      if (use.park(rules.policy.cellParkedMax())) {
         return true;
       }
-      refuse(
-          pass, "parked_pops", Refusals.rateLimited("too many waiting pops", PARKED_RETRY_SECONDS));
+      refuse("parked_pops", Refusals.rateLimited("too many waiting pops", PARKED_RETRY_SECONDS));
     }
-    pass.use().parkOver();
+    use.parkOver();
     return false;
   }
 
   /** Messages were handed out. */
-  static void debitDelivered(Pass pass, long messages) {
-    if (!pass.isPassedOver()) {
-      pass.use().debitDelivered(messages);
+  void debitDelivered(long messages) {
+    if (!passedOver) {
+      use.debitDelivered(messages);
     }
   }
 
   /** Refuses if limits are enforced, else notes that it would have. */
-  void refuse(Pass pass, String limit, HttpProblem refusal) {
-    if (pass.isPassedOver()) {
+  void refuse(String limit, HttpProblem refusal) {
+    if (passedOver) {
       return;
     }
-    if (enforcement.isOn()) {
-      notes.blocked(pass.cluster(), limit);
+    if (rules.enforcement.isOn()) {
+      rules.notes.blocked(cluster, limit);
       throw refusal;
     }
-    pass.passOver();
-    notes.wouldBlock(pass.cluster(), limit);
+    passedOver = true;
+    rules.notes.wouldBlock(cluster, limit);
   }
 
-  private void takeMessages(Pass pass, long items) {
-    if (pass.isPassedOver()) {
+  void refuseQuota(String limit, String text) {
+    refuse(limit, new HttpProblem(403, text, "quota_exceeded"));
+  }
+
+  private void takeMessages(long items) {
+    if (passedOver) {
       return;
     }
-    int waitSeconds = pass.use().takeMessages(items);
+    int waitSeconds = use.takeMessages(items);
     if (waitSeconds != ClusterUse.GRANTED) {
       var reason =
-          pass.use().isOverBurst(items)
+          use.isOverBurst(items)
               ? "message rate limit exceeded: %d messages at once are more than msgs_burst ever holds; send fewer"
                   .formatted(items)
               : "message rate limit exceeded";
-      refuse(pass, "messages", Refusals.rateLimited(reason, waitSeconds));
+      refuse("messages", Refusals.rateLimited(reason, waitSeconds));
     }
   }
 
@@ -203,10 +223,10 @@ final class LimitCheck {
     }
   }
 
-  private void refuseOversize(ClusterLimits limits, PushScan.Found found, PushScan.Shape shape) {
+  private void refuseOversize(PushScan.Found found, PushScan.Shape shape) {
     long itemsMax =
         limits.batchItems() == ClusterLimits.UNLIMITED
-            ? policy.batchItemsMax()
+            ? rules.policy.batchItemsMax()
             : limits.batchItems();
     if (found.items() > itemsMax && shape != PushScan.Shape.CYCLE) {
       throw Refusals.tooLarge(

@@ -14,39 +14,33 @@ import tools.jackson.databind.node.ObjectNode;
  * beyond the plan's ceiling, and it and a dead-letter replay may create a queue. They are rare and
  * small, so that a tree is fine. What is no JSON object passes: the broker says its own 400.
  */
-final class ManagementBodies {
+record ManagementBodies(LimitCheck quota) {
   private static final String PARTITION_DEFAULT = "Default";
   private static final List<String> RETENTION_OPTIONS =
       List.of("retentionSeconds", "completedRetentionSeconds");
 
-  private final LimitCheck quota;
-
-  ManagementBodies(LimitCheck quota) {
-    this.quota = quota;
-  }
-
-  void configure(Pass pass, byte[] bytes) {
+  void configure(byte[] bytes) {
     var body = Json.readObjectOrEmpty(bytes);
-    long ceiling = pass.cluster().limits().retentionSeconds();
+    long ceiling = quota.cluster.limits().retentionSeconds();
     if (ceiling != ClusterLimits.UNLIMITED) {
-      checkRetention(pass, body, "", ceiling);
+      checkRetention(body, "", ceiling);
       if (body.get("options") instanceof ObjectNode options) {
-        checkRetention(pass, options, "options.", ceiling);
+        checkRetention(options, "options.", ceiling);
       }
     }
     var queue = body.path("queue");
-    if (queue.isString() && !pausesExisting(pass, body, queue.stringValue())) {
-      quota.admit(pass, List.of(new PushScan.Pair(queue.stringValue(), PARTITION_DEFAULT)));
+    if (queue.isString() && !pausesExisting(body, queue.stringValue())) {
+      quota.admit(List.of(new PushScan.Pair(queue.stringValue(), PARTITION_DEFAULT)));
     }
   }
 
   /** A queue at its cap of partitions can still be paused and resumed. */
-  private boolean pausesExisting(Pass pass, ObjectNode body, String queue) {
+  private boolean pausesExisting(ObjectNode body, String queue) {
     return (body.has("paused") || body.path("options").has("paused"))
-        && !quota.partitionsOf(pass, queue).orElse(Set.of()).isEmpty();
+        && !quota.partitionsOf(queue).orElse(Set.of()).isEmpty();
   }
 
-  void replay(Pass pass, byte[] bytes) {
+  void replay(byte[] bytes) {
     var body = Json.readObjectOrEmpty(bytes);
     var queue = half(body.path("queue"));
     var partition = half(body.path("partition"));
@@ -55,38 +49,33 @@ final class ManagementBodies {
     }
     if (queue == null || partition == null) {
       quota.refuse(
-          pass,
           "replay_dest",
           Refusals.invalidRequest(
               "a replay elsewhere names queue and partition; %s is missing"
                   .formatted(queue == null ? "queue" : "partition")));
       return;
     }
-    quota.admit(pass, List.of(new PushScan.Pair(queue, partition)));
+    quota.admit(List.of(new PushScan.Pair(queue, partition)));
   }
 
   /** A job that replays into another queue keeps the names of the partitions. */
-  void replayJob(Pass pass, byte[] bytes) {
+  void replayJob(byte[] bytes) {
     var body = Json.readObjectOrEmpty(bytes);
     var toQueue = half(body.path("toQueue"));
     if (toQueue != null && body.path("queue").isString()) {
       var partitions =
-          quota
-              .partitionsOf(pass, body.path("queue").stringValue())
-              .orElse(Set.of(PARTITION_DEFAULT));
-      quota.admit(pass, partitions.stream().map(name -> new PushScan.Pair(toQueue, name)).toList());
+          quota.partitionsOf(body.path("queue").stringValue()).orElse(Set.of(PARTITION_DEFAULT));
+      quota.admit(partitions.stream().map(name -> new PushScan.Pair(toQueue, name)).toList());
     }
   }
 
-  private void checkRetention(Pass pass, ObjectNode options, String prefix, long ceiling) {
+  private void checkRetention(ObjectNode options, String prefix, long ceiling) {
     for (var name : RETENTION_OPTIONS) {
       var wanted = number(options.path(name));
       if (wanted != null && wanted.compareTo(BigDecimal.valueOf(ceiling)) > 0) {
-        quota.refuse(
-            pass,
+        quota.refuseQuota(
             "retention",
-            Refusals.quotaExceeded(
-                "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling)));
+            "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling));
         return;
       }
     }

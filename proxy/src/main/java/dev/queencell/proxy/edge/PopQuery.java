@@ -1,9 +1,12 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.Numbers;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the query of a pop says about waiting. Reads as leniently as any broker might: a request
@@ -18,19 +21,17 @@ record PopQuery(boolean waits, long timeoutMs) {
   static final PopQuery AT_ONCE = new PopQuery(false, 0);
 
   static PopQuery of(String query) {
-    if (query == null || query.isEmpty()) {
+    if (query == null || (!query.contains("wait=") && query.indexOf('%') < 0)) {
       return AT_ONCE;
     }
     boolean waits = false;
     long timeoutMs = -1;
     for (var pair : query.split("&", -1)) {
-      int equals = pair.indexOf('=');
-      var name = decode(equals < 0 ? pair : pair.substring(0, equals));
-      var value = equals < 0 ? "" : decode(pair.substring(equals + 1));
+      var name = name(pair);
       if (name.equals("wait")) {
-        waits |= isTrue(value);
+        waits |= isTrue(value(pair));
       } else if (name.equals("timeout")) {
-        timeoutMs = Math.max(timeoutMs, number(value));
+        timeoutMs = Numbers.parse(value(pair).strip(), timeoutMs, Long.MAX_VALUE).orElse(timeoutMs);
       }
     }
     if (!waits) {
@@ -51,20 +52,20 @@ record PopQuery(boolean waits, long timeoutMs) {
     return Math.min(timeoutMs, policy.longPollMaxMs());
   }
 
-  /** The same request with another timeout. */
-  static String withTimeout(String pathAndQuery, long timeoutMs) {
-    int mark = pathAndQuery.indexOf('?');
-    var path = mark < 0 ? pathAndQuery : pathAndQuery.substring(0, mark);
-    var query = new StringBuilder("?");
-    if (mark >= 0) {
-      for (var pair : pathAndQuery.substring(mark + 1).split("&", -1)) {
-        int equals = pair.indexOf('=');
-        if (!decode(equals < 0 ? pair : pair.substring(0, equals)).equals("timeout")) {
-          query.append(pair).append('&');
-        }
-      }
-    }
-    return path + query.append("timeout=").append(timeoutMs);
+  /** The same query with another timeout. */
+  static String withTimeout(String query, long timeoutMs) {
+    var others = Stream.of(query.split("&", -1)).filter(pair -> !name(pair).equals("timeout"));
+    return others.collect(Collectors.joining("&")) + "&timeout=" + timeoutMs;
+  }
+
+  private static String name(String pair) {
+    int equals = pair.indexOf('=');
+    return decode(equals < 0 ? pair : pair.substring(0, equals));
+  }
+
+  private static String value(String pair) {
+    int equals = pair.indexOf('=');
+    return equals < 0 ? "" : decode(pair.substring(equals + 1));
   }
 
   private static boolean isTrue(String value) {
@@ -72,14 +73,6 @@ record PopQuery(boolean waits, long timeoutMs) {
       case "true", "1", "yes", "on" -> true;
       default -> false;
     };
-  }
-
-  private static long number(String value) {
-    try {
-      return Long.parseLong(value.strip());
-    } catch (NumberFormatException e) {
-      return -1;
-    }
   }
 
   private static String decode(String text) {

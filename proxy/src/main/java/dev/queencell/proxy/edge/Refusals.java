@@ -32,19 +32,6 @@ final class Refusals {
     return new HttpProblem(401, "a valid API key or session is required", "unauthorized");
   }
 
-  static HttpProblem clusterUnknown() {
-    return new HttpProblem(421, "no cluster answers to this host name", "cluster_unknown");
-  }
-
-  static HttpProblem clusterSuspended() {
-    return new HttpProblem(403, "this cluster is suspended", "cluster_suspended");
-  }
-
-  static HttpProblem pushBlocked() {
-    return new HttpProblem(
-        403, "pushing is blocked for this cluster; consuming still works", "push_blocked");
-  }
-
   static HttpProblem storageExceeded() {
     return new HttpProblem(
         403,
@@ -66,15 +53,6 @@ final class Refusals {
 
   static HttpProblem routeBlocked() {
     return new HttpProblem(404, "no such route", "route_blocked");
-  }
-
-  static HttpProblem keyMismatch() {
-    return new HttpProblem(403, "key/cluster mismatch", "forbidden");
-  }
-
-  static HttpProblem keyCantAct() {
-    return new HttpProblem(
-        403, "an API key is bound to its cluster; leave x-queen-act-cluster out", "forbidden");
   }
 
   static HttpProblem stateAway() {
@@ -102,21 +80,12 @@ final class Refusals {
     return new HttpProblem(403, "this takes " + need, "forbidden");
   }
 
-  static HttpProblem featureGated(String feature) {
-    return new HttpProblem(
-        403, "the plan of this cluster does not include " + feature, "feature_gated");
-  }
-
   static HttpProblem tooLarge(String text) {
     return new HttpProblem(413, text, "payload_too_large");
   }
 
   static HttpProblem rateLimited(String text, int retryAfterSeconds) {
     return new HttpProblem(429, text, "rate_limited", retryAfterSeconds);
-  }
-
-  static HttpProblem quotaExceeded(String text) {
-    return new HttpProblem(403, text, "quota_exceeded");
   }
 
   static HttpProblem invalidRequest(String text) {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.HttpExchange;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -14,8 +15,6 @@ import org.eclipse.jetty.http.HttpHeader;
  * <p>Serves one answer, one step at a time.
  */
 final class Relay {
-  /** What is not worth streaming, either way. */
-  static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
   private static final int PIECE_BYTES = 32 * 1024;
 
@@ -40,7 +39,7 @@ final class Relay {
     this.status = status;
     this.headers = headers;
     this.bill = bill;
-    this.inOnePiece = lengthBytes >= 0 && lengthBytes <= ONE_PIECE_BYTES_MAX;
+    this.inOnePiece = lengthBytes >= 0 && lengthBytes <= Exchange.ONE_PIECE_BYTES_MAX;
     this.piece = new byte[inOnePiece ? (int) lengthBytes : PIECE_BYTES];
   }
 
@@ -66,14 +65,14 @@ final class Relay {
   }
 
   /**
-   * Passes on what has come.
+   * Passes on what has come of an answer that is not in one piece.
    *
    * @param goOn is called when the client has taken it, unless this returns true
    * @param onLeft is called instead when the client has gone
    * @return whether the client has taken it
    */
   boolean pass(Runnable goOn, Runnable onLeft) {
-    if (inOnePiece || filled == 0) {
+    if (filled == 0) {
       return true;
     }
     bill.feed(piece, filled);
@@ -87,6 +86,8 @@ final class Relay {
       if (next == null) {
         return true;
       }
+    } else {
+      bill.meter();
     }
     writeHead();
     var met = new AtomicBoolean();
@@ -127,7 +128,7 @@ final class Relay {
   /** What a broker says that can't decide now. */
   BrokerRefusal refusal() {
     return BrokerRefusal.of(
-        status, headers.get(BrokerRefusal.DONE), headers.get(HttpHeader.RETRY_AFTER), piece);
+        status, headers.get(HttpProblem.DONE_HEADER), headers.get(HttpHeader.RETRY_AFTER), piece);
   }
 
   private void writeHead() {

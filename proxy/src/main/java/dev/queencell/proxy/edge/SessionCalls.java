@@ -7,58 +7,40 @@ import dev.queencell.proxy.route.RouteClass;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Writes the changes that people ask of queues, groups and the cell to the audit trail, before the
  * broker gets them. While the tenant state is away a call goes on, and only the log has it: an
  * outage is when people need to pause a queue. Thread-safe.
  */
-final class SessionCalls {
+record SessionCalls(StateClient state) {
   private static final Logger LOG = LoggerFactory.getLogger(SessionCalls.class);
   private static final int TEXT_CHARS_MAX = 1000;
 
-  private final StateClient state;
-
-  SessionCalls(StateClient state) {
-    this.state = state;
-  }
-
-  /** The session of an admitted request that belongs in the audit trail; null for all others. */
-  static Credential.Session changingSession(Exchange exchange) {
-    var routeClass = exchange.route().routeClass();
+  /** Whether an admitted request belongs in the audit trail. */
+  static boolean isAudited(Exchange exchange) {
+    var routeClass = exchange.route.routeClass();
     boolean manages = routeClass == RouteClass.QUEUE_ADMIN || routeClass == RouteClass.OPERATOR;
-    return manages
-            && !exchange.reads()
-            && Credential.of(exchange.headers(), exchange.method(), exchange.isApi())
-                instanceof Credential.Session session
-        ? session
-        : null;
+    return manages && !exchange.reads() && exchange.credential.session() != null;
   }
 
-  void note(Credential.Session session, Exchange exchange, byte[] body) {
-    boolean cellWide = exchange.route().routeClass() == RouteClass.OPERATOR;
-    var call = printable(exchange.method() + " " + exchange.rawPathAndQuery());
+  void note(Exchange exchange, byte[] body) {
+    boolean cellWide = exchange.route.routeClass() == RouteClass.OPERATOR;
+    var call = printable(exchange.method + " " + exchange.uri.getPathQuery());
     var start = new String(body, 0, Math.min(body.length, TEXT_CHARS_MAX), StandardCharsets.UTF_8);
     var note =
         Json.object()
-            .put("token", session.token())
+            .put("token", exchange.credential.session())
             .put("cluster", cellWide ? null : exchange.cluster().id())
             .put("call", call)
             .put("body", start.isBlank() ? null : printable(start));
-    if (!isTaken(note)) {
+    try {
+      state.require("POST", "/api/edge/sessions/calls", note);
+    } catch (StateAwayException e) {
       LOG.warn(
           "not in the audit trail: a session called {} on cluster {}",
           call,
           exchange.cluster().id());
-    }
-  }
-
-  private boolean isTaken(ObjectNode note) {
-    try {
-      return state.send("POST", "/api/edge/sessions/calls", note).isOk();
-    } catch (StateAwayException e) {
-      return false;
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
@@ -14,13 +15,9 @@ public final class TrustedProxies {
   /** Addresses that begin with the same bits. */
   private record Network(byte[] address, int bits) {
     boolean contains(byte[] other) {
-      if (other.length != address.length) {
-        return false;
-      }
-      int whole = bits / Byte.SIZE;
-      int rest = bits % Byte.SIZE;
-      return Arrays.equals(address, 0, whole, other, 0, whole)
-          && (rest == 0 || ((address[whole] ^ other[whole]) & 0xff) >> (Byte.SIZE - rest) == 0);
+      var differing = new BigInteger(1, address).xor(new BigInteger(1, other));
+      return other.length == address.length
+          && differing.bitLength() <= address.length * Byte.SIZE - bits;
     }
   }
 
@@ -69,9 +66,6 @@ public final class TrustedProxies {
    * @param realIp the value of {@code X-Real-IP}, or null; counts where there is none of the others
    */
   InetAddress client(InetAddress peer, List<String> forwardedFor, String realIp) {
-    if (!contains(peer)) {
-      return peer;
-    }
     var entries =
         String.join(",", forwardedFor.isEmpty() && realIp != null ? List.of(realIp) : forwardedFor)
             .split(",", -1);

@@ -19,8 +19,13 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** Asks the cluster's broker, in the cluster's name. Thread-safe. */
-public final class BrokerInventory implements Inventory {
+/**
+ * Asks the cluster's broker, in the cluster's name. Thread-safe.
+ *
+ * @param tenantHeader whether brokers are told the tenant
+ */
+public record BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHeader)
+    implements Inventory {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerInventory.class);
 
   /** The snapshot that the broker keeps: no count is worth a scan. */
@@ -29,21 +34,6 @@ public final class BrokerInventory implements Inventory {
   private static final String ONE = "/api/v1/resources/queues/";
   private static final int ANSWER_BYTES_MAX = 64 * 1024 * 1024;
   private static final long TIMEOUT_MS = 5_000;
-  private static final int OK = 200;
-  private static final int NOT_FOUND = 404;
-
-  private final HttpCalls calls;
-  private final Owners owners;
-  private final boolean tenantHeader;
-
-  /**
-   * @param tenantHeader whether brokers are told the tenant
-   */
-  public BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHeader) {
-    this.calls = calls;
-    this.owners = owners;
-    this.tenantHeader = tenantHeader;
-  }
 
   @Override
   public Optional<Queues> queues(ClusterView cluster) {
@@ -91,17 +81,12 @@ public final class BrokerInventory implements Inventory {
   private Optional<JsonNode> get(ClusterView cluster, String pathAndQuery) {
     var broker = owners.of(cluster.brokers());
     var request = new HttpGet(broker.url(pathAndQuery));
-    if (tenantHeader) {
-      request.addHeader("x-queen-tenant", cluster.brokerTenantUuid());
-    }
-    if (cluster.cellAuthorization() != null) {
-      request.addHeader("Authorization", cluster.cellAuthorization());
-    }
+    cluster.identify(tenantHeader, request::addHeader);
     try {
       var answer = calls.send(request, TIMEOUT_MS, ANSWER_BYTES_MAX);
       return switch (answer.status()) {
-        case OK -> Optional.of(Json.mapper().readTree(answer.body()));
-        case NOT_FOUND -> Optional.of(Json.object().path("none"));
+        case 200 -> Optional.of(Json.mapper().readTree(answer.body()));
+        case 404 -> Optional.of(Json.object().path("none"));
         default -> Optional.empty();
       };
     } catch (IOException | JacksonException e) {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.inventory;
 
+import dev.queencell.http.Housekeeping;
 import dev.queencell.http.Json;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
@@ -7,15 +8,12 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
-import dev.queencell.proxy.directory.StateService;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,24 +29,20 @@ public final class Reconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
   private static final int QUEUES_MAX = 10_000;
 
-  private final StateService state;
-  private final StateClient client;
+  private final StateClient state;
   private final Inventory inventory;
   private final CellUse cell;
-  private final long intervalMs;
-  private final CountDownLatch closing = new CountDownLatch(1);
   private final AtomicLong rounds = new AtomicLong();
-  private final Thread thread;
+  private final Housekeeping looking = new Housekeeping("reconciler");
   private volatile List<QuotaUse> quotas = List.of();
 
-  public Reconciler(
-      StateService state, StateClient client, Inventory inventory, CellUse cell, long intervalMs) {
+  public Reconciler(StateClient state, Inventory inventory, CellUse cell, long intervalMs) {
     this.state = state;
-    this.client = client;
     this.inventory = inventory;
     this.cell = cell;
-    this.intervalMs = intervalMs;
-    this.thread = Thread.ofVirtual().name("reconciler").start(this::run);
+    // Proxies that start together need not ask together.
+    long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
+    looking.every("reconcile", pauseMs, pauseMs, this::round);
   }
 
   /** Times that all clusters were looked at. */
@@ -63,26 +57,13 @@ public final class Reconciler implements AutoCloseable {
 
   @Override
   public void close() {
-    closing.countDown();
-    thread.interrupt();
-  }
-
-  private void run() {
-    try {
-      // Proxies that start together need not ask together.
-      while (!closing.await(pauseMs(), TimeUnit.MILLISECONDS)) {
-        round();
-        rounds.incrementAndGet();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    looking.close();
   }
 
   private void round() {
     try {
       for (var cluster : clusters()) {
-        if (closing.getCount() == 0) {
+        if (Thread.currentThread().isInterrupted()) {
           return;
         }
         reconcile(cluster);
@@ -90,10 +71,7 @@ public final class Reconciler implements AutoCloseable {
     } catch (RuntimeException e) {
       LOG.error("a round over the clusters broke off", e);
     }
-  }
-
-  private long pauseMs() {
-    return intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
+    rounds.incrementAndGet();
   }
 
   private List<ClusterView> clusters() {
@@ -117,31 +95,19 @@ public final class Reconciler implements AutoCloseable {
 
   private void reconcile(ClusterView cluster) {
     var limits = cluster.limits();
-    boolean capped =
-        limits.retainedBytes() != ClusterLimits.UNLIMITED
-            || limits.queues() != ClusterLimits.UNLIMITED
-            || limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
-    if (!capped || cluster.status() == ClusterStatus.SUSPENDED) {
-      return;
+    boolean capped = limits.retainedBytes() != ClusterLimits.UNLIMITED || limits.capsQueues();
+    if (capped && cluster.status() != ClusterStatus.SUSPENDED) {
+      inventory.queues(cluster).ifPresent(found -> tell(cluster, found));
     }
-    var found = inventory.queues(cluster);
-    if (found.isEmpty()) {
-      return;
-    }
-    var use = cell.ofKnown(cluster.id());
-    if (use != null) {
-      use.take(found.get());
-    }
-    tell(cluster, found.get());
   }
 
   private void tell(ClusterView cluster, Inventory.Queues found) {
-    var body = Json.object();
-    if (found.retainedBytes() == StorageUse.UNKNOWN) {
-      body.putNull("retained_bytes");
-    } else {
-      body.put("retained_bytes", found.retainedBytes());
+    var use = cell.ofKnown(cluster.id());
+    if (use != null) {
+      use.take(found);
     }
+    Long retainedBytes = found.retainedBytes() == StorageUse.UNKNOWN ? null : found.retainedBytes();
+    var body = Json.object().put("retained_bytes", retainedBytes);
     body.put("complete", found.partitionsByQueue().size() <= QUEUES_MAX);
     var list = body.putArray("queues");
     found.partitionsByQueue().entrySet().stream()
@@ -150,10 +116,7 @@ public final class Reconciler implements AutoCloseable {
             queue ->
                 list.addObject().put("name", queue.getKey()).put("partitions", queue.getValue()));
     try {
-      var answer = client.send("PUT", "/api/edge/clusters/" + cluster.id() + "/inventory", body);
-      if (!answer.isOk()) {
-        LOG.debug("the inventory of {} answered {}", cluster.slug(), answer.status());
-      }
+      state.require("PUT", "/api/edge/clusters/" + cluster.id() + "/inventory", body);
     } catch (StateAwayException e) {
       LOG.debug("the inventory of {} is told next time: {}", cluster.slug(), e.getMessage());
     }

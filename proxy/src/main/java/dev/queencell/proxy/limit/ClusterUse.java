@@ -5,6 +5,7 @@ import dev.queencell.proxy.directory.ClusterView;
 import io.github.bucket4j.TimeMeter;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 
 /**
  * What one cluster is using now. A limit that the plan leaves open has no state and costs nothing.
@@ -73,8 +74,8 @@ public final class ClusterUse {
 
   /** True when so many messages will never be there at once, however long one waits. */
   public boolean isOverBurst(long count) {
-    var current = rate(limits.messagesPerSecond(), limits.messageBurst());
-    return current != null && count > current.burst();
+    var bucket = messages;
+    return bucket != null && count > bucket.rate().burst();
   }
 
   /** So many messages were handed out. */
@@ -139,20 +140,7 @@ public final class ClusterUse {
 
   /** What is left of them as the header {@code RateLimit} words it, or null without any. */
   public String rateLeft() {
-    var ofRequests = requests;
-    var ofMessages = messages;
-    var current = limits;
-    if (ofRequests == null && ofMessages == null) {
-      return null;
-    }
-    var text = new StringBuilder(64);
-    if (ofRequests != null) {
-      left(text, "requests", ofRequests, current.requestsPerSecond());
-    }
-    if (ofMessages != null) {
-      left(text, "messages", ofMessages, current.messagesPerSecond());
-    }
-    return text.toString();
+    return header(ClusterUse::appendLeft);
   }
 
   /** What usage is kept under. */
@@ -186,7 +174,7 @@ public final class ClusterUse {
     var ofMessages = rate(wanted.messagesPerSecond(), wanted.messageBurst());
     requests = changed(requests, SharedLimits.REQUESTS, ofRequests);
     messages = changed(messages, SharedLimits.MESSAGES, ofMessages);
-    policy = policy(ofRequests, ofMessages);
+    policy = header(ClusterUse::appendPolicy);
     limits = wanted;
   }
 
@@ -209,42 +197,40 @@ public final class ClusterUse {
     return new Limit.Rate(perSecond, burst == ClusterLimits.UNLIMITED ? 2 * perSecond : burst);
   }
 
-  private static String policy(Limit.Rate ofRequests, Limit.Rate ofMessages) {
+  /** A header with an item for each bucket; null without any. */
+  private String header(BiConsumer<StringBuilder, Limit> parameters) {
+    var ofRequests = requests;
+    var ofMessages = messages;
     if (ofRequests == null && ofMessages == null) {
       return null;
     }
     var text = new StringBuilder(64);
     if (ofRequests != null) {
-      policy(text, "requests", ofRequests);
+      parameters.accept(text.append("\"requests\""), ofRequests);
     }
     if (ofMessages != null) {
-      policy(text, "messages", ofMessages);
+      parameters.accept(text.append(text.isEmpty() ? "" : ", ").append("\"messages\""), ofMessages);
     }
     return text.toString();
   }
 
   /** The window is the time in which an empty bucket fills up. */
-  private static void policy(StringBuilder text, String name, Limit.Rate rate) {
-    item(text, name).append(";q=").append(Math.max(0, rate.burst()));
+  private static void appendPolicy(StringBuilder text, Limit limit) {
+    var rate = limit.rate();
+    text.append(";q=").append(Math.max(0, rate.burst()));
     if (rate.perSecond() > 0) {
       text.append(";w=").append(Math.max(1, Math.ceilDiv(rate.burst(), rate.perSecond())));
     }
   }
 
   /** The time is the one after which one more is there; 0 while there is. */
-  private static void left(StringBuilder text, String name, Limit limit, long perSecond) {
+  private static void appendLeft(StringBuilder text, Limit limit) {
+    long perSecond = limit.rate().perSecond();
     long remaining = limit.remaining();
-    item(text, name).append(";r=").append(Math.max(0, remaining));
+    text.append(";r=").append(Math.max(0, remaining));
     if (perSecond > 0) {
       long missing = Math.max(0, 1 - remaining);
       text.append(";t=").append(Math.ceilDiv(missing, perSecond));
     }
-  }
-
-  private static StringBuilder item(StringBuilder text, String name) {
-    if (!text.isEmpty()) {
-      text.append(", ");
-    }
-    return text.append('"').append(name).append('"');
   }
 }

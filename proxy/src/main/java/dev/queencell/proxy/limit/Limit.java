@@ -30,6 +30,8 @@ interface Limit {
   /** A higher capacity brings no tokens, a lower one clamps what is there. */
   void change(Rate rate);
 
+  Rate rate();
+
   /** Tokens that are there, as far as this process knows. */
   long remaining();
 
@@ -38,9 +40,7 @@ interface Limit {
 
   /** The contract's {@code Retry-After} of a wait: whole seconds, rounded up, from 1 to 60. */
   static int retrySeconds(long waitNs) {
-    long seconds = waitNs / TimeUnit.SECONDS.toNanos(1);
-    boolean exact = seconds * TimeUnit.SECONDS.toNanos(1) == waitNs;
-    return Math.clamp(exact ? seconds : seconds + 1, RETRY_SECONDS_MIN, RETRY_SECONDS_MAX);
+    return retrySeconds(waitNs, TimeUnit.SECONDS.toNanos(1));
   }
 
   /** The same of a deficit: what is missing over the rate. */

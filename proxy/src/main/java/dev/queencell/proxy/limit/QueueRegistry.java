@@ -6,7 +6,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +41,11 @@ public final class QueueRegistry {
 
     /** A push that was admitted at this time may not have reached the broker's list yet. */
     long admittedAtNs;
+
+    void learnNames(Set<String> names) {
+      partitions.addAll(names);
+      namesKnown = true;
+    }
   }
 
   /** By then what was admitted is in the broker's list, or will never be. */
@@ -60,16 +64,14 @@ public final class QueueRegistry {
     var limits = cluster.limits();
     lock.lock();
     try {
-      forgetGone();
-      var queue = queues.get(queueName);
-      boolean capsPartitions = limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
-      if (queue != null && (!capsPartitions || queue.partitions.contains(partition))) {
+      if (isKnown(queueName, partition, limits)) {
         return Verdict.ADMITTED;
       }
       if (!listed) {
         inventory.queues(cluster).ifPresent(this::take);
-        queue = queues.get(queueName);
       }
+      boolean capsPartitions = limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
+      var queue = queues.get(queueName);
       if (queue == null) {
         if (isOver(queues.size() + 1L, limits.queues())) {
           return Verdict.TOO_MANY_QUEUES;
@@ -77,7 +79,7 @@ public final class QueueRegistry {
         queue = new Queue();
         queue.namesKnown = true;
       } else if (!queue.namesKnown && capsPartitions) {
-        learnNames(queueName, queue, cluster, inventory);
+        inventory.partitions(cluster, queueName).ifPresent(queue::learnNames);
       }
       if (queue.partitions.contains(partition)) {
         return Verdict.ADMITTED;
@@ -142,13 +144,11 @@ public final class QueueRegistry {
     try {
       long now = System.nanoTime();
       listed = true;
+      var counts = found.partitionsByQueue();
       queues
-          .entrySet()
-          .removeIf(
-              entry ->
-                  !found.partitionsByQueue().containsKey(entry.getKey())
-                      && isSettled(entry.getValue(), now));
-      found.partitionsByQueue().forEach((name, stored) -> take(name, stored, now));
+          .keySet()
+          .removeIf(name -> !counts.containsKey(name) && isSettled(queues.get(name), now));
+      counts.forEach((name, stored) -> take(name, stored, now));
     } finally {
       lock.unlock();
     }
@@ -175,16 +175,6 @@ public final class QueueRegistry {
       queue.partitions.clear();
       queue.namesKnown = stored == 0;
     }
-  }
-
-  private static void learnNames(
-      String name, Queue queue, ClusterView cluster, Inventory inventory) {
-    Optional<Set<String>> names = inventory.partitions(cluster, name);
-    names.ifPresent(
-        found -> {
-          queue.partitions.addAll(found);
-          queue.namesKnown = true;
-        });
   }
 
   private static boolean isSettled(Queue queue, long now) {

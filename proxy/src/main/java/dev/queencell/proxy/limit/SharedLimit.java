@@ -33,7 +33,7 @@ final class SharedLimit implements Limit {
   private final String clusterId;
   private final String bucket;
   private final ReentrantLock lock = new ReentrantLock();
-  private Rate rate;
+  private volatile Rate rate;
   private TokenBucket standIn;
   private long reserve;
   private long debt;
@@ -116,6 +116,11 @@ final class SharedLimit implements Limit {
   }
 
   @Override
+  public Rate rate() {
+    return rate;
+  }
+
+  @Override
   public long remaining() {
     if (lock.tryLock()) {
       try {
@@ -158,31 +163,18 @@ final class SharedLimit implements Limit {
     }
   }
 
-  /** What was told did not arrive. */
-  void owe(long tokens) {
-    lock.lock();
-    try {
-      debt += tokens;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   private int ask(long tokens) {
     long need = tokens - reserve;
     long want = need + Math.max(1, rate.burst() / RESERVES_PER_BURST) - 1;
-    long told = debt;
+    var ask = new SharedLimits.Ask(clusterId, bucket, need, want, 0, debt);
     SharedLimits.Grant grant;
     try {
-      grant =
-          shared
-              .ask(List.of(new SharedLimits.Ask(clusterId, bucket, need, want, 0, told)))
-              .getFirst();
+      grant = shared.ask(List.of(ask)).getFirst();
     } catch (StateAwayException e) {
       return takeAlone(tokens);
     }
     standIn = null;
-    debt -= told;
+    debt = 0;
     if (grant.granted() == SharedLimits.Grant.NO_LIMIT) {
       return GRANTED;
     }

@@ -1,15 +1,19 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.http.Housekeeping;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import io.github.bucket4j.TimeMeter;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,8 +60,7 @@ public final class SharedLimits implements AutoCloseable {
   private final Set<SharedLimit> limits = ConcurrentHashMap.newKeySet();
   private final AtomicLong fallbacks = new AtomicLong();
   private final AtomicLong roundTrips = new AtomicLong();
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
+  private final Housekeeping settling = new Housekeeping("shared-limits");
   private volatile boolean away;
 
   /**
@@ -68,7 +71,7 @@ public final class SharedLimits implements AutoCloseable {
     this.client = client;
     this.clock = clock;
     this.proxies = proxies;
-    this.thread = Thread.ofVirtual().name("shared-limits").start(this::run);
+    settling.every("settle shared limits", SETTLE_MS, SETTLE_MS, () -> settle(false));
   }
 
   /** Decisions that were made alone, because the tenant state was away. */
@@ -84,12 +87,10 @@ public final class SharedLimits implements AutoCloseable {
   /** Gives back what is held. */
   @Override
   public void close() {
-    closing.countDown();
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(3));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    settling.close(SETTLE_MS);
+    // A tenant state that hangs must not hold up the stop.
+    var last = Thread.startVirtualThread(() -> settle(true));
+    Interrupts.await(() -> last.join(Duration.ofSeconds(2)));
   }
 
   SharedLimit limit(String clusterId, String bucket, Limit.Rate rate) {
@@ -120,7 +121,7 @@ public final class SharedLimits implements AutoCloseable {
    *
    * @throws StateAwayException when nobody answers
    */
-  List<Grant> ask(List<Ask> asks) {
+  List<Grant> ask(Collection<Ask> asks) {
     var body = Json.object();
     var list = body.putArray("asks");
     for (var ask : asks) {
@@ -134,10 +135,7 @@ public final class SharedLimits implements AutoCloseable {
     }
     roundTrips.incrementAndGet();
     try {
-      var answer = client.send("POST", "/api/edge/reservations", body, ANSWER_MS);
-      if (!answer.isOk()) {
-        throw new StateAwayException("reservations answered " + answer.status(), null);
-      }
+      var answer = client.require("POST", "/api/edge/reservations", body, ANSWER_MS);
       var grants = grants(answer, asks.size());
       away = false;
       return grants;
@@ -150,11 +148,8 @@ public final class SharedLimits implements AutoCloseable {
   private static List<Grant> grants(StateClient.Answer answer, int expected) {
     var grants = new ArrayList<Grant>();
     for (var grant : answer.json().path("grants")) {
-      var granted = grant.path("granted");
-      grants.add(
-          new Grant(
-              granted.isNumber() ? granted.longValue() : Grant.NO_LIMIT,
-              grant.path("retry_after_ms").asLong(0)));
+      long granted = grant.path("granted").longValue(Grant.NO_LIMIT);
+      grants.add(new Grant(granted, grant.path("retry_after_ms").asLong(0)));
     }
     if (grants.size() != expected) {
       throw new StateAwayException("reservations answered another number of grants", null);
@@ -166,52 +161,34 @@ public final class SharedLimits implements AutoCloseable {
     return whole <= 0 ? 0 : Math.max(1, whole / proxies);
   }
 
-  private void run() {
-    try {
-      boolean last;
-      do {
-        last = closing.await(SETTLE_MS, TimeUnit.MILLISECONDS);
-        settle(last);
-      } while (!last);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   private void settle(boolean everything) {
-    var settled = new ArrayList<SharedLimit>();
-    var asks = new ArrayList<Ask>();
+    var asks = new LinkedHashMap<SharedLimit, Ask>();
     for (var limit : limits) {
       var ask = limit.settlement(everything);
       if (ask != null) {
-        settled.add(limit);
-        asks.add(ask);
+        asks.put(limit, ask);
       }
       if (asks.size() == ASKS_MAX) {
-        send(settled, asks);
-        settled.clear();
+        send(asks);
         asks.clear();
       }
     }
-    if (!asks.isEmpty()) {
-      send(settled, asks);
-    }
-    limits.removeIf(SharedLimit::isAtRest);
     if (asks.isEmpty()) {
       // Nobody has anything to tell: the next one that wants something finds out.
       away = false;
+    } else {
+      send(asks);
     }
+    limits.removeIf(SharedLimit::isAtRest);
   }
 
-  private void send(List<SharedLimit> settled, List<Ask> asks) {
+  private void send(Map<SharedLimit, Ask> asks) {
     try {
-      ask(asks);
+      ask(asks.values());
     } catch (StateAwayException e) {
       LOG.debug("reserves were not settled: {}", e.getMessage());
-      for (int i = 0; i < settled.size(); i++) {
-        // A debit is carried again, a give-back is not: both err on the strict side.
-        settled.get(i).owe(asks.get(i).debit());
-      }
+      // A debit is carried again, a give-back is not: both err on the strict side.
+      asks.forEach((limit, ask) -> limit.takeRegardless(ask.debit()));
     }
   }
 }

@@ -41,14 +41,12 @@ public final class StorageUse {
    * Takes room for a push; false when there is none: at most the one that reaches the cap passes.
    */
   public synchronized boolean take(long bytes, long capBytes) {
-    if (capBytes == ClusterLimits.UNLIMITED) {
-      return true;
-    }
-    judge(capBytes);
-    if (blocked || Math.max(0, measuredBytes) + inFlightBytes + stateBytes >= capBytes) {
+    if (isBlocked(capBytes)) {
       return false;
     }
-    inFlightBytes += bytes;
+    if (capBytes != ClusterLimits.UNLIMITED) {
+      inFlightBytes += bytes;
+    }
     return true;
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import io.github.bucket4j.Bandwidth;
 import io.github.bucket4j.Bucket;
 import io.github.bucket4j.BucketConfiguration;
 import io.github.bucket4j.TimeMeter;
@@ -23,14 +24,11 @@ final class TokenBucket implements Limit {
   /** Null where the rate or the burst is 0: nothing ever passes. */
   private volatile LocalBucket bucket;
 
-  private volatile long capacity;
-  private volatile long perSecond;
+  private volatile Rate rate;
 
   TokenBucket(Rate rate, TimeMeter clock) {
     this.clock = clock;
-    this.capacity = rate.burst();
-    this.perSecond = rate.perSecond();
-    this.bucket = bucket(rate);
+    change(rate);
   }
 
   @Override
@@ -46,9 +44,9 @@ final class TokenBucket implements Limit {
     if (current.tryConsume(tokens)) {
       return GRANTED;
     }
-    if (tokens > capacity) {
+    if (tokens > rate.burst()) {
       // It will never be there, and the bucket says so with the end of time; the contract does not.
-      return Limit.retrySeconds(tokens - current.getAvailableTokens(), perSecond);
+      return Limit.retrySeconds(tokens - current.getAvailableTokens(), rate.perSecond());
     }
     long waitNs = current.estimateAbilityToConsume(tokens).getNanosToWaitForRefill();
     return Limit.retrySeconds(waitNs);
@@ -72,43 +70,31 @@ final class TokenBucket implements Limit {
   @Override
   public boolean isAtRest() {
     var current = bucket;
-    return current == null || current.getAvailableTokens() >= capacity;
+    return current == null || current.getAvailableTokens() >= rate.burst();
   }
 
   @Override
-  public void change(Rate rate) {
-    var current = bucket;
-    capacity = rate.burst();
-    perSecond = rate.perSecond();
-    if (current == null || isClosed(rate)) {
-      bucket = bucket(rate);
+  public Rate rate() {
+    return rate;
+  }
+
+  @Override
+  public void change(Rate wanted) {
+    rate = wanted;
+    if (wanted.perSecond() <= 0 || wanted.burst() <= 0) {
+      bucket = null;
+      return;
+    }
+    var bandwidth =
+        Bandwidth.builder()
+            .capacity(wanted.burst())
+            .refillGreedy(Math.min(wanted.perSecond(), PER_SECOND_MAX), Duration.ofSeconds(1))
+            .build();
+    if (bucket == null) {
+      bucket = Bucket.builder().addLimit(bandwidth).withCustomTimePrecision(clock).build();
     } else {
-      current.replaceConfiguration(configuration(rate), TokensInheritanceStrategy.AS_IS);
+      var configuration = BucketConfiguration.builder().addLimit(bandwidth).build();
+      bucket.replaceConfiguration(configuration, TokensInheritanceStrategy.AS_IS);
     }
-  }
-
-  private LocalBucket bucket(Rate rate) {
-    if (isClosed(rate)) {
-      return null;
-    }
-    return Bucket.builder()
-        .addLimit(configuration(rate).getBandwidths()[0])
-        .withCustomTimePrecision(clock)
-        .build();
-  }
-
-  private static boolean isClosed(Rate rate) {
-    return rate.perSecond() <= 0 || rate.burst() <= 0;
-  }
-
-  private static BucketConfiguration configuration(Rate rate) {
-    return BucketConfiguration.builder()
-        .addLimit(
-            limit ->
-                limit
-                    .capacity(rate.burst())
-                    .refillGreedy(
-                        Math.min(rate.perSecond(), PER_SECOND_MAX), Duration.ofSeconds(1)))
-        .build();
   }
 }

@@ -1,13 +1,11 @@
 package dev.queencell.proxy.meter;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Counts usage and hands it to the tenant state, exactly once.
@@ -26,7 +24,7 @@ public final class Meter implements AutoCloseable {
   /** The tenant state takes no larger batch. */
   public static final int BATCH_ROWS_MAX = UsageFile.SLOTS;
 
-  private static final long SECONDS_PER_MINUTE = 60;
+  private static final long MINUTE_MS = 60_000;
 
   /** Batches that may fail while others are sealed; more look like a tenant state that is ill. */
   private static final int FAILING_MAX = 4;
@@ -34,25 +32,12 @@ public final class Meter implements AutoCloseable {
   private final UsageSpool spool;
   private final UsageSender sender;
   private final InstantSource clock;
-  private final long intervalMs;
   private final long drainMs;
-  private final ReentrantLock lock = new ReentrantLock();
   private final CountDownLatch closing = new CountDownLatch(1);
   private final AtomicLong lost = new AtomicLong();
   private final Thread thread;
   private UsageFile current;
   private boolean closed;
-
-  private Meter(
-      UsageSpool spool, UsageSink sink, InstantSource clock, long intervalMs, long drainMs) {
-    this.spool = spool;
-    this.sender = new UsageSender(spool, sink);
-    this.clock = clock;
-    this.intervalMs = intervalMs;
-    this.drainMs = drainMs;
-    this.current = spool.next();
-    this.thread = Thread.ofPlatform().daemon().name("meter").unstarted(this::run);
-  }
 
   /**
    * Starts counting, and sends what earlier processes left in the folder.
@@ -63,20 +48,19 @@ public final class Meter implements AutoCloseable {
    * @param drainMs how long {@link #close()} tries to get everything sent
    * @throws IllegalStateException when the folder can't be read
    */
-  public static Meter start(
+  public Meter(
       Path folder,
       UsageSink sink,
       InstantSource clock,
       long intervalMs,
       int batchRows,
       long drainMs) {
-    try {
-      var meter = new Meter(new UsageSpool(folder, batchRows), sink, clock, intervalMs, drainMs);
-      meter.thread.start();
-      return meter;
-    } catch (IOException e) {
-      throw new IllegalStateException("the spool %s can't be read: %s".formatted(folder, e), e);
-    }
+    this.spool = new UsageSpool(folder, batchRows);
+    this.sender = new UsageSender(spool, sink);
+    this.clock = clock;
+    this.drainMs = drainMs;
+    this.current = spool.next();
+    this.thread = Thread.ofPlatform().daemon().name("meter").start(() -> run(intervalMs));
   }
 
   /** Adds what a cluster did just now. */
@@ -87,23 +71,22 @@ public final class Meter implements AutoCloseable {
       long messages,
       long bytesIn,
       long bytesOut) {
-    long minute = clock.instant().getEpochSecond() / SECONDS_PER_MINUTE;
-    lock.lock();
-    try {
+    long minute = clock.millis() / MINUTE_MS;
+    synchronized (this) {
       if (!current.add(clusterId, minute, usageClass, requests, messages, bytesIn, bytesOut)) {
         if (spool.isFull()) {
           lost.addAndGet(messages);
           return;
         }
-        rotate();
+        var full = current;
+        current = spool.next();
+        spool.seal(full);
         current.add(clusterId, minute, usageClass, requests, messages, bytesIn, bytesOut);
       }
       if (closed) {
         // A straggler of a stop: what it did is for the next process to send.
         current.force();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -137,8 +120,7 @@ public final class Meter implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    lock.lock();
-    try {
+    synchronized (this) {
       closed = true;
       if (current.isEmpty()) {
         spool.discard(current);
@@ -146,12 +128,10 @@ public final class Meter implements AutoCloseable {
       } else {
         current.force();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
-  private void run() {
+  private void run(long intervalMs) {
     try {
       // What was left from before goes out at once.
       boolean last;
@@ -172,14 +152,11 @@ public final class Meter implements AutoCloseable {
    */
   private void seal(boolean last) {
     UsageFile filling;
-    lock.lock();
-    try {
+    synchronized (this) {
       filling = current;
       if (filling.isEmpty()) {
         return;
       }
-    } finally {
-      lock.unlock();
     }
     if (!last && spool.size() > (sender.isAway() ? 0 : FAILING_MAX)) {
       filling.force();
@@ -195,23 +172,12 @@ public final class Meter implements AutoCloseable {
   }
 
   /** What was filled until now; null, and nothing replaced, when there is nothing to send of it. */
-  private UsageFile replaceBy(UsageFile next) {
-    lock.lock();
-    try {
-      if (closed || current.isEmpty()) {
-        return null;
-      }
-      var full = current;
-      current = next;
-      return full;
-    } finally {
-      lock.unlock();
+  private synchronized UsageFile replaceBy(UsageFile next) {
+    if (closed || current.isEmpty()) {
+      return null;
     }
-  }
-
-  private void rotate() {
     var full = current;
-    current = spool.next();
-    spool.seal(full);
+    current = next;
+    return full;
   }
 }

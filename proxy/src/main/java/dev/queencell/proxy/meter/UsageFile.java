@@ -1,5 +1,9 @@
 package dev.queencell.proxy.meter;
 
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -9,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,9 +49,11 @@ final class UsageFile {
 
   private static final int LONGS_PER_SLOT = 8;
   private static final int HEADER_LONGS = 8;
-  private static final long BYTES = (HEADER_LONGS + (long) SLOTS * LONGS_PER_SLOT) * Long.BYTES;
+  private static final int LONGS = HEADER_LONGS + SLOTS * LONGS_PER_SLOT;
+  private static final int BYTES = LONGS * Long.BYTES;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
 
+  private static final int BATCH_ID = 1;
   private static final int CLUSTER = 1;
   private static final int MINUTE = 3;
   private static final int REQUESTS = 4;
@@ -58,15 +63,17 @@ final class UsageFile {
 
   private final MemorySegment longs;
   private final Path path;
-  private final UUID batchId;
+  private final UUID batchId = UUID.randomUUID();
   private final int rowsMax;
   private final Map<Key, Integer> slots = new HashMap<>();
 
-  private UsageFile(MemorySegment longs, Path path, UUID batchId, int rowsMax) {
+  private UsageFile(MemorySegment longs, Path path, int rowsMax) {
     this.longs = longs;
     this.path = path;
-    this.batchId = batchId;
     this.rowsMax = rowsMax;
+    setUuid(BATCH_ID, batchId);
+    longs.setAtIndex(LONG, 0, MAGIC);
+    force();
   }
 
   /**
@@ -75,25 +82,13 @@ final class UsageFile {
    * @throws IOException when the disk doesn't have it
    */
   static UsageFile create(Path path, int rowsMax) throws IOException {
-    try (var channel =
-        FileChannel.open(
-            path,
-            StandardOpenOption.CREATE_NEW,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE)) {
-      var zeros = ByteBuffer.allocate((int) BYTES);
+    try (var channel = FileChannel.open(path, CREATE_NEW, READ, WRITE)) {
+      var zeros = ByteBuffer.allocate(BYTES);
       while (zeros.hasRemaining()) {
         channel.write(zeros);
       }
-      var file =
-          new UsageFile(
-              channel.map(FileChannel.MapMode.READ_WRITE, 0, BYTES, Arena.ofAuto()),
-              path,
-              UUID.randomUUID(),
-              rowsMax);
-      file.writeHeader();
-      file.force();
-      return file;
+      var mapped = channel.map(FileChannel.MapMode.READ_WRITE, 0, BYTES, Arena.ofAuto());
+      return new UsageFile(mapped, path, rowsMax);
     } catch (IOException | RuntimeException e) {
       Files.deleteIfExists(path);
       throw e;
@@ -102,14 +97,7 @@ final class UsageFile {
 
   /** A batch that lives and dies with the process, for a disk that takes none. */
   static UsageFile inMemory(int rowsMax) {
-    var file =
-        new UsageFile(
-            MemorySegment.ofArray(new long[(int) (BYTES / Long.BYTES)]),
-            null,
-            UUID.randomUUID(),
-            rowsMax);
-    file.writeHeader();
-    return file;
+    return new UsageFile(MemorySegment.ofArray(new long[LONGS]), null, rowsMax);
   }
 
   /**
@@ -124,7 +112,7 @@ final class UsageFile {
       throw new IOException("%d bytes are no file of usage".formatted(size));
     }
     var bytes = Files.readAllBytes(path);
-    var longs = MemorySegment.ofArray(new long[(int) (BYTES / Long.BYTES)]);
+    var longs = MemorySegment.ofArray(new long[LONGS]);
     MemorySegment.copy(MemorySegment.ofArray(bytes), 0, longs, 0, bytes.length);
     long magic = longs.getAtIndex(LONG, 0);
     // The header comes last while a file is made, so that without one nothing was counted.
@@ -134,9 +122,8 @@ final class UsageFile {
     if (magic != MAGIC || bytes.length != BYTES) {
       throw new IOException("it is damaged");
     }
-    var id = new UUID(longs.getAtIndex(LONG, 1), longs.getAtIndex(LONG, 2));
     try {
-      return new UsageBatch(id, rows(longs));
+      return new UsageBatch(uuid(longs, BATCH_ID), rows(longs));
     } catch (DateTimeException | ArithmeticException e) {
       throw new IOException("it is damaged", e);
     }
@@ -160,8 +147,7 @@ final class UsageFile {
       slot = slots.size();
       slots.put(key, slot);
       long base = base(slot);
-      longs.setAtIndex(LONG, base + CLUSTER, clusterId.getMostSignificantBits());
-      longs.setAtIndex(LONG, base + CLUSTER + 1, clusterId.getLeastSignificantBits());
+      setUuid(base + CLUSTER, clusterId);
       longs.setAtIndex(LONG, base + MINUTE, minute);
       longs.setAtIndex(LONG, base, usageClass.code());
     }
@@ -197,10 +183,13 @@ final class UsageFile {
     }
   }
 
-  private void writeHeader() {
-    longs.setAtIndex(LONG, 1, batchId.getMostSignificantBits());
-    longs.setAtIndex(LONG, 2, batchId.getLeastSignificantBits());
-    longs.setAtIndex(LONG, 0, MAGIC);
+  private void setUuid(long index, UUID id) {
+    longs.setAtIndex(LONG, index, id.getMostSignificantBits());
+    longs.setAtIndex(LONG, index + 1, id.getLeastSignificantBits());
+  }
+
+  private static UUID uuid(MemorySegment longs, long index) {
+    return new UUID(longs.getAtIndex(LONG, index), longs.getAtIndex(LONG, index + 1));
   }
 
   private void increase(long index, long by) {
@@ -217,9 +206,7 @@ final class UsageFile {
       }
       rows.add(
           new UsageRow(
-              new UUID(
-                  longs.getAtIndex(LONG, base + CLUSTER),
-                  longs.getAtIndex(LONG, base + CLUSTER + 1)),
+              uuid(longs, base + CLUSTER),
               Instant.ofEpochSecond(Math.multiplyExact(longs.getAtIndex(LONG, base + MINUTE), 60L)),
               usageClass,
               longs.getAtIndex(LONG, base + REQUESTS),

@@ -1,10 +1,14 @@
 package dev.queencell.proxy.meter;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DSYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -55,15 +59,17 @@ final class UsageSpool {
   /**
    * @param folder is there, and belongs to this process alone
    * @param batchRows of a batch at most
-   * @throws IOException when it can't be read
+   * @throws IllegalStateException when it can't be read
    */
-  UsageSpool(Path folder, int batchRows) throws IOException {
+  UsageSpool(Path folder, int batchRows) {
     this.folder = folder;
     this.batchRows = batchRows;
     try (var files = Files.list(folder)) {
       for (var path : files.filter(UsageSpool::holdsBatch).sorted().toList()) {
         recover(path);
       }
+    } catch (IOException e) {
+      throw new IllegalStateException("the spool %s can't be read: %s".formatted(folder, e), e);
     }
   }
 
@@ -156,13 +162,7 @@ final class UsageSpool {
             .toList();
     try {
       if (rejectedFiles() < REJECTED_MAX) {
-        Files.write(
-            name,
-            lines,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DSYNC);
+        Files.write(name, lines, CREATE, TRUNCATE_EXISTING, WRITE, DSYNC);
         LOG.error(
             "usage that the tenant state refuses is not billed, see {}: {}", name, first(refused));
       } else {

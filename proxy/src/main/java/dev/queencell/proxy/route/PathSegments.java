@@ -2,9 +2,9 @@ package dev.queencell.proxy.route;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * of these are parts of a name, which {@link #resplit} looks at as other readers might.
  */
 final class PathSegments {
-  private static final int HEX = 16;
+  private static final Pattern AMBIGUOUS = Pattern.compile("[/\\\\;\\p{Cntrl}]");
   private static final Pattern SLASHES = Pattern.compile("[/\\\\]");
   private static final Pattern DROPPED = Pattern.compile(";.*|\\p{Cntrl}", Pattern.DOTALL);
 
@@ -50,15 +50,7 @@ final class PathSegments {
 
   /** True where a segment holds what other readers take for more than a part of it. */
   static boolean areAmbiguous(List<String> segments) {
-    for (var segment : segments) {
-      for (int i = 0; i < segment.length(); i++) {
-        char c = segment.charAt(i);
-        if (c < ' ' || c == 0x7f || c == '/' || c == '\\' || c == ';') {
-          return true;
-        }
-      }
-    }
-    return false;
+    return segments.stream().anyMatch(AMBIGUOUS.asPredicate());
   }
 
   /**
@@ -95,37 +87,25 @@ final class PathSegments {
         return null;
       }
     }
-    return escaped ? unescape(path, start, end) : path.substring(start, end);
+    var segment = path.substring(start, end);
+    return escaped ? unescape(segment) : segment;
   }
 
-  private static String unescape(String path, int start, int end) {
-    var bytes = new byte[end - start];
-    int length = 0;
-    for (int i = start; i < end; i++) {
-      char c = path.charAt(i);
-      if (c != '%') {
-        bytes[length++] = (byte) c;
-        continue;
-      }
-      if (i + 2 >= end) {
-        return null;
-      }
-      int high = Character.digit(path.charAt(i + 1), HEX);
-      int low = Character.digit(path.charAt(i + 2), HEX);
-      int value = high * HEX + low;
-      if (high < 0 || low < 0 || value == 0) {
-        return null;
-      }
-      bytes[length++] = (byte) value;
-      i += 2;
-    }
+  /** Null for a broken escape, for a zero byte, and for bytes that are no UTF-8. */
+  private static String unescape(String segment) {
+    var bytes = ByteBuffer.allocate(segment.length());
     try {
-      return StandardCharsets.UTF_8
-          .newDecoder()
-          .onMalformedInput(CodingErrorAction.REPORT)
-          .decode(ByteBuffer.wrap(bytes, 0, length))
-          .toString();
-    } catch (CharacterCodingException e) {
+      for (int i = 0; i < segment.length(); i++) {
+        int value = segment.charAt(i);
+        if (value == '%') {
+          value = HexFormat.fromHexDigits(segment, i + 1, i + 3);
+          i += 2;
+        }
+        bytes.put((byte) value);
+      }
+      var text = StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
+      return text.indexOf(0) < 0 ? text : null;
+    } catch (CharacterCodingException | IllegalArgumentException | IndexOutOfBoundsException e) {
       return null;
     }
   }

@@ -65,30 +65,20 @@ public enum Route {
     return feature;
   }
 
-  /** True for what makes the tenant's data grow, which a push block stops. */
-  public boolean grows() {
+  /**
+   * True for routes that a push block stops whatever their bodies say. Transactions, cycles and
+   * batches of state may grow nothing, so their bodies decide.
+   */
+  public boolean alwaysGrows() {
     return switch (this) {
-      case PUSH,
-          TRANSACTION,
-          DLQ_REPLAY,
-          DLQ_REPLAY_JOB,
-          DLQ_RETRY,
-          EPHEMERAL_PUSH,
-          STREAMS_CYCLE,
-          KV_BATCH,
-          KV_PUT,
-          TIMERS_BATCH ->
-          true;
+      case PUSH, DLQ_REPLAY, DLQ_REPLAY_JOB, DLQ_RETRY, EPHEMERAL_PUSH, KV_PUT -> true;
       default -> false;
     };
   }
 
-  /**
-   * True for those of {@link #grows} that may also do nothing of the kind: while pushes are
-   * blocked, their bodies say whether they pass.
-   */
-  public boolean mayOnlyShrink() {
-    return this == TRANSACTION || this == STREAMS_CYCLE || this == KV_BATCH || this == TIMERS_BATCH;
+  /** True for the routes of most requests: these need no thread and can go over a link. */
+  public boolean isFrequent() {
+    return this == PUSH || this == POP || this == CONSUME_OTHER;
   }
 
   /** True for what hands messages out and may wait for some. */

@@ -5,51 +5,28 @@ import java.util.Set;
 
 /** The classes of the authorization matrix. */
 public enum RouteClass {
-  PRODUCE(Scope.PRODUCE),
-  CONSUME(Scope.CONSUME),
-  QUEUE_ADMIN(Scope.ADMIN),
-  READ(Scope.READ, Scope.ADMIN),
-  GATED_WRITE(Scope.PRODUCE, Scope.CONSUME),
-  GATED_READ(Scope.values()),
+  PRODUCE,
+  CONSUME,
+  QUEUE_ADMIN,
+  READ,
+  GATED_WRITE,
+  GATED_READ,
   /** The whole cell's business: for nobody who comes with a key. */
   OPERATOR,
   /** For nobody. */
   BLOCKED;
 
-  /** The bits of the scopes that are enough. */
-  private final int scopes;
+  private final String label = name().toLowerCase(Locale.ROOT);
 
-  private final String label;
-
-  RouteClass(Scope... scopes) {
-    this.scopes = bits(Set.of(scopes));
-    this.label = name().toLowerCase(Locale.ROOT);
-  }
-
-  /** True when a key with these scopes may call it: one of the class's own is enough. */
+  /** True when a key or a session with these scopes may call the routes of this class. */
   public boolean allows(Set<Scope> held) {
-    return (scopes & bits(held)) != 0;
-  }
-
-  private static int bits(Set<Scope> scopes) {
-    int bits = 0;
-    for (var scope : scopes) {
-      bits |= scope.bit();
-    }
-    return bits;
-  }
-
-  /** True when a person in this role may call it; null is nobody's role. */
-  public boolean allows(Role role) {
-    if (role == null) {
-      return false;
-    }
     return switch (this) {
-      case PRODUCE -> role == Role.ADMIN || role == Role.PRODUCER;
-      case CONSUME -> role == Role.ADMIN || role == Role.CONSUMER;
-      case QUEUE_ADMIN -> role == Role.ADMIN;
-      case READ, GATED_READ -> true;
-      case GATED_WRITE -> role != Role.VIEWER;
+      case PRODUCE -> held.contains(Scope.PRODUCE);
+      case CONSUME -> held.contains(Scope.CONSUME);
+      case QUEUE_ADMIN -> held.contains(Scope.ADMIN);
+      case READ -> held.contains(Scope.READ) || held.contains(Scope.ADMIN);
+      case GATED_WRITE -> held.contains(Scope.PRODUCE) || held.contains(Scope.CONSUME);
+      case GATED_READ -> !held.isEmpty();
       case OPERATOR, BLOCKED -> false;
     };
   }

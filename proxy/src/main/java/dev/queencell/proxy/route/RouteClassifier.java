@@ -132,6 +132,9 @@ public final class RouteClassifier {
     if (rawPath.equals("/api/v1/push")) {
       return method.equals("POST") ? Route.PUSH : Route.UNKNOWN;
     }
+    if (rawPath.equals("/api/v1/ack") || rawPath.equals("/api/v1/ack/batch")) {
+      return method.equals("POST") ? Route.CONSUME_OTHER : Route.UNKNOWN;
+    }
     var segments = PathSegments.read(rawPath);
     if (segments == null) {
       return Route.BLOCKED;
@@ -167,7 +170,6 @@ public final class RouteClassifier {
       case "api", "streams" -> listed(method, path);
       case "metrics" ->
           path.equals(List.of("metrics", "prometheus")) ? Route.OPERATOR : Route.BLOCKED;
-      case "status" -> Route.BLOCKED;
       default -> guards(first) ? Route.BLOCKED : fallback(method);
     };
   }
@@ -182,7 +184,7 @@ public final class RouteClassifier {
   }
 
   private static Route fallback(String method) {
-    return isGet(method) ? Route.READ : Route.UNKNOWN;
+    return method.equals("GET") || method.equals("HEAD") ? Route.READ : Route.UNKNOWN;
   }
 
   /** What the first line says that fits. */
@@ -195,10 +197,6 @@ public final class RouteClassifier {
       }
     }
     return Route.UNKNOWN;
-  }
-
-  private static boolean isGet(String method) {
-    return method.equals("GET") || method.equals("HEAD");
   }
 
   /**

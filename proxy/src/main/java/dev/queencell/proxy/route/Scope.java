@@ -1,23 +1,24 @@
 package dev.queencell.proxy.route;
 
 import java.util.Locale;
+import java.util.Set;
 
-/** What an API key may be good for. */
+/** What an API key or a session may be good for. */
 public enum Scope {
-  PRODUCE(1),
-  CONSUME(2),
-  ADMIN(4),
-  READ(8);
+  PRODUCE,
+  CONSUME,
+  ADMIN,
+  READ;
 
-  private final int bit;
-
-  Scope(int bit) {
-    this.bit = bit;
-  }
-
-  /** One of its own in a set of scopes. */
-  int bit() {
-    return bit;
+  /** The scopes of a person's role on a cluster. An unknown role has none. */
+  public static Set<Scope> ofRole(String role) {
+    return switch (role) {
+      case "admin" -> Set.of(values());
+      case "producer" -> Set.of(PRODUCE, READ);
+      case "consumer" -> Set.of(CONSUME, READ);
+      case "viewer" -> Set.of(READ);
+      default -> Set.of();
+    };
   }
 
   /** The name in a key's row. */

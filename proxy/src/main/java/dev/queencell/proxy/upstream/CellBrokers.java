@@ -11,9 +11,6 @@ import tools.jackson.databind.node.ObjectNode;
  * @param all at least one
  */
 public record CellBrokers(List<BrokerAddress> all) {
-  public static CellBrokers of(BrokerAddress... brokers) {
-    return new CellBrokers(List.of(brokers));
-  }
 
   /** Reads {@code base_url} and {@code standby_urls} of a cell. */
   public static CellBrokers read(JsonNode cell) {

@@ -3,37 +3,24 @@ package dev.queencell.proxy.upstream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Those who wait for one broker: tenants take turns, and of each the oldest comes first.
  *
- * <p>Not thread-safe: guarded by the lock of its {@link WaitingRoom}.
+ * <p>Thread-safe.
  */
 final class Crowd {
-  private final Map<String, Deque<WaitingRoom.Ticket>> lines = new HashMap<>();
+  /** By tenant, in the order of their turns. No line is empty. */
+  private final SequencedMap<String, Deque<WaitingRoom.Ticket>> lines = new LinkedHashMap<>();
 
-  /** The tenants that have a line, in the order of their turns. */
-  private final Deque<String> turns = new ArrayDeque<>();
-
-  void add(WaitingRoom.Ticket ticket) {
-    var tenant = ticket.guest().tenant();
-    var line = lines.get(tenant);
-    if (line == null) {
-      line = new ArrayDeque<>();
-      lines.put(tenant, line);
-      turns.add(tenant);
-    }
-    line.add(ticket);
+  synchronized void add(WaitingRoom.Ticket ticket) {
+    lines.computeIfAbsent(ticket.guest().tenant(), _ -> new ArrayDeque<>()).add(ticket);
   }
 
-  boolean isEmpty() {
-    return lines.isEmpty();
-  }
-
-  int size() {
+  synchronized int size() {
     return lines.values().stream().mapToInt(Deque::size).sum();
   }
 
@@ -42,12 +29,12 @@ final class Crowd {
    *
    * @param serves whether the broker serves; otherwise only those may go who don't need that
    */
-  List<WaitingRoom.Ticket> next(boolean serves, int max) {
+  synchronized List<WaitingRoom.Ticket> next(boolean serves, int max) {
     var going = new ArrayList<WaitingRoom.Ticket>();
     int passed = 0;
-    while (going.size() < max && passed < turns.size()) {
-      var tenant = turns.remove();
-      var line = lines.get(tenant);
+    while (going.size() < max && passed < lines.size()) {
+      var turn = lines.pollFirstEntry();
+      var line = turn.getValue();
       var first = serves ? line.remove() : firstWithoutOwner(line);
       if (first == null) {
         passed++;
@@ -55,10 +42,8 @@ final class Crowd {
         passed = 0;
         going.add(first);
       }
-      if (line.isEmpty()) {
-        lines.remove(tenant);
-      } else {
-        turns.add(tenant);
+      if (!line.isEmpty()) {
+        lines.putLast(turn.getKey(), line);
       }
     }
     return going;
@@ -77,7 +62,7 @@ final class Crowd {
   }
 
   /** Takes out those whose time is over, and forgets those who have left. */
-  List<WaitingRoom.Ticket> late(long nanoTime) {
+  synchronized List<WaitingRoom.Ticket> late(long nanoTime) {
     var late = new ArrayList<WaitingRoom.Ticket>();
     for (var line : lines.values()) {
       line.removeIf(
@@ -89,9 +74,7 @@ final class Crowd {
             return isLate || ticket.isOver();
           });
     }
-    if (lines.values().removeIf(Deque::isEmpty)) {
-      turns.removeIf(tenant -> !lines.containsKey(tenant));
-    }
+    lines.values().removeIf(Deque::isEmpty);
     return late;
   }
 }

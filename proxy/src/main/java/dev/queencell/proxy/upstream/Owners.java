@@ -1,16 +1,17 @@
 package dev.queencell.proxy.upstream;
 
-import dev.queencell.proxy.upstream.BrokerHealth.State;
+import dev.queencell.http.Interrupts;
+import dev.queencell.http.Json;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,23 +24,37 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Bounded by the cells of the tenant state.
  */
 public final class Owners implements AutoCloseable {
+  /** How a broker is. */
+  enum State {
+    /** Nothing answers, or it is about to end. */
+    AWAY,
+    /** It is there, and loads or waits for its database. */
+    ANSWERS,
+    /** Requests can be sent to it. */
+    SERVES,
+    /** Another broker owns the queues. */
+    STANDS_BY
+  }
+
   private static final Logger LOG = LoggerFactory.getLogger(Owners.class);
   private static final long LOOK_MS = 500;
+  private static final long TIMEOUT_MS = 2_000;
+  private static final int ANSWER_BYTES_MAX = 64 * 1024;
 
   /** A cell that nobody asked for during so many looks is not watched any more. */
   private static final int UNUSED_LOOKS_MAX = 600;
 
-  private final BrokerHealth health;
+  private final HttpCalls calls;
   private final Consumer<BrokerAddress> onReplaced;
   private final Map<CellBrokers, BrokerAddress> found = new ConcurrentHashMap<>();
   private final Map<CellBrokers, AtomicInteger> unusedLooks = new ConcurrentHashMap<>();
-  private final CountDownLatch closing = new CountDownLatch(1);
+  private volatile boolean closed;
 
   /**
    * @param onReplaced is told of a broker that does not answer and whose place another has taken
    */
   public Owners(HttpCalls calls, Consumer<BrokerAddress> onReplaced) {
-    this.health = new BrokerHealth(calls);
+    this.calls = calls;
     this.onReplaced = onReplaced;
   }
 
@@ -82,11 +97,41 @@ public final class Owners implements AutoCloseable {
     while (!left.isEmpty() && !states.containsValue(State.SERVES)) {
       var broker = left.removeFirst();
       if (!states.containsKey(broker)
-          && states.computeIfAbsent(broker, health::of) == State.STANDS_BY) {
-        Optional.ofNullable(health.owner(broker)).ifPresent(left::addLast);
+          && states.computeIfAbsent(broker, this::health) == State.STANDS_BY) {
+        ownerNamedBy(broker).ifPresent(left::addLast);
       }
     }
     return states;
+  }
+
+  private State health(BrokerAddress broker) {
+    return get(broker, "/health").map(Owners::state).orElse(State.AWAY);
+  }
+
+  private static State state(HttpCalls.Answer answer) {
+    var health = Json.readObjectOrEmpty(answer.body());
+    if (health.path("code").asString("").equals("stopping")) {
+      return State.AWAY;
+    }
+    if (health.path("role").asString("").equals("standby")) {
+      return State.STANDS_BY;
+    }
+    return answer.status() < 500 ? State.SERVES : State.ANSWERS;
+  }
+
+  private Optional<BrokerAddress> ownerNamedBy(BrokerAddress standby) {
+    return get(standby, "/status")
+        .map(answer -> Json.readObjectOrEmpty(answer.body()).path("ownerUrl").asString(""))
+        .map(BrokerAddress::ofUrl);
+  }
+
+  private Optional<HttpCalls.Answer> get(BrokerAddress broker, String path) {
+    try {
+      return Optional.of(calls.send(new HttpGet(broker.url(path)), TIMEOUT_MS, ANSWER_BYTES_MAX));
+    } catch (IOException | IllegalArgumentException e) {
+      // The last: a broker may call itself by an address that is none.
+      return Optional.empty();
+    }
   }
 
   private void choose(CellBrokers cell, BrokerAddress broker, BrokerAddress last, State ofLast) {
@@ -108,10 +153,7 @@ public final class Owners implements AutoCloseable {
     try {
       do {
         var _ = look(cell);
-      } while (unused.incrementAndGet() < UNUSED_LOOKS_MAX
-          && !closing.await(LOOK_MS, TimeUnit.MILLISECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      } while (unused.incrementAndGet() < UNUSED_LOOKS_MAX && Interrupts.sleep(LOOK_MS) && !closed);
     } finally {
       unusedLooks.remove(cell);
     }
@@ -119,6 +161,6 @@ public final class Owners implements AutoCloseable {
 
   @Override
   public void close() {
-    closing.countDown();
+    closed = true;
   }
 }

@@ -18,7 +18,7 @@ public final class RequestBytes {
   /**
    * @param body of the request, to make room for
    */
-  public RequestBytes(String method, String pathAndQuery, String host, int port, byte[] body) {
+  public RequestBytes(String method, String pathAndQuery, BrokerAddress to, byte[] body) {
     bytes = new byte[HEAD_BYTES + body.length];
     text(method);
     text(" ");
@@ -26,9 +26,9 @@ public final class RequestBytes {
     text(" HTTP/1.1");
     endLine();
     text("Host: ");
-    text(host);
+    text(to.host());
     text(":");
-    text(Integer.toString(port));
+    text(Integer.toString(to.port()));
     endLine();
   }
 
@@ -39,11 +39,8 @@ public final class RequestBytes {
     endLine();
   }
 
-  /** Head and body; a body of nothing is announced where it would be missed. */
-  public ByteBuffer end(byte[] body, boolean announce) {
-    if (announce || body.length > 0) {
-      header("Content-Length", Integer.toString(body.length));
-    }
+  /** Ends the head and appends the body. */
+  public ByteBuffer end(byte[] body) {
     endLine();
     ensure(body.length);
     System.arraycopy(body, 0, bytes, length, body.length);

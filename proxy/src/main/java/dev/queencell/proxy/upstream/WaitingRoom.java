@@ -1,17 +1,17 @@
 package dev.queencell.proxy.upstream;
 
+import dev.queencell.http.Interrupts;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,14 +64,12 @@ public final class WaitingRoom implements AutoCloseable {
   private final Owners owners;
   private final RoomUse use;
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition somebodyCame = lock.newCondition();
+  private final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("broker-watch").factory());
 
-  /** Guarded by {@link #lock}. */
+  /** Guarded by the room's monitor, like {@link #closed}. */
   private final Map<CellBrokers, Crowd> crowds = new HashMap<>();
 
-  private final List<Thread> threads = new ArrayList<>();
-  private boolean endsLate;
   private boolean closed;
 
   private final Set<CellBrokers> gone = ConcurrentHashMap.newKeySet();
@@ -133,31 +131,21 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Lets a request wait; null when there is no room for it. */
-  public Ticket enter(Guest guest) {
-    lock.lock();
-    try {
-      if (closed || (guest.counts && !use.take(guest.tenant, guest.bytes))) {
-        refused.incrementAndGet();
-        return null;
-      }
-      var ticket = new Ticket(guest);
-      waiting.incrementAndGet();
-      crowdOf(guest.cell).add(ticket);
-      somebodyCame.signalAll();
-      return ticket;
-    } finally {
-      lock.unlock();
+  public synchronized Ticket enter(Guest guest) {
+    if (closed || (guest.counts && !use.take(guest.tenant, guest.bytes))) {
+      refused.incrementAndGet();
+      return null;
     }
+    var ticket = new Ticket(guest);
+    waiting.incrementAndGet();
+    crowds.computeIfAbsent(guest.cell, this::startWatch).add(ticket);
+    notifyAll();
+    return ticket;
   }
 
   /** True while nothing answers where the broker should be, so that there is no use in trying. */
   public boolean isGone(CellBrokers cell) {
     return !gone.isEmpty() && gone.contains(cell);
-  }
-
-  /** The broker that gets a cell's requests now. */
-  public BrokerAddress ownerAt(CellBrokers cell) {
-    return owners.of(cell);
   }
 
   /** Requests that wait now. */
@@ -189,97 +177,57 @@ public final class WaitingRoom implements AutoCloseable {
   @Override
   public void close() {
     var all = new ArrayList<Ticket>();
-    lock.lock();
-    try {
+    synchronized (this) {
       closed = true;
       crowds.values().forEach(crowd -> all.addAll(crowd.next(true, Integer.MAX_VALUE)));
-      threads.forEach(Thread::interrupt);
-    } finally {
-      lock.unlock();
     }
+    threads.shutdownNow();
     all.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
   }
 
-  /** With the lock. */
-  private Crowd crowdOf(CellBrokers cell) {
-    if (!endsLate) {
-      endsLate = true;
-      start("late-requests", this::endLate);
-    }
-    return crowds.computeIfAbsent(
-        cell,
-        any -> {
-          var crowd = new Crowd();
-          start("broker-watch", () -> watch(cell, crowd));
-          return crowd;
-        });
+  /** Two threads, since a question to a broker can take longer than a guest may wait. */
+  private Crowd startWatch(CellBrokers cell) {
+    var crowd = new Crowd();
+    threads.execute(() -> watch(cell, crowd));
+    threads.execute(() -> endLate(cell, crowd));
+    return crowd;
   }
 
-  private void start(String name, Looking looking) {
-    threads.add(
-        Thread.ofVirtual()
-            .name(name)
-            .start(
-                () -> {
-                  try {
-                    looking.run();
-                  } catch (InterruptedException e) {
-                    // The room is closed.
-                    LOG.debug("{} ends", name);
-                  } finally {
-                    forget(Thread.currentThread());
-                  }
-                }));
-  }
-
-  private interface Looking {
-    void run() throws InterruptedException;
-  }
-
-  private void forget(Thread thread) {
-    lock.lock();
-    try {
-      threads.remove(thread);
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void watch(CellBrokers cell, Crowd crowd) throws InterruptedException {
+  private void watch(CellBrokers cell, Crowd crowd) {
     long pauseMs = LOOK_MS_MIN;
-    while (somebodyWaits(cell, crowd)) {
-      Thread.sleep(pauseMs);
+    while (Interrupts.await(() -> somebodyWaits(cell, crowd)) && Interrupts.sleep(pauseMs)) {
       var state = look(cell);
-      boolean serves = state == BrokerHealth.State.SERVES;
-      boolean answers = serves || state == BrokerHealth.State.ANSWERS;
+      boolean serves = state == Owners.State.SERVES;
+      boolean answers = serves || state == Owners.State.ANSWERS;
       boolean went = answers && letGo(crowd, serves);
       pauseMs = went ? Math.min(2 * pauseMs, LOOK_MS_MAX) : Math.max(LOOK_MS_MIN, pauseMs / 2);
     }
   }
 
   /** Waits for somebody; false when nobody came for long and the crowd is given up. */
-  private boolean somebodyWaits(CellBrokers cell, Crowd crowd) throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      long leftNanos = TimeUnit.MILLISECONDS.toNanos(LINGER_MS);
-      while (crowd.isEmpty()) {
-        if (leftNanos <= 0) {
-          crowds.remove(cell);
-          gone.remove(cell);
-          return false;
-        }
-        leftNanos = somebodyCame.awaitNanos(leftNanos);
+  private synchronized boolean somebodyWaits(CellBrokers cell, Crowd crowd)
+      throws InterruptedException {
+    long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LINGER_MS);
+    while (crowd.size() == 0) {
+      long leftNs = endNs - System.nanoTime();
+      if (leftNs <= 0) {
+        crowds.remove(cell);
+        gone.remove(cell);
+        return false;
       }
-      return true;
-    } finally {
-      lock.unlock();
+      TimeUnit.NANOSECONDS.timedWait(this, leftNs);
     }
+    return true;
+  }
+
+  private synchronized boolean isWatched(CellBrokers cell, Crowd crowd) {
+    return crowds.get(cell) == crowd;
   }
 
   /** How the owner is, wherever it is. */
-  private BrokerHealth.State look(CellBrokers cell) {
+  private Owners.State look(CellBrokers cell) {
     var state = owners.look(cell);
-    if (state == BrokerHealth.State.AWAY) {
+    if (state == Owners.State.AWAY) {
       gone.add(cell);
     } else {
       gone.remove(cell);
@@ -288,45 +236,25 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Lets as many go as there are: who comes back meanwhile waits for the next look. */
-  private boolean letGo(Crowd crowd, boolean serves) throws InterruptedException {
+  private boolean letGo(Crowd crowd, boolean serves) {
     boolean went = false;
-    int left = -1;
-    while (left != 0) {
-      List<Ticket> next;
-      lock.lockInterruptibly();
-      try {
-        left = left < 0 ? crowd.size() : left;
-        next = crowd.next(serves, Math.min(STEP, left));
-      } finally {
-        lock.unlock();
-      }
+    int left = crowd.size();
+    while (left > 0) {
+      var next = crowd.next(serves, Math.min(STEP, left));
       if (next.isEmpty()) {
         return went;
       }
       went = true;
       left -= next.size();
       next.forEach(ticket -> ticket.call(wentOn, ticket.guest.back));
-      Thread.sleep(STEP_MS);
+      Interrupts.sleep(STEP_MS);
     }
     return went;
   }
 
-  private void endLate() throws InterruptedException {
-    while (true) {
-      Thread.sleep(LATE_LOOK_MS);
-      var late = new ArrayList<Ticket>();
-      lock.lockInterruptibly();
-      try {
-        if (crowds.isEmpty()) {
-          endsLate = false;
-          return;
-        }
-        long now = System.nanoTime();
-        crowds.values().forEach(crowd -> late.addAll(crowd.late(now)));
-      } finally {
-        lock.unlock();
-      }
-      late.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
+  private void endLate(CellBrokers cell, Crowd crowd) {
+    while (isWatched(cell, crowd) && Interrupts.sleep(LATE_LOOK_MS)) {
+      crowd.late(System.nanoTime()).forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
     }
   }
 }

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class RememberedTest {
-  private static final Remembered.Times TIMES = new Remembered.Times(30_000, 10_000, 600_000);
+  private static final Directory.Times TIMES = new Directory.Times(30_000, 600_000, 2_000);
 
   /** The service: what it holds, whether it is away, and who is held up inside a question. */
   private final Map<String, String> truth = new ConcurrentHashMap<>();
@@ -32,84 +32,84 @@ class RememberedTest {
   private final Absence absence = new Absence(nowNs::get, 2_000);
   private final List<Boolean> loads = new ArrayList<>();
   private final Remembered<String> remembered =
-      new Remembered<>(this::ask, TIMES, 100, nowNs::get, absence, loads::add);
+      new Remembered<>(TIMES, 100, nowNs::get, absence, loads::add);
 
   @Test
   void anAnswerIsGoodForItsTimeToLive() {
     truth.put("k", "1");
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     truth.put("k", "2");
     pass(29_999);
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     pass(1);
-    assertEquals(Optional.of("2"), remembered.get("k"));
+    assertEquals(Optional.of("2"), get("k"));
     assertEquals(2, questions.get());
   }
 
   @Test
   void itIsToldWhatIsNewAndWhatWasSaidAgain() {
-    assertEquals(Optional.empty(), remembered.get("k"));
+    assertEquals(Optional.empty(), get("k"));
     assertEquals(List.of(), loads, "there is nothing to keep");
     truth.put("k", "1");
     pass(10_000);
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     assertEquals(List.of(true), loads);
     pass(30_000);
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     assertEquals(List.of(true, false), loads);
     truth.remove("k");
     pass(30_000);
-    assertEquals(Optional.empty(), remembered.get("k"));
+    assertEquals(Optional.empty(), get("k"));
     assertEquals(List.of(true, false, true), loads, "what is gone is news");
   }
 
   @Test
   void thereIsNoneIsRememberedTooButForLessLong() {
-    assertEquals(Optional.empty(), remembered.get("k"));
-    assertEquals(Optional.empty(), remembered.get("k"));
+    assertEquals(Optional.empty(), get("k"));
+    assertEquals(Optional.empty(), get("k"));
     assertEquals(1, questions.get());
     truth.put("k", "1");
     pass(10_000);
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
   }
 
   @Test
   void forgettingTakesEffectAtOnceForYesAndNo() {
     truth.put("k", "1");
-    remembered.get("k");
+    get("k");
     truth.remove("k");
     remembered.forget("k");
-    assertEquals(Optional.empty(), remembered.get("k"));
+    assertEquals(Optional.empty(), get("k"));
     truth.put("k", "2");
     remembered.forget("k");
-    assertEquals(Optional.of("2"), remembered.get("k"));
+    assertEquals(Optional.of("2"), get("k"));
   }
 
   @Test
   void whileTheServiceIsAwayTheOldAnswerStandsInForItsGrace() {
     truth.put("k", "1");
-    remembered.get("k");
+    get("k");
     away = true;
     pass(30_000);
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     pass(599_000);
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     pass(1_001);
-    assertThrows(StateAwayException.class, () -> remembered.get("k"));
+    assertThrows(StateAwayException.class, () -> get("k"));
   }
 
   @Test
   void theServiceIsLeftAloneForAMomentWhileItIsAway() {
     truth.put("k", "1");
-    remembered.get("k");
+    get("k");
     away = true;
     pass(30_000);
     for (int i = 0; i < 50; i++) {
-      remembered.get("k");
+      get("k");
     }
     assertEquals(2, questions.get());
     pass(2_000);
-    remembered.get("k");
+    get("k");
     assertEquals(3, questions.get());
   }
 
@@ -117,7 +117,7 @@ class RememberedTest {
   void whileTheServiceIsAwayOneQuestionSpeaksForAllKeys() {
     for (int i = 0; i < 50; i++) {
       truth.put("k" + i, "1");
-      remembered.get("k" + i);
+      get("k" + i);
     }
     assertEquals(50, questions.get());
     away = true;
@@ -135,43 +135,43 @@ class RememberedTest {
 
   private void askForAll(String expected) {
     for (int i = 0; i < 50; i++) {
-      assertEquals(Optional.of(expected), remembered.get("k" + i));
+      assertEquals(Optional.of(expected), get("k" + i));
     }
   }
 
   @Test
   void theGraceNeverRevivesWhatWasForgotten() {
     truth.put("k", "1");
-    remembered.get("k");
+    get("k");
     remembered.forget("k");
     away = true;
-    assertThrows(StateAwayException.class, () -> remembered.get("k"));
+    assertThrows(StateAwayException.class, () -> get("k"));
   }
 
   @Test
   void theGraceNeverTurnsANoIntoAYes() {
     truth.put("k", "1");
-    remembered.get("k");
+    get("k");
     truth.remove("k");
     pass(30_000);
-    assertEquals(Optional.empty(), remembered.get("k"));
+    assertEquals(Optional.empty(), get("k"));
     away = true;
     pass(10_000);
-    assertEquals(Optional.empty(), remembered.get("k"));
+    assertEquals(Optional.empty(), get("k"));
   }
 
   @Test
   void doubtingAsksAgainButKeepsTheGrace() {
     truth.put("k", "1");
-    remembered.get("k");
+    get("k");
     truth.put("k", "2");
     pass(1);
     remembered.doubtAll();
-    assertEquals(Optional.of("2"), remembered.get("k"));
+    assertEquals(Optional.of("2"), get("k"));
     pass(1);
     remembered.doubtAll();
     away = true;
-    assertEquals(Optional.of("2"), remembered.get("k"));
+    assertEquals(Optional.of("2"), get("k"));
   }
 
   @Test
@@ -181,7 +181,7 @@ class RememberedTest {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var calls = new ArrayList<Callable<Optional<String>>>();
       for (int i = 0; i < 50; i++) {
-        calls.add(() -> remembered.get("k"));
+        calls.add(() -> get("k"));
       }
       var futures = calls.stream().map(threads::submit).toList();
       Await.until("the question is asked", () -> questions.get() == 1);
@@ -191,7 +191,7 @@ class RememberedTest {
       }
     }
     assertTrue(questions.get() <= 2, "an asker that came after the answer finds it remembered");
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
   }
 
   @Test
@@ -199,14 +199,14 @@ class RememberedTest {
     truth.put("k", "old");
     hold = new CountDownLatch(1);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var first = threads.submit(() -> remembered.get("k"));
+      var first = threads.submit(() -> get("k"));
       Await.until("the question is asked", () -> questions.get() == 1);
       truth.put("k", "new");
       remembered.forget("k");
       hold.countDown();
       assertEquals(Optional.of("old"), first.get(10, TimeUnit.SECONDS));
     }
-    assertEquals(Optional.of("new"), remembered.get("k"));
+    assertEquals(Optional.of("new"), get("k"));
   }
 
   @Test
@@ -214,20 +214,20 @@ class RememberedTest {
     truth.put("k", "1");
     hold = new CountDownLatch(1);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var first = threads.submit(() -> remembered.get("k"));
+      var first = threads.submit(() -> get("k"));
       Await.until("the question is asked", () -> questions.get() == 1);
       remembered.forget("other");
       hold.countDown();
       first.get(10, TimeUnit.SECONDS);
     }
-    assertEquals(Optional.of("1"), remembered.get("k"));
+    assertEquals(Optional.of("1"), get("k"));
     assertEquals(1, questions.get());
   }
 
   @Test
   void itKeepsNoMoreThanItsBound() {
     for (int i = 0; i < 1_000; i++) {
-      remembered.get("k" + i);
+      get("k" + i);
     }
     assertTrue(remembered.size() <= 100, remembered.size() + " entries");
   }
@@ -237,9 +237,7 @@ class RememberedTest {
     away = true;
     hold = new CountDownLatch(1);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var futures =
-          List.of(
-              threads.submit(() -> remembered.get("k")), threads.submit(() -> remembered.get("k")));
+      var futures = List.of(threads.submit(() -> get("k")), threads.submit(() -> get("k")));
       Await.until("the question is asked", () -> questions.get() >= 1);
       hold.countDown();
       for (var future : futures) {
@@ -250,6 +248,26 @@ class RememberedTest {
         assertTrue(thrown.getCause() instanceof StateAwayException, thrown::toString);
       }
     }
+  }
+
+  @Test
+  void forgettingByValueAlsoOutrunsAnAnswerUnderWay() throws Exception {
+    truth.putAll(Map.of("known", "old", "asked", "old", "other", "kept"));
+    get("known");
+    get("other");
+    hold = new CountDownLatch(1);
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var asked = threads.submit(() -> get("asked"));
+      Await.until("the question is asked", () -> questions.get() == 3);
+      remembered.forgetWhere("old"::equals);
+      hold.countDown();
+      asked.get(10, TimeUnit.SECONDS);
+    }
+    assertEquals(List.of("other"), remembered.known().map(Remembered.Known::key).toList());
+  }
+
+  private Optional<String> get(String key) {
+    return remembered.get(key, this::ask);
   }
 
   private Optional<String> ask(String key) {

@@ -62,8 +62,7 @@ class ShadowModeTest {
   private static final class World implements AutoCloseable {
     final EdgeMetrics metrics = new EdgeMetrics();
     final CellUse cell;
-    final LimitCheck quota;
-    final ManagementBodies management;
+    final LimitCheck.Rules rules;
     final Deque<Boolean> parked = new ArrayDeque<>();
 
     World(boolean enforce, Clock clock) {
@@ -83,30 +82,30 @@ class ShadowModeTest {
               1,
               0,
               TrustedProxies.parse(""));
-      quota = new LimitCheck(policy, new Enforcement(enforce), NOTHING, new LimitNotes(metrics));
-      management = new ManagementBodies(quota);
+      rules =
+          new LimitCheck.Rules(policy, new Enforcement(enforce), NOTHING, new LimitNotes(metrics));
     }
 
     /** True when the request passed every limit. */
     boolean serve(ClusterView cluster, Step step) {
-      var pass = new Pass(cluster, cell.of(cluster));
+      var quota = new LimitCheck(rules, cluster, cell.of(cluster));
       try {
-        quota.takeRequest(pass);
+        quota.takeRequest();
         switch (step.kind()) {
-          case 0 -> quota.take(pass, quota.look(pass, step.body(), PushScan.Shape.PUSH), false);
+          case 0 -> quota.take(quota.look(step.body(), PushScan.Shape.PUSH), false);
           case 1 -> {
-            boolean own = quota.park(pass);
-            if (own || pass.isPassedOver()) {
+            boolean own = quota.park();
+            if (own || quota.isPassedOver()) {
               parked.addLast(own);
             }
           }
-          case 2 -> LimitCheck.debitDelivered(pass, step.count());
-          default -> management.configure(pass, step.body());
+          case 2 -> quota.debitDelivered(step.count());
+          default -> new ManagementBodies(quota).configure(step.body());
         }
       } catch (HttpProblem e) {
         return false;
       }
-      return !pass.isPassedOver();
+      return !quota.isPassedOver();
     }
 
     @Override
@@ -191,7 +190,7 @@ class ShadowModeTest {
         Set.of(),
         new ClusterView.Blocks(false, false),
         "cell",
-        CellBrokers.of(new BrokerAddress("127.0.0.1", 1)),
+        new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
         null);
   }
 }

@@ -6,6 +6,7 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
@@ -23,7 +24,7 @@ final class TestClusters {
         Set.of(),
         new ClusterView.Blocks(false, false),
         "cell",
-        CellBrokers.of(new BrokerAddress("127.0.0.1", 1)),
+        new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
         null);
   }
 

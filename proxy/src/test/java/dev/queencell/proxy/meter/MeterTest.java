@@ -68,7 +68,7 @@ class MeterTest {
   }
 
   private Meter meter(UsageSink sink, long intervalMs) {
-    return Meter.start(folder, sink, () -> NOW, intervalMs, Meter.BATCH_ROWS_MAX, 2_000);
+    return new Meter(folder, sink, () -> NOW, intervalMs, Meter.BATCH_ROWS_MAX, 2_000);
   }
 
   private static void push(Meter meter, long messages) {
@@ -122,7 +122,7 @@ class MeterTest {
     }
     killed.close();
     ledger.there = true;
-    try (var next = Meter.start(copy, ledger, () -> NOW, 10, Meter.BATCH_ROWS_MAX, 2_000)) {
+    try (var next = new Meter(copy, ledger, () -> NOW, 10, Meter.BATCH_ROWS_MAX, 2_000)) {
       Await.until("it is sent", () -> next.taken() == 1);
     }
     assertEquals(7, ledger.messages());

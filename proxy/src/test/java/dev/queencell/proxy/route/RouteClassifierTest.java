@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.EnumSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -269,5 +271,18 @@ class RouteClassifierTest {
     assertEquals(consume, routeClass.allows(EnumSet.of(Scope.CONSUME)), routeClass + " consume");
     assertEquals(admin, routeClass.allows(EnumSet.of(Scope.ADMIN)), routeClass + " admin");
     assertEquals(read, routeClass.allows(EnumSet.of(Scope.READ)), routeClass + " read");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "admin, PRODUCE CONSUME QUEUE_ADMIN READ GATED_WRITE GATED_READ",
+    "producer, PRODUCE READ GATED_WRITE GATED_READ",
+    "consumer, CONSUME READ GATED_WRITE GATED_READ",
+    "viewer, READ GATED_READ",
+    "owner, ''"
+  })
+  void aRoleOpensItsClassesAndNoOthers(String role, String expected) {
+    var opened = Stream.of(RouteClass.values()).filter(one -> one.allows(Scope.ofRole(role)));
+    assertEquals(expected, opened.map(RouteClass::name).collect(Collectors.joining(" ")));
   }
 }

@@ -23,7 +23,8 @@ class WaitingRoomTest {
   private static final long BYTES_MAX = 1_000;
 
   private final HttpCalls calls = new HttpCalls();
-  private final WaitingRoom room = new WaitingRoom(new Owners(calls, replaced -> {}), BYTES_MAX);
+  private final Owners owners = new Owners(calls, replaced -> {});
+  private final WaitingRoom room = new WaitingRoom(owners, BYTES_MAX);
   private final List<String> heard = Collections.synchronizedList(new ArrayList<>());
   private final AtomicReference<String> role = new AtomicReference<>("loading");
   private final AtomicReference<String> ownerUrl = new AtomicReference<>();
@@ -34,7 +35,7 @@ class WaitingRoomTest {
   @BeforeEach
   void startBroker() {
     broker = broker(role, ownerUrl);
-    address = CellBrokers.of(new BrokerAddress("127.0.0.1", broker.port()));
+    address = new CellBrokers(List.of(new BrokerAddress("127.0.0.1", broker.port())));
   }
 
   @AfterEach
@@ -150,7 +151,7 @@ class WaitingRoomTest {
       role.set("standby");
       enter("a", "pop", true, 20_000);
       Await.until("it goes", () -> !heard.isEmpty());
-      assertEquals(new BrokerAddress("127.0.0.1", owner.port()), room.ownerAt(address));
+      assertEquals(new BrokerAddress("127.0.0.1", owner.port()), owners.of(address));
     } finally {
       owner.close();
     }

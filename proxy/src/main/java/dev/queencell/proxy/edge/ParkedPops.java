@@ -3,6 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.HttpProblem;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * The pops that wait at a broker. When something changes about their cluster or their key they are
@@ -10,38 +11,31 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>Thread-safe. Bounded by the parked slots.
  */
-final class Waiting {
+final class ParkedPops {
   private static final int STATE_AWAY = 502;
 
   private final Gatekeeper gatekeeper;
-  private final Map<Exchange, Runnable> pops = new ConcurrentHashMap<>();
-  private final Map<Exchange, HttpProblem> refused = new ConcurrentHashMap<>();
+  private final Map<Exchange, Consumer<HttpProblem>> pops = new ConcurrentHashMap<>();
   private volatile boolean stopping;
 
-  Waiting(Gatekeeper gatekeeper) {
+  ParkedPops(Gatekeeper gatekeeper) {
     this.gatekeeper = gatekeeper;
   }
 
   /**
    * A pop waits.
    *
-   * @param cut ends its call to the broker, from any thread
+   * @param cut ends its call to the broker, from any thread; takes the refusal, or null at a stop
    */
-  void add(Exchange exchange, Runnable cut) {
+  void add(Exchange exchange, Consumer<HttpProblem> cut) {
     pops.put(exchange, cut);
     if (stopping) {
-      cut.run();
+      cut.accept(null);
     }
   }
 
   void remove(Exchange exchange) {
     pops.remove(exchange);
-    refused.remove(exchange);
-  }
-
-  /** Why a pop was cut, or null when its client or this process wanted so. */
-  HttpProblem reason(Exchange exchange) {
-    return refused.get(exchange);
   }
 
   /**
@@ -58,7 +52,7 @@ final class Waiting {
   /** Cuts all, and those that come, so that a stop need not wait for them. */
   void stop() {
     stopping = true;
-    pops.values().forEach(Runnable::run);
+    pops.values().forEach(cut -> cut.accept(null));
   }
 
   /** True when pops are cut because this process stops: there is nothing for them here. */
@@ -73,14 +67,12 @@ final class Waiting {
             return;
           }
           try {
-            gatekeeper.admit(exchange);
+            gatekeeper.admit(exchange, true);
           } catch (HttpProblem e) {
             if (e.status() != STATE_AWAY) {
-              refused.put(exchange, e);
-              cut.run();
+              cut.accept(e);
             }
           }
         });
-    refused.keySet().removeIf(exchange -> !pops.containsKey(exchange));
   }
 }

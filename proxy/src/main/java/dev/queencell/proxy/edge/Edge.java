@@ -1,0 +1,134 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.link.AsyncClient;
+import dev.queencell.proxy.body.BodyMemory;
+import dev.queencell.proxy.directory.ChangeFollower;
+import dev.queencell.proxy.directory.Directory;
+import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.UsedKeys;
+import dev.queencell.proxy.limit.CellUse;
+import dev.queencell.proxy.limit.Inventory;
+import dev.queencell.proxy.meter.Meter;
+import dev.queencell.proxy.metrics.EdgeMetrics;
+import dev.queencell.proxy.upstream.Owners;
+import dev.queencell.proxy.upstream.WaitingRoom;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The parts that all requests of one listener share, and their gauges. Thread-safe. */
+public final class Edge implements ChangeFollower.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(Edge.class);
+
+  /**
+   * What waits for a broker that is away may hold so much of the heap: half of what bodies may
+   * take, so that those for other brokers are read meanwhile.
+   */
+  private static final int ROOM_SHARE = 16;
+
+  /** All bodies but one may take so much of the heap. */
+  private static final int BODIES_SHARE = 8;
+
+  final EdgePolicy policy;
+  final StateClient state;
+  final Directory directory;
+  final CellUse cell;
+  final AsyncClient brokers;
+  final Owners owners;
+  final Meter meter;
+  final EdgeMetrics metrics;
+  final Enforcement enforcement;
+  final LimitNotes notes;
+  final LimitCheck.Rules rules;
+  final Gatekeeper gatekeeper;
+  final ParkedPops parkedPops;
+  final WaitingRoom room;
+  final CallGate gate = new CallGate();
+  final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
+  final LongAdder directRequests = new LongAdder();
+  final LongAdder lateAcknowledgements = new LongAdder();
+
+  /** The given parts must outlive the listener. */
+  public Edge(
+      EdgePolicy policy,
+      StateClient state,
+      Directory directory,
+      UsedKeys usedKeys,
+      CellUse cell,
+      AsyncClient brokers,
+      Owners owners,
+      Inventory inventory,
+      Meter meter,
+      Enforcement enforcement,
+      EdgeMetrics metrics) {
+    this.policy = policy;
+    this.state = state;
+    this.directory = directory;
+    this.cell = cell;
+    this.brokers = brokers;
+    this.owners = owners;
+    this.meter = meter;
+    this.metrics = metrics;
+    this.enforcement = enforcement;
+    notes = new LimitNotes(metrics);
+    rules = new LimitCheck.Rules(policy, enforcement, inventory, notes);
+    gatekeeper = new Gatekeeper(directory, usedKeys, cell, policy);
+    parkedPops = new ParkedPops(gatekeeper);
+    room = new WaitingRoom(owners, Runtime.getRuntime().maxMemory() / ROOM_SHARE);
+    showGauges();
+  }
+
+  @Override
+  public void changed(String kind, String clusterId) {
+    if (kind.equals("settings") || kind.equals(ALL)) {
+      readSettings();
+    }
+    if (kind.equals("cluster")) {
+      cell.clusterChanged(clusterId);
+    }
+    if (!kind.equals("settings")) {
+      parkedPops.judgeAgain(clusterId);
+    }
+  }
+
+  private void readSettings() {
+    try {
+      enforcement.decided(state.enforce());
+    } catch (StateAwayException e) {
+      LOG.warn("the settings are not known: {}", e.getMessage());
+    }
+  }
+
+  private void showGauges() {
+    metrics.gauge("calls_running", "Calls at a broker, parked pops aside", gate::running);
+    metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
+    metrics.gauge("direct_requests", "Requests that took no thread", directRequests::sum);
+    metrics.gauge("body_free_bytes", "Memory for bodies that is not taken", memory::freeBytes);
+    metrics.gauge(
+        "late_acknowledgements",
+        "Acknowledgements carried out after their clients had given up",
+        lateAcknowledgements::sum);
+    metrics.gauge("broker_waits", "Requests that wait for a broker that is away", room::waiting);
+    metrics.gauge("broker_wait_bytes", "Memory that they hold", room::bytes);
+    metrics.gauge("broker_waits_ended", "Requests that were sent after such a wait", room::wentOn);
+    metrics.gauge("broker_waits_late", "Requests that gave up waiting", room::gaveUp);
+    metrics.gauge("broker_waits_refused", "Requests for which there was no room", room::refused);
+    metrics.gauge("parked_pops", "Pops that wait at a broker", cell::parked);
+    metrics.gauge("clusters_in_use", "Clusters with limits in memory", cell::clusters);
+    metrics.gauge("clusters_known", "Clusters remembered", directory::clusters);
+    metrics.gauge("keys_known", "Keys remembered", directory::keys);
+    metrics.gauge(
+        "broker_connections_in_use", "Connections with a call", brokers::connectionsInUse);
+    metrics.gauge("broker_connections_idle", "Connections kept", brokers::connectionsIdle);
+    metrics.gauge("broker_repeats", "Reads that were sent once more", brokers::repeats);
+    metrics.gauge("state_requests", "Requests to the tenant state", state::requests);
+    metrics.gauge(
+        "state_requests_failed", "Of these, those without an answer", state::requestsFailed);
+    metrics.gauge("enforce", "1 while limits refuse", () -> enforcement.isOn() ? 1 : 0);
+    metrics.gauge("usage_batches_waiting", "Usage that waits for the tenant state", meter::waiting);
+    metrics.gauge("usage_batches_taken", "Usage that the tenant state took", meter::taken);
+    metrics.gauge("usage_batches_rejected", "Usage that is on disk for good", meter::rejected);
+    metrics.gauge("usage_messages_lost", "Messages that nobody counts", meter::lost);
+  }
+}

@@ -1,0 +1,81 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.link.AnswerReceiver;
+import dev.queencell.proxy.upstream.WaitingRoom;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.http.HttpFields;
+
+/**
+ * An acknowledgement whose client was told that the broker is away: carried out all the same when
+ * the broker is back, so that no partition stands still until a lease ends. Waits in the same room
+ * as everybody, and gives up after some minutes, when most leases have ended anyway.
+ */
+final class LateAcknowledgement implements AnswerReceiver {
+  private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+  /** In the room all of them are as one tenant: they must not fill it for those who still wait. */
+  private static final String TENANT = "late";
+
+  /** An estimate of the memory that a request holds beside its body. */
+  private static final long REQUEST_BYTES = 2_048;
+
+  private final Edge edge;
+  private final Attempts attempts;
+  private final long deadlineNanos = System.nanoTime() + WAIT_NANOS_MAX;
+  private int status;
+
+  LateAcknowledgement(Edge edge, Attempts attempts) {
+    this.edge = edge;
+    this.attempts = attempts;
+  }
+
+  /** Without room for it, or at its end, the lease's end does what is left to do. */
+  void await() {
+    if (System.nanoTime() - deadlineNanos < 0) {
+      long bytes = REQUEST_BYTES + attempts.bytesInMemory();
+      edge.room.enter(
+          new WaitingRoom.Guest(
+              attempts.cell(), TENANT, true, bytes, true, deadlineNanos, this::send, () -> {}));
+    }
+  }
+
+  private void send() {
+    attempts.followCluster();
+    attempts.call(edge.policy.brokerTimeoutMs(), this).send();
+  }
+
+  @Override
+  public void begins(int code, HttpFields headers, long lengthBytes) {
+    status = code;
+  }
+
+  @Override
+  public void body(ByteBuffer bytes) {
+    // Nobody reads it any more.
+  }
+
+  @Override
+  public boolean more() {
+    return true;
+  }
+
+  @Override
+  public void ends() {
+    if (BrokerRefusal.isOne(status)) {
+      await();
+    } else {
+      edge.lateAcknowledgements.increment();
+    }
+  }
+
+  @Override
+  public void fails(AnswerReceiver.Failure failure) {
+    await();
+  }
+
+  @Override
+  public void lasts() {
+    // Nobody waits for it.
+  }
+}

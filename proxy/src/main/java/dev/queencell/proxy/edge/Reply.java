@@ -1,0 +1,127 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.server.HttpExchange;
+import dev.queencell.proxy.route.Route;
+import dev.queencell.proxy.route.RouteClassifier;
+import org.eclipse.jetty.http.HttpStatus;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The ways in which a request ends for its client. Each gives the body's memory back and counts the
+ * request in the metrics. Serves one request.
+ */
+final class Reply {
+  private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
+
+  /** A request that broke off before it could be judged has no code in the contract. */
+  private static final String CODE_OF_BROKEN_REQUEST = "bad_request";
+
+  private final Edge edge;
+  private final Exchange exchange;
+  private final HttpExchange http;
+  private boolean limitsShown;
+  private boolean over;
+
+  Reply(Edge edge, Exchange exchange) {
+    this.edge = edge;
+    this.exchange = exchange;
+    this.http = exchange.http;
+  }
+
+  boolean isOver() {
+    return over;
+  }
+
+  /** Tells the client what is left of its limits, if there are any. The first call counts. */
+  void showLimits() {
+    var left = limitsShown || exchange.limits == null ? null : exchange.limits.use.rateLeft();
+    limitsShown = true;
+    if (left != null) {
+      http.answerHeader("RateLimit-Policy", exchange.limits.use.ratePolicy());
+      http.answerHeader("RateLimit", left);
+    }
+  }
+
+  /** Bills the broker's whole answer and sends the rest of it. */
+  void complete(Relay answer) {
+    finish();
+    try {
+      answer.settle();
+    } catch (RuntimeException e) {
+      // Uncounted, so nobody may know of it.
+      LOG.error("{} {} failed", exchange.method, exchange.uri.getPath(), e);
+      http.abandon();
+      return;
+    }
+    if (exchange.route == Route.QUEUE_DELETE && HttpStatus.isSuccess(answer.status())) {
+      exchange.limits.use.queues().remove(RouteClassifier.deletedQueue(exchange.uri.getPath()));
+    }
+    count(answer.status());
+    answer.end(edge.metrics::clientGone);
+  }
+
+  /** Answers a pop that waited in vain. */
+  void nothing() {
+    Bill.unanswered(edge, exchange);
+    if (exchange.route != Route.POP) {
+      // The answers of the other families are never empty, and only the broker knows them.
+      refuse(Refusals.brokerUnreachable());
+      return;
+    }
+    finish();
+    count(HttpStatus.NO_CONTENT_204);
+    if (edge.parkedPops.isStopping()) {
+      http.answerHeader("Connection", "close");
+    }
+    http.answerHeader("Cache-Control", "no-store").sendNothing();
+  }
+
+  /** Sends a refusal; anything else that was thrown is logged and answered with 500. */
+  void refuse(Throwable why) {
+    if (why instanceof HttpProblem problem) {
+      showLimits();
+      finish();
+      count(problem.status());
+      edge.metrics.refused(problem.code() == null ? CODE_OF_BROKEN_REQUEST : problem.code());
+      http.send(problem);
+    } else {
+      LOG.error("{} {} failed", exchange.method, exchange.uri.getPath(), why);
+      refuse(new HttpProblem(500, "internal error", "internal"));
+    }
+  }
+
+  /** The broker's answer broke off, and must not look complete. */
+  void breakOff(Relay answer) {
+    answer.settleBroken();
+    if (answer.isBegun()) {
+      abandon();
+    } else {
+      refuse(Refusals.brokerBrokeOff());
+    }
+  }
+
+  /** The client's connection broke amid the answer. */
+  void clientLeft(Relay answer) {
+    finish();
+    answer.settleBroken();
+    edge.metrics.clientGone();
+  }
+
+  /** Ends the client's connection without an answer. */
+  void abandon() {
+    finish();
+    edge.metrics.clientGone();
+    http.abandon();
+  }
+
+  private void count(int status) {
+    edge.metrics.answered(exchange.route.routeClass().label(), status, exchange.startedNs);
+  }
+
+  private void finish() {
+    over = true;
+    exchange.share.close();
+  }
+}
