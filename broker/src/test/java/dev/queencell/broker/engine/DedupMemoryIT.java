@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,13 +35,13 @@ class DedupMemoryIT {
       Pattern.compile("\\[[JI]|.*dev\\.queencell\\..*|.*java\\.util\\.(Linked)?Hash.*");
 
   @Test
-  void partitionsOfOneKeyEachKeepTheBudget() throws InterruptedException {
+  void partitionsOfOneKeyEachKeepTheBudget() {
     long bare = weigh(0, PARTITIONS, PARTITIONS);
     assertFull(weigh(BUDGET_BYTES, PARTITIONS, PARTITIONS) - bare);
   }
 
   @Test
-  void largeWindowsOfLongKeysKeepTheBudget() throws InterruptedException {
+  void largeWindowsOfLongKeysKeepTheBudget() {
     assertFull(weigh(BUDGET_BYTES, 10, 45_000));
   }
 
@@ -48,21 +51,23 @@ class DedupMemoryIT {
   }
 
   /** The heap that a queue gives back when it is deleted. */
-  private static long weigh(long dedupBytes, int partitions, int keys) throws InterruptedException {
+  private static long weigh(long dedupBytes, int partitions, int keys) {
     try (var cell = new EngineFixture(DATABASE, 1, dedupBytes)) {
+      var leaving = new ArrayList<WeakReference<?>>();
       for (int from = 0; from < keys; from += 1_000) {
         var items = new ArrayList<PushItem>();
         for (int i = from; i < from + 1_000; i++) {
           items.add(
               new PushItem("q", "p" + i % partitions, Slice.utf8(LONG + i), null, Slice.utf8("1")));
         }
-        cell.engine.push(TENANT, items);
+        leaving.add(new WeakReference<>(cell.engine.push(TENANT, items)));
       }
       assertEquals(Status.DUPLICATE, cell.pushWithId("q", "p0", LONG + 0, "again").status());
       cell.neighbour.push("q", "p0");
-      var full = settledBytes();
+      var full = liveBytesWithout(leaving);
+      leaving.add(cell.engine.calls().onQueue(TENANT, "q", WeakReference::new).orElseThrow());
       cell.engine.deleteQueue(TENANT, "q");
-      var empty = settledBytes();
+      var empty = liveBytesWithout(leaving);
       assertTrue(
           full.get(false) - empty.get(false) < (long) keys * LONG.length(),
           "the ids' texts are kept");
@@ -98,15 +103,14 @@ class DedupMemoryIT {
     }
   }
 
-  /** An answered push stays in the heap until the watch of timeouts looks, four times a second. */
-  private static Map<Boolean, Long> settledBytes() throws InterruptedException {
-    var now = liveBytes();
-    long before;
-    do {
-      before = now.get(true);
-      Thread.sleep(600);
-      now = liveBytes();
-    } while (before - now.get(true) > BUDGET_BYTES / 100);
-    return now;
+  /** Weighs once some objects are collected; the watch of timeouts holds answers for a moment. */
+  private static Map<Boolean, Long> liveBytesWithout(List<WeakReference<?>> leaving) {
+    Await.until(
+        "the objects are collected",
+        () -> {
+          System.gc();
+          return leaving.stream().allMatch(object -> object.refersTo(null));
+        });
+    return liveBytes();
   }
 }
