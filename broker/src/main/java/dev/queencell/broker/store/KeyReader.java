@@ -41,9 +41,9 @@ public final class KeyReader {
     this.tx = new Tx(connection, SQL);
   }
 
-  /** Up to where a partition's keys are in the index. */
-  public Mark mark() throws SQLException {
-    return tx.one("key_mark", row -> new Mark(row.getLong(1), row.getLong(2)), id)
+  /** Up to where a partition's keys since an instant are in the index. */
+  public Mark mark(long sinceMicros) throws SQLException {
+    return tx.one("key_mark", row -> new Mark(row.getLong(1), row.getLong(2)), id, sinceMicros)
         .orElse(new Mark(0, Long.MIN_VALUE));
   }
 
@@ -70,10 +70,14 @@ public final class KeyReader {
         tx, "hashes_at", new Source(id, slotMax), from, to, sinceMicros);
   }
 
-  /** Takes the next keys from an offset on into the index: a step, in a transaction of its own. */
-  public void index(long from) throws SQLException {
+  /**
+   * Takes the next keys from an offset on into the index: a step, in a transaction of its own. Keys
+   * that were skipped before it are older than {@code sinceMicros}.
+   */
+  public void index(long from, long sinceMicros) throws SQLException {
 
-    tx.change("index_keys", id, slotMax, from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id);
+    tx.change(
+        "index_keys", id, slotMax, from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id, sinceMicros);
   }
 
   /**

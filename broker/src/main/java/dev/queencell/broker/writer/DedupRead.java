@@ -172,7 +172,7 @@ final class DedupRead {
   }
 
   private void search(Set<TransactionKey> asked, long below, boolean indexes) throws SQLException {
-    var mark = indexes ? indexStep(below) : keys.mark();
+    var mark = indexes ? indexStep(below) : keys.mark(sinceMicros);
     KeyReader.Visitor match =
         (high, low, offset, at) -> {
           var key = new TransactionKey(high, low);
@@ -206,13 +206,13 @@ final class DedupRead {
 
   /** Puts some more keys into the index, unless it has all below an offset; returns its mark. */
   private KeyReader.Mark indexStep(long below) throws SQLException {
-    var mark = keys.mark();
+    var mark = keys.mark(sinceMicros);
     long from = keys.firstSince(mark.nextOffset(), below, sinceMicros);
     if (from >= below) {
       return mark;
     }
-    keys.index(from);
-    return keys.mark();
+    keys.index(from, sinceMicros);
+    return keys.mark(sinceMicros);
   }
 
   private void planPages(long first, long end, Page page) {

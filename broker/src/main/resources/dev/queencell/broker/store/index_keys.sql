@@ -25,9 +25,10 @@ WITH step AS MATERIALIZED (
   ON CONFLICT (partition_id, key, bucket)
     DO UPDATE SET message_offset = excluded.message_offset, created_at_micros = excluded.created_at_micros
 )
-INSERT INTO queen.key_marks (partition_id, next_offset, newest_at_micros)
-SELECT ?::bigint, max(base_offset + octet_length(hashes) / 16), max(created_at_micros)
+INSERT INTO queen.key_marks (partition_id, next_offset, newest_at_micros, since_micros)
+SELECT ?::bigint, max(base_offset + octet_length(hashes) / 16), max(created_at_micros), ?::bigint
 FROM step
 HAVING count(*) > 0
 ON CONFLICT (partition_id)
-  DO UPDATE SET next_offset = excluded.next_offset, newest_at_micros = excluded.newest_at_micros
+  DO UPDATE SET next_offset = excluded.next_offset, newest_at_micros = excluded.newest_at_micros,
+    since_micros = excluded.since_micros

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -110,5 +112,28 @@ class DedupBudgetIT {
     cell.engine.configure(
         TENANT, "grows", null, null, options.put("dedupWindowSeconds", 3600), false);
     assertEquals(first.messageId(), cell.pushWithId("grows", "p", "k", "c").messageId());
+  }
+
+  @Test
+  void aWindowThatGrowsFindsKeysThatTheIndexHasSkipped() {
+    var options = Json.object().put("dedupWindowSeconds", 1);
+    cell.engine.configure(TENANT, "skips", null, null, options, false);
+    var old = cell.pushWithId("skips", "p", "old", "a");
+    var clock = cell.engine.calls().term().writer.entries;
+    long pushedMicros = clock.nowMicros();
+    Await.until("the key has left the window", () -> clock.nowMicros() > pushedMicros + 1_100_000);
+    var many =
+        IntStream.range(0, KEYS)
+            .mapToObj(i -> new PushItem("skips", "p", Slice.utf8("k" + i), null, Slice.utf8("1")))
+            .toList();
+    Await.until(
+        "the index has found a duplicate",
+        () -> cell.engine.push(TENANT, many).getFirst().status() == Status.DUPLICATE);
+
+    options.put("dedupWindowSeconds", 3600);
+    cell.engine.configure(TENANT, "skips", null, null, options, false);
+
+    assertEquals(old.messageId(), cell.pushWithId("skips", "p", "old", "b").messageId());
+    assertEquals(Status.DUPLICATE, cell.pushWithId("skips", "p", "k0", "c").status());
   }
 }

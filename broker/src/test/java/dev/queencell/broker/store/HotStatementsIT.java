@@ -217,7 +217,7 @@ class HotStatementsIT {
     int end = (backlog + 1) / 2 * 2;
     int tail = Math.max(0, end - 2 * BATCH);
     explain(statement, "read_hashes", "1, 1, " + tail + ", " + (tail + BATCH));
-    explain(statement, "key_mark", "1");
+    explain(statement, "key_mark", "1, 0");
     explain(statement, "hashes_at", "1, 1, 0, " + end / 2);
     var keys = new ArrayList<String>();
     for (int i = 0; i < BATCH; i++) {
@@ -225,7 +225,7 @@ class HotStatementsIT {
     }
     explain(statement, "probe_keys", "ARRAY[" + String.join(", ", keys) + "], 1, 1, 0");
     // Each of its keys is looked for and written: a few stand for many.
-    explain(statement, "index_keys", "1, 1, 0, 3, 1000, 1, 1");
+    explain(statement, "index_keys", "1, 1, 0, 3, 1000, 1, 1, 0");
   }
 
   private static String ids() {
