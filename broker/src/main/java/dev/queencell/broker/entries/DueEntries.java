@@ -8,6 +8,8 @@ import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.Tx;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,17 +92,7 @@ public final class DueEntries implements AutoCloseable {
       if (!isPaused) {
         workOff(term, now);
       }
-      long next =
-          calls
-              .read(
-                  EntryStore.SQL,
-                  tx ->
-                      tx.one(
-                          "entries/next_due",
-                          Long.class,
-                          kind.word(),
-                          List.copyOf(resting.keySet())))
-              .orElse(Entry.NEVER);
+      long next = calls.read(EntryStore.SQL, this::readNextDue);
       oldestDueMicros = next;
       return isPaused
           ? Math.max(next, now + LOOK_MICROS)
@@ -114,17 +106,7 @@ public final class DueEntries implements AutoCloseable {
   }
 
   private void workOff(Term term, long now) {
-    var due =
-        calls.read(
-            EntryStore.SQL,
-            tx ->
-                tx.list(
-                    "entries/due",
-                    Entry::of,
-                    kind.word(),
-                    now,
-                    List.copyOf(resting.keySet()),
-                    EntryRemoval.ENTRIES_MAX));
+    var due = calls.read(EntryStore.SQL, tx -> readDue(tx, now));
     var started = new HashMap<UUID, CompletableFuture<Boolean>>();
     due.stream()
         .collect(Collectors.groupingBy(entry -> entry.key().tenant()))
@@ -139,6 +121,16 @@ public final class DueEntries implements AutoCloseable {
             resting.put(tenant, term.writer.entries.nowMicros() + LOOK_MICROS);
           }
         });
+  }
+
+  private long readNextDue(Tx tx) throws SQLException {
+    var skipped = List.copyOf(resting.keySet());
+    return tx.one("entries/next_due", Long.class, kind.word(), skipped).orElse(Entry.NEVER);
+  }
+
+  private List<Entry> readDue(Tx tx, long now) throws SQLException {
+    var skipped = List.copyOf(resting.keySet());
+    return tx.list("entries/due", Entry::of, kind.word(), now, skipped, EntryRemoval.ENTRIES_MAX);
   }
 
   /** For how long the oldest due entry has waited; 0 when none is due. */

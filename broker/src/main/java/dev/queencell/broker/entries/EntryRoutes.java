@@ -25,7 +25,9 @@ import tools.jackson.databind.node.ObjectNode;
  * The operator's calls for key-value state, timers and streams: switches, metrics, and the deletion
  * of a tenant's entries.
  */
-public final class EntryRoutes implements MeterBinder {
+public record EntryRoutes(
+    EntryStore store, Tenancy tenancy, BodyBudget bodies, Maintenance maintenance)
+    implements MeterBinder {
   private static final int BODY_BYTES_MAX = 4 * 1024;
 
   /** Entries that one call deletes, so that it is answered within seconds. */
@@ -48,19 +50,6 @@ public final class EntryRoutes implements MeterBinder {
               Switches.Kind.TIMERS_FIRE,
               "streams",
               Switches.Kind.STREAMS));
-
-  private final EntryStore store;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-  private final Maintenance maintenance;
-
-  public EntryRoutes(
-      EntryStore store, Tenancy tenancy, BodyBudget bodies, Maintenance maintenance) {
-    this.store = store;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
-    this.maintenance = maintenance;
-  }
 
   public void register(RoutesConfig routes) {
     routes.get("/api/v1/system/kv-timers", ctx -> Answer.send(ctx, 200, switches()));

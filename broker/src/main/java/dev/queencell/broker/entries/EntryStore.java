@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -100,26 +101,23 @@ public final class EntryStore {
   public EntryPage page(Range range, int rowsMax, boolean withValues, long bytesMax) {
     var at = range.prefix();
     var found =
-        calls.read(
-            SQL,
-            tx ->
-                tx.list(
-                    "entries/page",
-                    row -> new Counted(Entry.of(row), row.getLong("spent")),
-                    bytesMax,
-                    withValues,
-                    at.tenant(),
-                    at.kind().word(),
-                    at.space(),
-                    at.key(),
-                    at.key(),
-                    range.after(),
-                    range.keys(),
-                    range.keys(),
-                    range.dueFromMicros(),
-                    range.dueToMicros(),
-                    rowsMax + 1,
-                    range.keys() == null ? bytesMax : Long.MAX_VALUE));
+        list(
+            "entries/page",
+            row -> new Counted(Entry.of(row), row.getLong("spent")),
+            bytesMax,
+            withValues,
+            at.tenant(),
+            at.kind().word(),
+            at.space(),
+            at.key(),
+            at.key(),
+            range.after(),
+            range.keys(),
+            range.keys(),
+            range.dueFromMicros(),
+            range.dueToMicros(),
+            rowsMax + 1,
+            range.keys() == null ? bytesMax : Long.MAX_VALUE);
     int fit =
         (int) found.stream().limit(rowsMax).filter(row -> row.spentBytes() <= bytesMax).count();
     var entries = found.stream().map(Counted::entry).toList();
@@ -131,15 +129,9 @@ public final class EntryStore {
 
   /** Counts the entries of a space whose keys begin with a text. */
   public long count(EntryKey prefix) {
+    var kind = prefix.kind().word();
     return calls.read(
-        SQL,
-        tx ->
-            tx.number(
-                "entries/count",
-                prefix.tenant(),
-                prefix.kind().word(),
-                prefix.space(),
-                prefix.key()));
+        SQL, tx -> tx.number("entries/count", prefix.tenant(), kind, prefix.space(), prefix.key()));
   }
 
   /** A tenant's spaces of a kind, in byte order. */
@@ -160,21 +152,18 @@ public final class EntryStore {
     long removed = 0;
     var last = new EntryKey(tenant, kind, "", "");
     while (removed < enough) {
-      var after = last;
+
       var some =
-          calls.read(
-              SQL,
-              tx ->
-                  tx.list(
-                      "entries/to_remove",
-                      Entry::of,
-                      tenant,
-                      kind.word(),
-                      after.space(),
-                      after.key(),
-                      prefix,
-                      belowVersion,
-                      EntryRemoval.ENTRIES_MAX));
+          list(
+              "entries/to_remove",
+              Entry::of,
+              tenant,
+              kind.word(),
+              last.space(),
+              last.key(),
+              prefix,
+              belowVersion,
+              EntryRemoval.ENTRIES_MAX);
       if (some.isEmpty()) {
         break;
       }
@@ -183,5 +172,9 @@ public final class EntryStore {
       last = some.getLast().key();
     }
     return removed;
+  }
+
+  private <T> List<T> list(String statement, Tx.Row<T> row, Object... parameters) {
+    return calls.read(SQL, tx -> tx.list(statement, row, parameters));
   }
 }

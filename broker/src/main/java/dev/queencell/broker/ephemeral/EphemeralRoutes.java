@@ -11,6 +11,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Housekeeping;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.selector.ClientWatch;
@@ -23,9 +24,6 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
@@ -38,7 +36,7 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
   private static final Pattern ID = Pattern.compile("e:([0-9a-f]+):([0-9]{1,18})");
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
   private static final long CELL_BYTES_MAX = Math.min(Options.BYTES_MAX, HEAP_BYTES / 8);
-  private static final long SWEEP_SECONDS = 10;
+  private static final long SWEEP_MS = 10_000;
 
   /** A waiting pop holds its connection and its thread. */
   private static final int WAIT_BYTES = 16 * 1024;
@@ -51,9 +49,7 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
   private final Declarations declarations;
   private final TenantShares pops =
       new TenantShares(HEAP_BYTES / 16, "too many pops are under way");
-  private final ScheduledExecutorService sweeper =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("ephemeral-sweep").factory());
+  private final Housekeeping sweeper = new Housekeeping("ephemeral-sweep");
   private final LongAdder pushed = new LongAdder();
   private final LongAdder popped = new LongAdder();
   private final LongAdder waiting = new LongAdder();
@@ -73,9 +69,7 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
     queues =
         new EphemeralQueues(CELL_BYTES_MAX, tenantBytesMax, () -> System.nanoTime() - startNanos);
     declarations = new Declarations(calls, queues);
-    var _ =
-        sweeper.scheduleWithFixedDelay(
-            queues::sweep, SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
+    sweeper.every("sweep ephemeral queues", SWEEP_MS, SWEEP_MS, queues::sweep);
   }
 
   public void register(RoutesConfig routes) {
@@ -185,14 +179,9 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
       return "stale";
     }
     long number = Long.parseLong(id.group(2));
-    boolean leased =
-        queues
-            .find(
-                tenant,
-                body.queue,
-                (queue, now, room) -> queue.acknowledge(body.group, number, ack.completed(), now))
-            .orElse(false);
-    if (!leased) {
+    EphemeralQueues.Use<Boolean> endLease =
+        (queue, now, room) -> queue.acknowledge(body.group, number, ack.completed(), now);
+    if (!queues.find(tenant, body.queue, endLease).orElse(false)) {
       return "unknown";
     }
     return ack.completed() ? "acked" : "redelivered";
@@ -295,6 +284,6 @@ public final class EphemeralRoutes implements MeterBinder, AutoCloseable {
 
   @Override
   public void close() {
-    sweeper.shutdown();
+    sweeper.close();
   }
 }

@@ -238,6 +238,10 @@ public final class KvBatch implements Rider, AutoCloseable {
     }
   }
 
+  static String expiresAt(Entry entry) {
+    return entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros());
+  }
+
   /** A key as reads show it. */
   static ObjectNode row(EntryStore store, Entry entry) {
     var row = Json.object().put("key", entry.key().key());
@@ -245,9 +249,7 @@ public final class KvBatch implements Rider, AutoCloseable {
       row.putRawValue("value", store.value(entry));
     }
     return row.put("version", entry.version())
-        .put(
-            "expiresAt",
-            entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros()))
+        .put("expiresAt", expiresAt(entry))
         .put("updatedAt", Times.text(entry.updatedAtMicros()));
   }
 

@@ -8,7 +8,16 @@ import java.math.BigDecimal;
 /** One operation of a call to the key-value state. */
 sealed interface KvOperation {
   /** The name in the operation's result. */
-  String word();
+  default String word() {
+    return switch (this) {
+      case Get _ -> "get";
+      case Put _ -> "put";
+      case Delete _ -> "delete";
+      case Check _ -> "check";
+      case Incr _ -> "incr";
+      case Scan scan -> scan.range().keys() == null ? "getPrefix" : "getMany";
+    };
+  }
 
   /** An operation on one key, which the writer decides. */
   sealed interface OnKey extends KvOperation {
@@ -20,11 +29,6 @@ sealed interface KvOperation {
 
   /** Reads a key. */
   record Get(EntryKey key) implements OnKey {
-    @Override
-    public String word() {
-      return "get";
-    }
-
     @Override
     public boolean required() {
       return false;
@@ -38,28 +42,13 @@ sealed interface KvOperation {
    * @param expect the version that the key must have; 0: the key must be absent; null: anything
    */
   record Put(EntryKey key, Slice value, Long ttlMicros, Long expect, boolean required)
-      implements OnKey {
-    @Override
-    public String word() {
-      return "put";
-    }
-  }
+      implements OnKey {}
 
   /** Removes a key. */
-  record Delete(EntryKey key, Long expect, boolean required) implements OnKey {
-    @Override
-    public String word() {
-      return "delete";
-    }
-  }
+  record Delete(EntryKey key, Long expect, boolean required) implements OnKey {}
 
   /** Compares a key's version and writes nothing. */
-  record Check(EntryKey key, Long expect, boolean required) implements OnKey {
-    @Override
-    public String word() {
-      return "check";
-    }
-  }
+  record Check(EntryKey key, Long expect, boolean required) implements OnKey {}
 
   /**
    * Adds to a number, unless the sum would leave its bounds.
@@ -75,18 +64,8 @@ sealed interface KvOperation {
       BigDecimal max,
       Long ttlMicros,
       boolean required)
-      implements OnKey {
-    @Override
-    public String word() {
-      return "incr";
-    }
-  }
+      implements OnKey {}
 
   /** Reads named keys or those of a prefix, beside the writer and after the call's writes. */
-  record Scan(Range range, int limit, boolean keysOnly) implements KvOperation {
-    @Override
-    public String word() {
-      return range.keys() == null ? "getPrefix" : "getMany";
-    }
-  }
+  record Scan(Range range, int limit, boolean keysOnly) implements KvOperation {}
 }

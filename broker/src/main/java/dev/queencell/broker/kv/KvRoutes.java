@@ -89,20 +89,15 @@ public final class KvRoutes implements MeterBinder {
 
   private void batch(Context ctx) throws IOException {
     try (var body = bodies.read(ctx)) {
-      var fields = Fields.ofBatch(body.bytes()).require("operations");
-      KvReader.refuseTenant(fields);
-      answer(
-          ctx,
-          fields.objects("operations", KvBatch.OPERATIONS_MAX),
-          results -> Json.object().putPOJO("results", results));
+
+      answer(ctx, operationsOf(body.bytes()), results -> Json.object().putPOJO("results", results));
     }
   }
 
   private void locks(Context ctx) throws IOException {
     try (var body = bodies.read(ctx)) {
-      var fields = Fields.ofBatch(body.bytes()).require("operations");
-      KvReader.refuseTenant(fields);
-      var asked = fields.objects("operations", KvBatch.OPERATIONS_MAX);
+
+      var asked = operationsOf(body.bytes());
       var batch = new LockBatch(store, tenancy.of(ctx), asked);
       try (var share = store.share(tenancy.of(ctx), batch.readsHolders())) {
         store.ride(tenancy.of(ctx), batch);
@@ -110,6 +105,12 @@ public final class KvRoutes implements MeterBinder {
         Answer.send(ctx, 200, Json.object().putPOJO("results", batch.results(share.bytes())));
       }
     }
+  }
+
+  private static List<Fields> operationsOf(byte[] body) {
+    var fields = Fields.ofBatch(body).require("operations");
+    KvReader.refuseTenant(fields);
+    return fields.objects("operations", KvBatch.OPERATIONS_MAX);
   }
 
   private void single(Context ctx, String op) throws IOException {

@@ -117,15 +117,8 @@ final class LockBatch implements Rider {
     var value =
         Slice.of(
             Json.bytes(Json.object().put("owner", permit.owner()).put("since", permit.since())));
-    long token =
-        writer
-            .entries
-            .put(
-                key,
-                nowMicros + operation.ttlMicros(),
-                "",
-                writer.commit.sealing.sealedIfPossible(value))
-            .version();
+    var stored = writer.commit.sealing.sealedIfPossible(value);
+    long token = writer.entries.put(key, nowMicros + operation.ttlMicros(), "", stored).version();
     var result =
         Json.object().put("slot", permit.slot()).put("token", token).put("owner", permit.owner());
     result
@@ -195,9 +188,7 @@ final class LockBatch implements Rider {
           .put("token", entry.version())
           .put("since", permit.since())
           .put("renewedAt", Times.text(entry.updatedAtMicros()))
-          .put(
-              "expiresAt",
-              entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros()));
+          .put("expiresAt", KvBatch.expiresAt(entry));
     }
     return result;
   }

@@ -86,11 +86,7 @@ final class Ownership {
       } else {
         left.answers().forEach(this::leave);
       }
-      for (var work : left.works()) {
-        if (!left.answers().contains(work)) {
-          leave(work);
-        }
-      }
+      left.works().stream().filter(work -> !left.answers().contains(work)).forEach(this::leave);
     }
     term.end();
   }

@@ -82,13 +82,13 @@ final class Slots {
   private void load(Tx tx, Ring ring) throws SQLException {
     var waiting = new ArrayList<Closed>();
     closed.put(ring, waiting);
-    var table = ring.kind().table;
-    for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot(), ring.lastSlot())) {
+    var table = ring.kind.table;
+    for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot, ring.lastSlot)) {
       if (slot.closedAtMicros() != null) {
         // Of one whose turn was cut short it is only known that nobody writes to it any more.
         long newest = Math.min(slot.closedAtMicros(), nowMicros());
         if (newest != slot.closedAtMicros()) {
-          tx.change("slots/close", newest, ring.kind().table, slot.number());
+          tx.change("slots/close", newest, ring.kind.table, slot.number());
         }
         waiting.add(new Closed(slot.number(), newest));
       } else if (open.put(ring, slot) != null) {
@@ -106,7 +106,7 @@ final class Slots {
   }
 
   private short free(Ring ring) {
-    for (short number = ring.firstSlot(); number <= ring.lastSlot(); number++) {
+    for (short number = ring.firstSlot; number <= ring.lastSlot; number++) {
       short candidate = number;
       boolean inUse =
           (open.containsKey(ring) && open.get(ring).number() == candidate)
@@ -121,7 +121,7 @@ final class Slots {
   private void open(Tx tx, Ring ring) throws SQLException {
     short number = free(ring);
     long now = nowMicros();
-    tx.change("slots/open", ring.kind().table, number, now);
+    tx.change("slots/open", ring.kind.table, number, now);
     open.put(ring, new Slot(number, now, null));
   }
 
@@ -131,7 +131,7 @@ final class Slots {
     long now = nowMicros();
     for (var ring : Ring.values()) {
       empty(tx, ring, now);
-      if (now - open.get(ring).openedAtMicros() >= ring.periodSeconds() * MICROS) {
+      if (now - open.get(ring).openedAtMicros() >= ring.periodSeconds * MICROS) {
         turn(tx, ring);
       }
     }
@@ -145,7 +145,7 @@ final class Slots {
     // Until the writer has moved on, nobody knows how new what is in it may be.
     var waiting = new Closed(before.number(), Long.MAX_VALUE);
     closed.get(ring).add(waiting);
-    tx.change("slots/close", Long.MAX_VALUE, ring.kind().table, before.number());
+    tx.change("slots/close", Long.MAX_VALUE, ring.kind.table, before.number());
     open(tx, ring);
     short next = open.get(ring).number();
     // What went to the slot before is durable when this returns, and older than what it returns.
@@ -157,7 +157,7 @@ final class Slots {
                   writer.slots.moveOn(ring, next);
                   return writer.commit.createdAtMicros();
                 }));
-    tx.change("slots/close", newest, ring.kind().table, before.number());
+    tx.change("slots/close", newest, ring.kind.table, before.number());
     waiting.newestMicros = newest;
   }
 
@@ -169,9 +169,9 @@ final class Slots {
     for (var slot : List.copyOf(closed.get(ring))) {
       long age = now - slot.newestMicros;
       boolean dead =
-          ring.kind() == Kind.HASHES
+          ring.kind == Kind.HASHES
               ? age > ring.longestLifeSeconds() * MICROS
-              : age > ring.periodSeconds() * MICROS / 2 && isDead(tx, ring, slot, age);
+              : age > ring.periodSeconds * MICROS / 2 && isDead(tx, ring, slot, age);
       if (dead && truncate(tx, ring, slot)) {
         closed.get(ring).remove(slot);
       }
@@ -180,7 +180,7 @@ final class Slots {
 
   /** Whether nothing in a slot is wanted; moves on what has outlived it. */
   private boolean isDead(Tx tx, Ring ring, Closed slot, long age) throws SQLException {
-    boolean overdue = age > (ring.longestLifeSeconds() + ring.periodSeconds()) * MICROS;
+    boolean overdue = age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS;
     int moved = 0;
     while (true) {
       var holdings = scan(tx, slot.number, slot.wantedFrom, SCAN_PARTITIONS_MAX);
@@ -220,10 +220,10 @@ final class Slots {
   private static boolean truncate(Tx tx, Ring ring, Closed slot) throws SQLException {
     try {
       var tables =
-          ring.kind().tables().stream()
+          ring.kind.tables().stream()
               .map(table -> "queen." + table + "_" + slot.number)
               .collect(Collectors.joining(", "));
-      tx.onTables(tables).change("slots/truncate", ring.kind().table, slot.number);
+      tx.onTables(tables).change("slots/truncate", ring.kind.table, slot.number);
       LOG.debug("emptied slot {} of ring {}", slot.number, ring);
       return true;
     } catch (SQLException e) {

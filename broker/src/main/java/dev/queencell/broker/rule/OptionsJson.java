@@ -110,49 +110,40 @@ public final class OptionsJson {
 
   /** The value in the type of the option's default. */
   private static JsonNode checked(String name, JsonNode value, JsonNode sample) {
-    var nodes = Json.mapper().getNodeFactory();
     if (sample.isBoolean()) {
-      if (value.isBoolean()) {
-        return value;
-      }
-      throw new OptionRefusedException("options.%s must be true or false".formatted(name));
-    }
-    if (sample.isNumber()) {
-      if (value.isIntegralNumber() && value.canConvertToInt()) {
-        return value;
-      }
+      require(value.isBoolean(), name + " must be true or false");
+    } else if (!sample.isNumber()) {
+      require(value.isString(), name + " must be a string");
+    } else if (value.isString() && value.stringValue().matches("-?\\d{1,9}")) {
       // Some client libraries send whole numbers as text.
-      if (value.isString() && value.stringValue().matches("-?\\d{1,9}")) {
-        return nodes.numberNode(Integer.parseInt(value.stringValue()));
-      }
-      throw new OptionRefusedException(
-          "options.%s must be a whole number of 32 bits".formatted(name));
+      return Json.mapper().getNodeFactory().numberNode(Integer.parseInt(value.stringValue()));
+    } else {
+      boolean whole = value.isIntegralNumber() && value.canConvertToInt();
+      require(whole, name + " must be a whole number of 32 bits");
     }
-    if (value.isString()) {
-      return value;
-    }
-    throw new OptionRefusedException("options.%s must be a string".formatted(name));
+    return value;
   }
 
   private static void check(QueueOptions options) {
-    if (!options.retentionSinkHold().matches(SINK_HOLD_PATTERN)) {
-      throw new OptionRefusedException("options.retentionSinkHold must match " + SINK_HOLD_PATTERN);
-    }
+    require(
+        options.retentionSinkHold().matches(SINK_HOLD_PATTERN),
+        "retentionSinkHold must match " + SINK_HOLD_PATTERN);
     int hold = options.retentionSinkHoldMaxSeconds();
-    if (hold < SINK_HOLD_SECONDS_MIN || hold > SINK_HOLD_SECONDS_MAX) {
-      throw new OptionRefusedException(
-          "options.retentionSinkHoldMaxSeconds must be from %d to %d"
-              .formatted(SINK_HOLD_SECONDS_MIN, SINK_HOLD_SECONDS_MAX));
-    }
-    if (!options.relaxesLeases() && !options.leaseDurability().equals(QueueOptions.LEASES_STRICT)) {
-      throw new OptionRefusedException(
-          "options.leaseDurability must be \"%s\" or \"%s\""
-              .formatted(QueueOptions.LEASES_STRICT, QueueOptions.LEASES_RELAXED));
-    }
-    if (!COUNTED.contains(options.retryLimitCounts())) {
-      throw new OptionRefusedException(
-          "options.retryLimitCounts must be \"%s\", \"%s\" or null"
-              .formatted(QueueOptions.COUNTS_FAILURES, QueueOptions.COUNTS_DELIVERIES));
+    require(
+        hold >= SINK_HOLD_SECONDS_MIN && hold <= SINK_HOLD_SECONDS_MAX,
+        "retentionSinkHoldMaxSeconds must be from %d to %d"
+            .formatted(SINK_HOLD_SECONDS_MIN, SINK_HOLD_SECONDS_MAX));
+    require(
+        options.relaxesLeases() || options.leaseDurability().equals(QueueOptions.LEASES_STRICT),
+        "leaseDurability must be \"strict\" or \"relaxed\"");
+    require(
+        COUNTED.contains(options.retryLimitCounts()),
+        "retryLimitCounts must be \"failures\", \"deliveries\" or null");
+  }
+
+  private static void require(boolean holds, String rule) {
+    if (!holds) {
+      throw new OptionRefusedException("options." + rule);
     }
   }
 }

@@ -42,15 +42,17 @@ public enum Ring {
     }
   }
 
-  private final Kind kind;
-  private final short first;
-  private final int slots;
-  private final int periodSeconds;
+  public final Kind kind;
+  public final short firstSlot;
+  public final short lastSlot;
+
+  /** How long a slot is written before the next one is. */
+  public final int periodSeconds;
 
   Ring(Kind kind, int first, int slots, int periodSeconds) {
     this.kind = kind;
-    this.first = (short) first;
-    this.slots = slots;
+    this.firstSlot = (short) first;
+    this.lastSlot = (short) (first + slots - 1);
     this.periodSeconds = periodSeconds;
   }
 
@@ -65,25 +67,8 @@ public enum Ring {
     return null;
   }
 
-  public Kind kind() {
-    return kind;
-  }
-
-  public short firstSlot() {
-    return first;
-  }
-
-  public short lastSlot() {
-    return (short) (first + slots - 1);
-  }
-
-  /** How long a slot is written before the next one is. */
-  public int periodSeconds() {
-    return periodSeconds;
-  }
-
   /** With one slot being written and one being emptied, the others are full for this long. */
   public long longestLifeSeconds() {
-    return (slots - 2L) * periodSeconds;
+    return (lastSlot - firstSlot - 1L) * periodSeconds;
   }
 }

@@ -114,12 +114,10 @@ public final class StreamRoutes implements MeterBinder {
     try (var share = store.share(address.tenant(), true)) {
       var page = store.page(range, STATE_ROWS_MAX, true, share.bytes());
       if (page.truncated()) {
-        share
-            .growTo(STATE_BYTES_MAX)
-            .ifPresent(
-                noRoom -> {
-                  throw noRoom;
-                });
+        var noRoom = share.growTo(STATE_BYTES_MAX);
+        if (noRoom.isPresent()) {
+          throw noRoom.get();
+        }
         page = store.page(range, STATE_ROWS_MAX, true, STATE_BYTES_MAX);
       }
       share.resize(page.bytes());

@@ -24,28 +24,10 @@ import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/v1/timers}: schedule, cancel, look. No pause refuses a cancel. */
-public final class TimerRoutes {
+public record TimerRoutes(
+    Engine engine, EntryStore store, Tenancy tenancy, BodyBudget bodies, Maintenance maintenance) {
   private static final String ONE = "/api/v1/timers/{queue}/<timerKey>";
   private static final int PREFIX_BYTES_MAX = 128;
-
-  private final Engine engine;
-  private final EntryStore store;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-  private final Maintenance maintenance;
-
-  public TimerRoutes(
-      Engine engine,
-      EntryStore store,
-      Tenancy tenancy,
-      BodyBudget bodies,
-      Maintenance maintenance) {
-    this.engine = engine;
-    this.store = store;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
-    this.maintenance = maintenance;
-  }
 
   public void register(RoutesConfig routes) {
     routes.post("/api/v1/timers", coded(this::batch));

@@ -18,14 +18,7 @@ import java.util.concurrent.CompletableFuture;
  * Brings the acknowledgements of a call to the writer and joins the outcomes. Those of one
  * partition and lease are decided together; each of the others for itself.
  */
-public final class AckCalls {
-  private final WriterCalls calls;
-  private final EngineCounters counters;
-
-  public AckCalls(WriterCalls calls, EngineCounters counters) {
-    this.calls = calls;
-    this.counters = counters;
-  }
+public record AckCalls(WriterCalls calls, EngineCounters counters) {
 
   private record Key(String partitionId, String leaseId) {}
 

@@ -82,7 +82,9 @@ final class AckGroup {
   private boolean leased;
   private final long[] offsets;
   private AckRules.Decision decision;
-  private String refusal;
+
+  /** Why all of it was refused; after such a {@link #prepare}. */
+  String refusal;
 
   AckGroup(
       UUID tenant, PartitionId partitionId, String groupName, LeaseRule rule, List<AckItem> items) {
@@ -303,11 +305,6 @@ final class AckGroup {
       }
     }
     return Objects.requireNonNullElse(first, RETRIES_EXHAUSTED);
-  }
-
-  /** Why all of it was refused; after such a {@link #prepare}. */
-  String refusal() {
-    return refusal;
   }
 
   /** A lease id as a client sent it; what is no UUID is held by nobody. */

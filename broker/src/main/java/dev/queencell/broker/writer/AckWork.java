@@ -39,7 +39,7 @@ final class AckWork extends WriterWork<AckOutcome[]> {
     if (step == Step.READING) {
       return;
     }
-    var outcomes = step == Step.READY ? group.apply(writer) : refused(messages(), group.refusal());
+    var outcomes = step == Step.READY ? group.apply(writer) : refused(messages(), group.refusal);
     var queue = group.queue(writer);
     if (queue != null) {
       int succeeded = 0;

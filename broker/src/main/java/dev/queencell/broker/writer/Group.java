@@ -123,7 +123,7 @@ public final class Group {
   void park(PopWork pop) {
     if (pop.request.partition() == null) {
       parked.add(pop);
-      if (pop.request.waitMs() <= 0) {
+      if (!pop.waits()) {
         impatient.add(pop);
       }
     } else {

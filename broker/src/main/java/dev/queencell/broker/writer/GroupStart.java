@@ -91,7 +91,7 @@ public final class GroupStart {
       write(delivery, placed.next());
     }
     if (goesOn && placed.hasNext()) {
-      delivery.commit.later(() -> writeSome(delivery, group, seeding, placed));
+      delivery.commit.later.execute(() -> writeSome(delivery, group, seeding, placed));
       return;
     }
     group.fetching--;

@@ -25,20 +25,18 @@ public final class OpenCommit {
   /** Tenants with a consumer in it that falls behind. */
   final Set<UUID> behind = new HashSet<>();
 
-  private final Executor later;
+  /** Runs something with a later commit, when others have had their turn. */
+  final Executor later;
+
+  final List<Work> answers = new ArrayList<>();
   private final IdMint mint = new IdMint();
-  private final List<Work> answers = new ArrayList<>();
+
   private final List<GroupCursor> dirtyCursors = new ArrayList<>();
   private final List<Partition> checkpointDue = new ArrayList<>();
   private final List<Partition> contentsChanged = new ArrayList<>();
   private Commit rows = new Commit();
   private long createdAtMicros;
 
-  /**
-   * The first commit of the writer.
-   *
-   * @param later runs something with a commit that comes later, when others have had their turn
-   */
   OpenCommit(Sealing sealing, Executor later) {
     this.sealing = sealing;
     this.later = later;
@@ -71,15 +69,6 @@ public final class OpenCommit {
     if (group.behind) {
       behind.add(group.queue.key.tenant());
     }
-  }
-
-  List<Work> answers() {
-    return answers;
-  }
-
-  /** Does something with a commit that comes later. */
-  void later(Runnable task) {
-    later.execute(task);
   }
 
   /** Writes a cursor as it is when the commit is closed. */

@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -182,7 +183,7 @@ public final class Partition {
 
   public GroupCursor addCursor(Group group, long committed) {
     var cursor = new GroupCursor(group, this, committed);
-    var grown = java.util.Arrays.copyOf(cursors, cursors.length + 1);
+    var grown = Arrays.copyOf(cursors, cursors.length + 1);
     grown[cursors.length] = cursor;
     cursors = grown;
     return cursor;
@@ -190,7 +191,7 @@ public final class Partition {
 
   public void removeCursor(GroupCursor cursor) {
     cursor.gone = true;
-    cursors = java.util.Arrays.stream(cursors).filter(c -> c != cursor).toArray(GroupCursor[]::new);
+    cursors = Arrays.stream(cursors).filter(c -> c != cursor).toArray(GroupCursor[]::new);
   }
 
   public GroupCursor[] cursors() {

@@ -12,16 +12,8 @@ import java.util.function.Consumer;
  * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
  * did not reach its consumer. Thread-safe.
  */
-public final class PopCalls implements PopWork.Calls {
-  private final Terms terms;
-  private final WriterCalls calls;
-  private final EngineCounters counters;
-
-  public PopCalls(Terms terms, WriterCalls calls, EngineCounters counters) {
-    this.terms = terms;
-    this.calls = calls;
-    this.counters = counters;
-  }
+public record PopCalls(Terms terms, WriterCalls calls, EngineCounters counters)
+    implements PopWork.Calls {
 
   public PopTicket start(PopRequest request) {
     counters.popRequests.increment();

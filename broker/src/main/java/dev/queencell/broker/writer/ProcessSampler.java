@@ -13,19 +13,13 @@ public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final IntSupplier sessions;
+  private final IntSupplier openSessions;
   private volatile int minute;
-  private long cpuMicros;
+  private long cpuMicros = cpuMicros();
   private long atNanos = System.nanoTime();
 
-  /**
-   * Samples for a term.
-   *
-   * @param sessions tells how many sessions to the database are open
-   */
-  ProcessSampler(IntSupplier sessions) {
-    this.sessions = sessions;
-    this.cpuMicros = cpuMicros();
+  ProcessSampler(IntSupplier openSessions) {
+    this.openSessions = openSessions;
   }
 
   /** The sample of a minute; null when it was taken before. */
@@ -45,7 +39,7 @@ public final class ProcessSampler {
         percent,
         ProcessUse.residentBytes(),
         ProcessUse.heapBytes(),
-        sessions.getAsInt(),
+        openSessions.getAsInt(),
         ProcessUse.uptimeMs() / 1_000);
   }
 

@@ -81,8 +81,8 @@ public final class Queue {
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
     mayBeIn(
-        segmentRing == null ? Ring.KEPT : segmentRing.lastSlot(),
-        hashRing == null ? Ring.KEPT : hashRing.lastSlot());
+        segmentRing == null ? Ring.KEPT : segmentRing.lastSlot,
+        hashRing == null ? Ring.KEPT : hashRing.lastSlot);
   }
 
   /** Rows of this queue may be in slots up to these. */

@@ -158,7 +158,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   private Step prepareAcks(Writer writer, AckGroup group) {
     var step = group.prepare(writer, this);
     if (step == Step.REFUSED) {
-      refusal = rejected(acks.get(group).getFirst(), group.refusal());
+      refusal = rejected(acks.get(group).getFirst(), group.refusal);
     }
     for (int i = 0; i < group.items.size() && step == Step.READY; i++) {
       var verdict = group.verdict(i);

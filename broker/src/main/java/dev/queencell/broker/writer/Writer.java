@@ -139,8 +139,7 @@ public final class Writer {
 
   /** After its thread has ended. */
   public Unfinished unfinished() {
-    return new Unfinished(
-        List.copyOf(gathered), turn, List.copyOf(commit.answers()), commit.rows());
+    return new Unfinished(List.copyOf(gathered), turn, List.copyOf(commit.answers), commit.rows());
   }
 
   /** Decides, commits and answers once. */
@@ -181,7 +180,7 @@ public final class Writer {
       long end = System.nanoTime();
       pace.committed(start, end);
       counters.committed(end - start, commit.messagesAppended);
-      counters.works.committed(commit.answers());
+      counters.works.committed(commit.answers);
       commit.begin();
       // What this pass still appends is of another segment, and of a later time.
       commit.stamp(clock.stamp(System.nanoTime()));
@@ -194,9 +193,9 @@ public final class Writer {
     inbox.hurry(commit.behind, System.nanoTime());
     commit.behind.clear();
     // An answer may add work for the next pass, never for this list.
-    if (!commit.answers().isEmpty()) {
-      var answered = new ArrayList<>(commit.answers());
-      commit.answers().clear();
+    if (!commit.answers.isEmpty()) {
+      var answered = new ArrayList<>(commit.answers);
+      commit.answers.clear();
       answering.accept(() -> answered.forEach(Work::answer));
     }
   }
