@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.queencell.state.control.Keys;
+import dev.queencell.http.token.Sha256;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -90,7 +90,7 @@ class SecretsIT {
 
     var hidden = new LinkedHashMap<String, String>();
     hidden.put("key", tenant.key());
-    hidden.put("hash of a key", Keys.hash(tenant.key()));
+    hidden.put("hash of a key", Sha256.hex(tenant.key()));
     hidden.put("unknown key", unknown);
     hidden.put("edge token", TenantState.EDGE_TOKEN);
     hidden.put("cell secret", TenantState.CELL_SECRET);

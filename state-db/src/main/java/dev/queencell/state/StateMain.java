@@ -2,7 +2,6 @@ package dev.queencell.state;
 
 import dev.queencell.http.Housekeeping;
 import dev.queencell.http.Settings;
-import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
@@ -19,7 +18,6 @@ import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.MeasuredPoints;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 
@@ -32,20 +30,43 @@ public final class StateMain implements AutoCloseable {
   private static final long MOVE_INTERVAL_MS = 1_000;
   private static final long PURGE_INTERVAL_MS = 1_000;
 
-  /** The edge hears of a deletion within two seconds; what it let pass before has come by then. */
-  private static final Duration PURGE_SETTLE = Duration.ofSeconds(5);
-
   private final Database database;
   private final ChangeFeed feed;
   private final HttpServer server;
-  private final List<Housekeeping> housekeeping;
+  private final Housekeeping housekeeping = new Housekeeping("housekeeping");
+  // A broker that hangs must not keep keys from expiring, nor let the claim of a move run out.
+  private final Housekeeping purging = new Housekeeping("purge");
+  private final Housekeeping moving = new Housekeeping("moves");
+  private final Housekeeping sampling = new Housekeeping("sample");
 
-  private StateMain(
-      Database database, ChangeFeed feed, HttpServer server, List<Housekeeping> housekeeping) {
-    this.feed = feed;
+  private StateMain(StateConfig config, Database database) {
     this.database = database;
-    this.server = server;
-    this.housekeeping = housekeeping;
+    feed = new ChangeFeed(database);
+    var ledger = new Ledger(database, feed::wake);
+    var quotas = new MonthlyQuotas(ledger, config.usage().warnPercent());
+    var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
+    var history = new CellHistory(config.history(), ledger);
+    var points = new MeasuredPoints(config.points());
+    var parts = new StateApi.Parts(feed, quotas, sessions, history, points);
+    server = StateApi.start(config.access(), database, ledger, parts);
+    Runnable addUp =
+        () -> {
+          RollUp.run(database, config.usage().keepDays());
+          quotas.judgeAll();
+        };
+    Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));
+    housekeeping
+        .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
+        .every("add usage up", 0, config.usage().rollUpMs(), addUp)
+        .every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sweep)
+        .every("end rotated keys", 0, EXPIRY_INTERVAL_MS, () -> ledger.change(KeyRotation::expire));
+    purging.every("purge", 0, PURGE_INTERVAL_MS, new Purger(ledger)::run);
+    moving.every("move clusters", 0, MOVE_INTERVAL_MS, new Mover(ledger)::run);
+    if (config.history().cell() != null) {
+      // The first sample waits, and leaves the CPU to the processes that are starting.
+      long intervalMs = config.history().intervalMs();
+      sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
+    }
   }
 
   /** Runs until the process is told to stop. */
@@ -70,47 +91,7 @@ public final class StateMain implements AutoCloseable {
   static StateMain start(StateConfig config) {
     var database = Database.open(config.database());
     try {
-      var feed = new ChangeFeed(database);
-      var ledger = new Ledger(database, feed::wake);
-      var quotas = new MonthlyQuotas(ledger, config.usage().warnPercent());
-      var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
-      var history = new CellHistory(config.history(), ledger);
-      var server =
-          StateApi.start(
-              config.access(),
-              database,
-              ledger,
-              new StateApi.Parts(
-                  feed, quotas, sessions, history, new MeasuredPoints(config.points())),
-              BuildIdentity.read());
-      var housekeeping = new Housekeeping("housekeeping");
-      // A broker that hangs must not keep keys from expiring.
-      var purging = new Housekeeping("purge");
-      var rollUp = new RollUp(database, config.usage().keepDays());
-      housekeeping.every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune);
-      housekeeping.every(
-          "add usage up",
-          0,
-          config.usage().rollUpMs(),
-          () -> {
-            var _ = rollUp.run();
-            quotas.judgeAll();
-          });
-      housekeeping.every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sessions::sweep);
-      housekeeping.every(
-          "end rotated keys", 0, EXPIRY_INTERVAL_MS, new KeyRotation(ledger)::expire);
-      purging.every("purge", 0, PURGE_INTERVAL_MS, new Purger(database, ledger, PURGE_SETTLE)::run);
-      var sampling = new Housekeeping("sample");
-      if (config.history().cell() != null) {
-        // The first sample waits, and leaves the CPU to the processes that are starting.
-        long intervalMs = config.history().intervalMs();
-        sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
-      }
-      // Long work must not let the claim of a move run out.
-      var moving = new Housekeeping("moves");
-      moving.every("move clusters", 0, MOVE_INTERVAL_MS, new Mover(ledger)::run);
-      return new StateMain(
-          database, feed, server, List.of(housekeeping, purging, moving, sampling));
+      return new StateMain(config, database);
     } catch (RuntimeException e) {
       database.close();
       throw e;
@@ -124,7 +105,7 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    housekeeping.forEach(rounds -> rounds.close(STOP_MS));
+    List.of(housekeeping, purging, moving, sampling).forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {
       server.close();

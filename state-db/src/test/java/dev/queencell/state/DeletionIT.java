@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.queencell.http.Json;
-import dev.queencell.state.control.Keys;
+import dev.queencell.http.token.Sha256;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
@@ -149,7 +149,7 @@ class DeletionIT {
         UUID.randomUUID(), List.of(RunningState.row(cluster, minute.toString(), "push", 9)));
     delete("acme");
     assertEquals(200, client.delete("/api/cp/tenants/acme?force=true").status());
-    assertEquals(404, client.edge("/api/edge/keys/" + Keys.hash(made.text("api_key"))).status());
+    assertEquals(404, client.edge("/api/edge/keys/" + Sha256.hex(made.text("api_key"))).status());
     var month = minute.toString().substring(0, "2026-11".length());
     var usage = client.get("/api/cp/clusters/" + cluster + "/usage?month=" + month);
     assertEquals(9, usage.body().get("msgs").intValue(), usage::toString);

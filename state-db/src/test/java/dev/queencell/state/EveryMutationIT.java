@@ -3,7 +3,7 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.http.Json;
-import dev.queencell.state.control.Keys;
+import dev.queencell.http.token.Sha256;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
@@ -82,7 +82,7 @@ class EveryMutationIT {
                 """
                 {"tenant_slug": "acme", "cluster_slug": "a2", "cell": "c2", "key_hash": "%s",
                  "scopes": ["read"]}"""
-                    .formatted(Keys.hash("one"))));
+                    .formatted(Sha256.hex("one"))));
   }
 
   private void changeLimitsAndStatus(String cluster) throws SQLException {
@@ -110,7 +110,7 @@ class EveryMutationIT {
             post(
                 "/keys",
                 "{\"cluster_id\": \"%s\", \"name\": \"k\", \"key_hash\": \"%s\", \"scopes\": [\"read\"]}"
-                    .formatted(cluster, Keys.hash("two"))));
+                    .formatted(cluster, Sha256.hex("two"))));
     var keyId = client.get(CP + "/clusters/acme/keys").body().at("/keys/1/id").stringValue();
     check(1, 1, "api_key_rotated", () -> post("/keys/" + keyId + "/rotate", "{}"));
     check(1, 1, "api_key_revoked", () -> client.delete(CP + "/keys/" + keyId));

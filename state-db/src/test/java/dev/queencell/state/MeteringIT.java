@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
@@ -279,6 +280,16 @@ class MeteringIT {
     return kinds == null ? List.of() : List.of(kinds.split(" "));
   }
 
+  @Test
+  void theConnectionOfARollUpWaitsAsLongAsItsStatementsMayRun() {
+    Tx.Row<Integer> silenceMs = row -> row.getStatement().getConnection().getNetworkTimeout();
+    Database.Work<Integer> ask = tx -> tx.one("edge/alive", silenceMs).orElseThrow();
+    try (var database = open()) {
+      assertEquals(615_000, database.longTransaction(ask));
+      assertEquals(15_000, database.transaction(ask));
+    }
+  }
+
   private long audited(String action) throws Exception {
     return state.count(
         "SELECT count(*) FROM queen_proxy.operations WHERE actor = 'system' AND action = '%s'"
@@ -287,7 +298,7 @@ class MeteringIT {
 
   private static int rollUp() {
     try (var database = open()) {
-      return new RollUp(database, RollUp.KEEP_DAYS_MIN).run();
+      return RollUp.run(database, RollUp.KEEP_DAYS_MIN);
     }
   }
 

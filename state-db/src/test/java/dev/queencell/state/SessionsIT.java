@@ -344,6 +344,15 @@ class SessionsIT {
     return front("POST", "/auth/login", body, headers);
   }
 
+  @Test
+  void aLoginFormThatCanNotBeReadIsRefusedAsTheCallersMistake() throws Exception {
+    for (var body : List.of("email=a%4&password=x", "email=a%00&password=x")) {
+      var answer =
+          front("POST", "/auth/login", body, "Content-Type", "application/x-www-form-urlencoded");
+      assertEquals(400, answer.statusCode(), answer.body());
+    }
+  }
+
   private String formLogin(String next) throws Exception {
     var body =
         "email=ann%40acme.test&password=password+of+ann&next="

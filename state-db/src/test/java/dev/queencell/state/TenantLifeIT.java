@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.token.Sha256;
 import dev.queencell.state.control.KeyTextTest;
-import dev.queencell.state.control.Keys;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
@@ -47,16 +47,16 @@ class TenantLifeIT {
   void aRotatedKeyWorksOnThroughTheOverlapAndThenEndsByItself() throws Exception {
     var made = client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"acme\"}");
     var old = made.text("key_id");
-    var oldHash = Keys.hash(made.text("api_key"));
+    var oldHash = Sha256.hex(made.text("api_key"));
     var rotated = client.post("/api/cp/keys/" + old + "/rotate", "{\"overlap_seconds\": 3600}");
     assertEquals(201, rotated.status(), rotated::toString);
     var key = rotated.text("api_key");
     assertTrue(KeyTextTest.isWellFormed(key));
     assertEquals(200, client.edge("/api/edge/keys/" + oldHash).status());
-    assertEquals(200, client.edge("/api/edge/keys/" + Keys.hash(key)).status());
+    assertEquals(200, client.edge("/api/edge/keys/" + Sha256.hex(key)).status());
     assertEquals(
         client.edge("/api/edge/keys/" + oldHash).body().get("scopes"),
-        client.edge("/api/edge/keys/" + Keys.hash(key)).body().get("scopes"));
+        client.edge("/api/edge/keys/" + Sha256.hex(key)).body().get("scopes"));
 
     var again = client.post("/api/cp/keys/" + old + "/rotate", "{\"overlap_seconds\": 60}");
     assertEquals(200, again.status());
@@ -71,7 +71,7 @@ class TenantLifeIT {
     Await.until(
         "the end of the old key is announced", () -> state.changesAfter(feed).contains("key"));
     assertEquals(1, audited("api_key_expired"));
-    assertEquals(200, client.edge("/api/edge/keys/" + Keys.hash(key)).status());
+    assertEquals(200, client.edge("/api/edge/keys/" + Sha256.hex(key)).status());
   }
 
   @Test
@@ -81,7 +81,7 @@ class TenantLifeIT {
     var rotated =
         client.post("/api/cp/keys/" + made.text("key_id") + "/rotate", "{\"overlap_seconds\": 0}");
     assertEquals(201, rotated.status(), rotated::toString);
-    assertEquals(404, client.edge("/api/edge/keys/" + Keys.hash(made.text("api_key"))).status());
+    assertEquals(404, client.edge("/api/edge/keys/" + Sha256.hex(made.text("api_key"))).status());
     assertEquals(List.of("key", "key"), state.changesAfter(feed), "the new one and the old one");
     var revoked =
         client.post("/api/cp/keys/" + rotated.text("id") + "/rotate", "{\"overlap_seconds\": 0}");
@@ -121,7 +121,7 @@ class TenantLifeIT {
     assertEquals(4, listed.at("/keys/0/scopes").size());
     assertTrue(listed.at("/keys/0/last_used_at").isString());
     assertTrue(listed.at("/keys/0/revoked_at").isNull());
-    assertFalse(listed.toString().contains(Keys.hash(made.text("api_key"))));
+    assertFalse(listed.toString().contains(Sha256.hex(made.text("api_key"))));
     assertEquals(
         listed, client.get("/api/cp/clusters/" + made.text("cluster_id") + "/keys").body());
   }

@@ -56,7 +56,7 @@ final class HostSession {
           SessionSockets.PROBE_INTERVAL_SECONDS,
           SessionSockets.PROBES);
       identity = new Identity(told(tx, "primary/identifier"), told(tx, "primary/timeline"));
-      connection.setNetworkTimeout(Runnable::run, timeoutSeconds * 1000);
+      tx.allowSilence(timeoutSeconds);
     } catch (SQLException | RuntimeException e) {
       cut();
       throw e;

@@ -149,6 +149,11 @@ public class Tx {
     }
   }
 
+  /** Sets how long the connection waits for a silent server. */
+  public void allowSilence(int seconds) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, seconds * 1000);
+  }
+
   private PreparedStatement prepare(String statement, Object... parameters) throws SQLException {
     var sql = sqlOfName.apply(statement);
     var values = parameters;

@@ -1,12 +1,14 @@
 package dev.queencell.state.broker;
 
 import dev.queencell.http.Json;
+import dev.queencell.state.control.Refusal;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -64,7 +66,7 @@ public final class BrokerNamespace implements AutoCloseable {
   }
 
   /** The tenant's queues. */
-  public List<Queue> queues() throws IOException, InterruptedException {
+  public List<Queue> queues() throws IOException {
     var queues = new ArrayList<Queue>();
     for (var queue : list(QUEUES, "/queues")) {
       queues.add(new Queue(queue.path("name").asString(), queue.path("partitions").asLong(0)));
@@ -77,7 +79,7 @@ public final class BrokerNamespace implements AutoCloseable {
    *
    * @param pointer where the list is in the answer
    */
-  private JsonNode list(String path, String pointer) throws IOException, InterruptedException {
+  private JsonNode list(String path, String pointer) throws IOException {
     var answer = ok("GET", path);
     try {
       var listed = Json.mapper().readTree(answer).at(pointer);
@@ -91,7 +93,7 @@ public final class BrokerNamespace implements AutoCloseable {
   }
 
   /** Deletes a queue; one that is gone already is fine. */
-  public void delete(String queue) throws IOException, InterruptedException {
+  public void delete(String queue) throws IOException {
     delete(QUEUES, queue);
   }
 
@@ -101,16 +103,13 @@ public final class BrokerNamespace implements AutoCloseable {
    *
    * @return false when there were none
    */
-  public boolean deleteGroups() throws IOException, InterruptedException {
+  public boolean deleteGroups() throws IOException {
     var distinct = new HashSet<String>();
     list(GROUPS, "").forEach(group -> distinct.add(group.path("name").asString()));
     var names = new ArrayList<>(distinct);
     // One that fails is another's neighbour in the next call.
     Collections.shuffle(names);
-    for (var name : names.subList(0, Math.min(names.size(), GROUPS_MAX))) {
-      delete(GROUPS, name);
-    }
-    return !names.isEmpty();
+    return deleteSome(GROUPS, names);
   }
 
   /**
@@ -118,7 +117,7 @@ public final class BrokerNamespace implements AutoCloseable {
    *
    * @return true when nothing of them is left
    */
-  public boolean deleteState() throws IOException, InterruptedException {
+  public boolean deleteState() throws IOException {
     return ofFamily("DELETE", "/api/v1/system/state")
         .map(answer -> answer.path("complete").asBoolean(false))
         .orElse(true);
@@ -129,27 +128,30 @@ public final class BrokerNamespace implements AutoCloseable {
    *
    * @return false when there were none
    */
-  public boolean deleteEphemeralQueues() throws IOException, InterruptedException {
+  public boolean deleteEphemeralQueues() throws IOException {
     var names =
         ofFamily("GET", "/api/v1/ephemeral/queues")
             .map(answer -> answer.findValuesAsString("queue"))
             .orElse(List.of());
+    return deleteSome("/api/v1/ephemeral/queue", names);
+  }
+
+  private boolean deleteSome(String path, List<String> names) throws IOException {
     for (var name : names.subList(0, Math.min(names.size(), GROUPS_MAX))) {
-      delete("/api/v1/ephemeral/queue", name);
+      delete(path, name);
     }
     return !names.isEmpty();
   }
 
   /** Empty where an older broker lacks the family, and so keeps nothing of it. */
-  private Optional<JsonNode> ofFamily(String method, String path)
-      throws IOException, InterruptedException {
+  private Optional<JsonNode> ofFamily(String method, String path) throws IOException {
     var answer = call(method, path, null, Integer.MAX_VALUE);
     return answer.status() == NOT_FOUND
         ? Optional.empty()
         : Optional.of(Json.readObjectOrEmpty(ok(method, path, answer)));
   }
 
-  private void delete(String path, String name) throws IOException, InterruptedException {
+  private void delete(String path, String name) throws IOException {
     // Dots would be read as a way through the path.
     var encoded =
         URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace(".", "%2E");
@@ -167,8 +169,7 @@ public final class BrokerNamespace implements AutoCloseable {
    * @param body JSON, or null for none
    * @param answerBytesMax a larger answer is a failure
    */
-  Answer call(String method, String path, byte[] body, int answerBytesMax)
-      throws IOException, InterruptedException {
+  Answer call(String method, String path, byte[] body, int answerBytesMax) throws IOException {
     var request =
         HttpRequest.newBuilder(URI.create(brokerUrl() + path))
             .timeout(ANSWER_TIMEOUT)
@@ -180,8 +181,7 @@ public final class BrokerNamespace implements AutoCloseable {
       request.header("Content-Type", "application/json");
     }
     var publisher = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body);
-    var response =
-        http.send(request.method(method, publisher).build(), BodyHandlers.ofInputStream());
+    var response = send(request.method(method, publisher), BodyHandlers.ofInputStream());
     try (var in = response.body()) {
       var answer = in.readNBytes(answerBytesMax);
       if (in.read() >= 0) {
@@ -192,7 +192,7 @@ public final class BrokerNamespace implements AutoCloseable {
   }
 
   /** The first broker that answers; a standby forwards to the owner. */
-  private String brokerUrl() throws InterruptedException {
+  private String brokerUrl() {
     for (int i = 0; chosenUrl == null; i++) {
       if (i == brokerUrls.size() - 1 || isWell(brokerUrls.get(i))) {
         chosenUrl = brokerUrls.get(i);
@@ -201,17 +201,17 @@ public final class BrokerNamespace implements AutoCloseable {
     return chosenUrl;
   }
 
-  private boolean isWell(String url) throws InterruptedException {
+  private boolean isWell(String url) {
     var health = HttpRequest.newBuilder(URI.create(url + "/health")).timeout(CONNECT_TIMEOUT);
     try {
-      return http.send(health.build(), BodyHandlers.discarding()).statusCode() == OK;
+      return send(health, BodyHandlers.discarding()).statusCode() == OK;
     } catch (IOException e) {
       return false;
     }
   }
 
   /** The body of an answer that says 200. */
-  private byte[] ok(String method, String path) throws IOException, InterruptedException {
+  private byte[] ok(String method, String path) throws IOException {
     return ok(method, path, call(method, path, null, Integer.MAX_VALUE));
   }
 
@@ -222,5 +222,16 @@ public final class BrokerNamespace implements AutoCloseable {
               .formatted(answer.status(), method, URI.create(path).getPath()));
     }
     return answer.body();
+  }
+
+  /** Only the stop of the service interrupts a call. */
+  private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> body)
+      throws IOException {
+    try {
+      return http.send(request.build(), body);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Refusal.unavailable("the service is stopping");
+    }
   }
 }

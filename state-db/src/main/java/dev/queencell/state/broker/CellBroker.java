@@ -2,15 +2,26 @@ package dev.queencell.state.broker;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.state.broker.BrokerNamespace.Answer;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
+import dev.queencell.state.control.Clusters.Cluster;
 import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Target;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The routes of a broker that concern its whole cell, under the cell's secret. Thread-safe. */
+/**
+ * Asks a cell's broker under the cell's secret: about the whole cell, or in a cluster's namespace.
+ * The broker's answer is the answer; a broker that gives none is 503 {@code unavailable}. No limit
+ * of a plan holds here: operators go past the edge. Thread-safe.
+ */
 public final class CellBroker {
   /** The broker that serves a cell, with its counters. */
   public record Owner(String url, ObjectNode metrics) {}
@@ -33,29 +44,25 @@ public final class CellBroker {
           "system/ephemeral",
           "system/fetch");
 
+  private static final Logger LOG = LoggerFactory.getLogger(CellBroker.class);
+  private static final int QUEUES_BYTES_MAX = 16 * 1024 * 1024;
   private static final int ANSWER_BYTES_MAX = 2 * 1024 * 1024;
 
   private final Ledger ledger;
-  private final Cells cells;
 
   public CellBroker(Ledger ledger) {
     this.ledger = ledger;
-    cells = new Cells(ledger);
   }
 
-  /**
-   * Asks the broker.
-   *
-   * @throws HttpProblem 503 {@code unavailable} when the broker gives no answer
-   */
-  public BrokerNamespace.Answer get(String cell, String path) {
-    var found = cells.find(cell);
+  /** Asks about the whole cell. */
+  public Answer get(String cell, String path) {
+    var found = find(cell);
     return call(found, found.brokerUrls(), "GET", path, null);
   }
 
   /** Finds the owner among the brokers: a standby answers {@code /metrics} with its own zeros. */
   public Optional<Owner> owner(String cell) {
-    var found = cells.find(cell);
+    var found = find(cell);
     for (var url : found.brokerUrls()) {
       try {
         var metrics =
@@ -71,14 +78,56 @@ public final class CellBroker {
   }
 
   /** Sets a switch. The audit row comes first, so that no switch changes without one. */
-  public BrokerNamespace.Answer set(String cell, String path, ObjectNode body) {
-    var found = cells.find(cell);
+  public Answer set(String cell, String path, ObjectNode body) {
+    var found = find(cell);
     var meta = Json.object().put("cell", found.slug()).put("body", body.toString());
-    ledger.change(mutation -> mutation.audit(null, null, "broker_called", "POST " + path, meta));
+    ledger.change(tx -> tx.audit(Target.inCell("POST " + path), "broker_called", meta));
     return call(found, found.brokerUrls(), "POST", path, Json.bytes(body));
   }
 
-  private static BrokerNamespace.Answer call(
+  /** The cluster's queues, as the broker lists them. */
+  public Answer queues(Cluster cluster) {
+    return callIn(cluster, "GET", BrokerNamespace.QUEUES, null);
+  }
+
+  /**
+   * Configures a queue. What the broker took is audited under the queue's name; doing it again is
+   * audited again, because only the broker knows whether it changed anything.
+   */
+  public Answer configure(Cluster cluster, String queue, byte[] body) {
+    cluster.requireStaying();
+    var answer = callIn(cluster, "POST", "/api/v1/configure", body);
+    if (answer.status() / 100 == 2) {
+      ledger.change(tx -> tx.audit(Target.in(cluster, queue), "queue_configured", Json.object()));
+    }
+    return answer;
+  }
+
+  /** Opens a namespace at the brokers of a cell. */
+  public BrokerNamespace namespace(String cell, UUID tenant) {
+    var found = find(cell);
+    return new BrokerNamespace(found.brokerUrls(), found.cellSecret(), tenant);
+  }
+
+  private Cells.Cell find(String cell) {
+    return ledger.read(tx -> Cells.resolve(tx, cell));
+  }
+
+  private Answer callIn(Cluster cluster, String method, String path, byte[] body) {
+    try (var broker = namespace(cluster.cell(), cluster.brokerTenantUuid())) {
+      var answer = broker.call(method, path, body, QUEUES_BYTES_MAX);
+      if (answer.status() >= 500) {
+        throw new IOException("it answered " + answer.status());
+      }
+      return answer;
+    } catch (IOException e) {
+      LOG.warn("the broker of cluster {}: {}", cluster.slug(), e.toString());
+      throw Refusal.unavailable(
+          "the broker of cluster %s can't be asked".formatted(cluster.slug()));
+    }
+  }
+
+  private static Answer call(
       Cells.Cell cell, List<String> urls, String method, String path, byte[] body) {
     try (var broker = new BrokerNamespace(urls, cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
       var answer = broker.call(method, path, body, ANSWER_BYTES_MAX);
@@ -89,14 +138,10 @@ public final class CellBroker {
       return answer;
     } catch (IOException e) {
       throw unavailable(cell, "does not answer");
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw unavailable(cell, "was not waited for");
     }
   }
 
   private static HttpProblem unavailable(Cells.Cell cell, String why) {
-    return new HttpProblem(
-        503, "the broker of cell %s %s".formatted(cell.slug(), why), "unavailable");
+    return Refusal.unavailable("the broker of cell %s %s".formatted(cell.slug(), why));
   }
 }

@@ -6,6 +6,7 @@ import dev.queencell.http.Json;
 import java.io.PrintStream;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -22,23 +23,19 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(name = "tenant.sh")
 final class Commands {
   private final PrintStream out;
+  private final PrintStream progress;
 
   @Spec private CommandSpec spec;
 
-  @Option(names = "--state-url", defaultValue = "http://127.0.0.1:6720")
-  private String stateUrl;
-
-  @Option(names = "--admin-token-file", required = true)
-  private String tokenFile;
+  @Mixin private ControlPlane plane;
 
   /** Prints the answer as it is instead of a text. */
   @Option(names = "--json", scope = ScopeType.INHERIT)
   private boolean json;
 
-  private ControlPlane plane;
-
-  Commands(PrintStream out) {
+  Commands(PrintStream out, PrintStream progress) {
     this.out = out;
+    this.progress = progress;
   }
 
   @Command
@@ -59,7 +56,7 @@ final class Commands {
             .put("cell", cell)
             .put("admin_email", email)
             .put("password", Secrets.readOrNull(passwordFile));
-    var answer = plane().post("/bootstrap", body);
+    var answer = plane.post("/bootstrap", body);
     boolean made = answer.at("/created/cluster").asBoolean();
     print(
         answer,
@@ -78,7 +75,7 @@ final class Commands {
     var list = all.putArray("tenants");
     var after = "";
     do {
-      var page = plane().get("/tenants" + (after.isEmpty() ? "" : "?after=" + part(after)));
+      var page = plane.get("/tenants" + (after.isEmpty() ? "" : "?after=" + part(after)));
       page.get("tenants").forEach(list::add);
       after = page.path("next_after").asString("");
     } while (!after.isEmpty());
@@ -87,7 +84,7 @@ final class Commands {
 
   @Command
   void show(@Parameters(paramLabel = "SLUG") String slug) {
-    var answer = plane().get("/tenants/" + part(slug));
+    var answer = plane.get("/tenants/" + part(slug));
     var clusters =
         Table.of(answer.get("clusters"), "slug", "status", "plan_code", "cell", "overrides", "id");
     print(
@@ -98,27 +95,26 @@ final class Commands {
 
   @Command
   void plans() {
-    var answer = plane().get("/plans");
-    print(
+    var answer = plane.get("/plans");
+    printTable(
         answer,
-        Table.of(
-            answer.get("plans"),
-            "code",
-            "max_req_per_sec",
-            "max_msgs_per_sec",
-            "max_queues",
-            "max_partitions_per_queue",
-            "max_payload_bytes",
-            "max_retained_bytes",
-            "monthly_msgs_quota",
-            "features"));
+        "plans",
+        "code",
+        "max_req_per_sec",
+        "max_msgs_per_sec",
+        "max_queues",
+        "max_partitions_per_queue",
+        "max_payload_bytes",
+        "max_retained_bytes",
+        "monthly_msgs_quota",
+        "features");
   }
 
   @Command
   void plan(
       @Parameters(paramLabel = "CLUSTER") String cluster,
       @Parameters(paramLabel = "CODE") String code) {
-    var answer = plane().put(path(cluster(cluster), "/plan"), Json.object().put("plan", code));
+    var answer = plane.put(path(cluster(cluster), "/plan"), Json.object().put("plan", code));
     print(answer, "plan %s".formatted(text(answer, "plan_code")));
   }
 
@@ -140,7 +136,7 @@ final class Commands {
       }
       put(overrides, change.substring(0, equals), change.substring(equals + 1));
     }
-    var answer = plane().put(path(cluster, "/overrides"), overrides);
+    var answer = plane.put(path(cluster, "/overrides"), overrides);
     print(answer, "overrides %s".formatted(answer.get("overrides")));
   }
 
@@ -178,7 +174,7 @@ final class Commands {
 
   private void setTenantStatus(String slug, String status) {
     var answer =
-        plane().put("/tenants/" + part(slug) + "/status", Json.object().put("status", status));
+        plane.put("/tenants/" + part(slug) + "/status", Json.object().put("status", status));
     print(answer, "%s is %s, with %s".formatted(slug, status, clusters(answer)));
   }
 
@@ -199,7 +195,7 @@ final class Commands {
   }
 
   private void setClusterStatus(String slug, String status) {
-    var answer = plane().put(path(cluster(slug), "/status"), Json.object().put("status", status));
+    var answer = plane.put(path(cluster(slug), "/status"), Json.object().put("status", status));
     print(answer, "%s is %s".formatted(text(answer, "slug"), status));
   }
 
@@ -214,31 +210,30 @@ final class Commands {
             .put("cluster_id", text(cluster(cluster), "id"))
             .put("name", name)
             .putPOJO("scopes", scopes);
-    var answer = plane().post("/keys", body);
+    var answer = plane.post("/keys", body);
     print(answer, "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer)));
   }
 
   @Command
   void keys(@Parameters(paramLabel = "CLUSTER") String cluster) {
-    var answer = plane().get(path(cluster(cluster), "/keys"));
-    print(
+    var answer = plane.get(path(cluster(cluster), "/keys"));
+    printTable(
         answer,
-        Table.of(
-            answer.get("keys"),
-            "id",
-            "name",
-            "scopes",
-            "created_at",
-            "last_used_at",
-            "expires_at",
-            "revoked_at"));
+        "keys",
+        "id",
+        "name",
+        "scopes",
+        "created_at",
+        "last_used_at",
+        "expires_at",
+        "revoked_at");
   }
 
   @Command
   void rotate(
       @Parameters(paramLabel = "KEY-ID") String id, @Option(names = "--overlap") Long seconds) {
     var body = Json.object().put("overlap_seconds", seconds);
-    var answer = plane().post("/keys/" + part(id) + "/rotate", body);
+    var answer = plane.post("/keys/" + part(id) + "/rotate", body);
     print(
         answer,
         "key id  %s\nkey     %s\nthe old one works until %s"
@@ -247,7 +242,7 @@ final class Commands {
 
   @Command
   void revoke(@Parameters(paramLabel = "KEY-ID") String id) {
-    var answer = plane().delete("/keys/" + part(id), null);
+    var answer = plane.delete("/keys/" + part(id), null);
     boolean already = answer.get("already_revoked").asBoolean();
     print(answer, already ? "was revoked already" : "revoked");
   }
@@ -262,7 +257,7 @@ final class Commands {
             .put("tenant_slug", slug)
             .put("email", email)
             .put("password", Secrets.readOrNull(passwordFile));
-    var answer = plane().post("/users", body);
+    var answer = plane.post("/users", body);
     print(answer, "user %s".formatted(text(answer, "user_id")));
   }
 
@@ -277,7 +272,7 @@ final class Commands {
     var body = Json.object().put("email", email);
     boolean none = role.equals("none");
     try {
-      var answer = none ? plane().delete(path, body) : plane().put(path, body.put("role", role));
+      var answer = none ? plane.delete(path, body) : plane.put(path, body.put("role", role));
       print(answer, "%s: %s".formatted(email, role));
     } catch (CommandException e) {
       if (e.code().equals("not_found") && !none) {
@@ -292,8 +287,8 @@ final class Commands {
 
   @Command
   void members(@Parameters(paramLabel = "CLUSTER") String cluster) {
-    var answer = plane().get(path(cluster(cluster), "/members"));
-    print(answer, Table.of(answer.get("members"), "email", "role", "user_id"));
+    var answer = plane.get(path(cluster(cluster), "/members"));
+    printTable(answer, "members", "email", "role", "user_id");
   }
 
   /** A month of a tenant: the numbers of its invoice. */
@@ -301,22 +296,15 @@ final class Commands {
   void usage(
       @Parameters(paramLabel = "SLUG") String slug, @Option(names = "--month") String month) {
     var query = month == null ? "" : "?month=" + part(month);
-    var answer = plane().get("/tenants/" + part(slug) + "/usage" + query);
+    var answer = plane.get("/tenants/" + part(slug) + "/usage" + query);
     var text = new StringBuilder("%s  %s".formatted(slug, text(answer, "month")));
     for (var cluster : answer.get("clusters")) {
+      var counts =
+          Table.of(cluster.get("classes"), "op_class", "reqs", "msgs", "bytes_in", "bytes_out");
       text.append(
-          "\n\ncluster %s  plan %s  messages %d\n%s"
+          "\n\ncluster %s  plan %s  messages %s\n%s"
               .formatted(
-                  text(cluster, "slug"),
-                  text(cluster, "plan_code"),
-                  cluster.get("msgs").asLong(),
-                  Table.of(
-                      cluster.get("classes"),
-                      "op_class",
-                      "reqs",
-                      "msgs",
-                      "bytes_in",
-                      "bytes_out")));
+                  text(cluster, "slug"), text(cluster, "plan_code"), cluster.get("msgs"), counts));
     }
     print(answer, text.toString());
   }
@@ -324,11 +312,8 @@ final class Commands {
   @Command
   void audit(@Parameters(paramLabel = "SLUG") String slug, @Option(names = "--rows") Long rows) {
     var query = rows == null ? "" : "?rows=" + rows;
-    var answer = plane().get("/tenants/" + part(slug) + "/audit" + query);
-    print(
-        answer,
-        Table.of(
-            answer.get("operations"), "at", "actor", "action", "target", "meta", "actor_email"));
+    var answer = plane.get("/tenants/" + part(slug) + "/audit" + query);
+    printTable(answer, "operations", "at", "actor", "action", "target", "meta", "actor_email");
   }
 
   @Command
@@ -340,17 +325,15 @@ final class Commands {
           case "default" -> null;
           default -> throw wrongUse("enforce takes on, off or default");
         };
-    print(plane().put("/settings", Json.object().put("enforce", enforce)), "enforce is " + wanted);
+    print(plane.put("/settings", Json.object().put("enforce", enforce)), "enforce is " + wanted);
   }
 
   @Command
   void purge(@Parameters(paramLabel = "SLUG") String slug, @Option(names = "--yes") boolean sure)
       throws InterruptedException {
     requireSure(slug, sure);
-    var answer = new Removal(plane(), slug).purge();
-    print(
-        answer,
-        Table.of(answer.get("clusters"), "slug", "done", "queues_deleted", "partitions_deleted"));
+    var answer = new Removal(plane, slug).purge();
+    printTable(answer, "clusters", "slug", "done", "queues_deleted", "partitions_deleted");
   }
 
   @Command
@@ -360,7 +343,7 @@ final class Commands {
       @Option(names = "--force") boolean force)
       throws InterruptedException {
     requireSure(slug, sure);
-    var answer = new Removal(plane(), slug).delete(force);
+    var answer = new Removal(plane, slug).delete(force);
     print(
         answer,
         answer.get("existed").asBoolean()
@@ -374,22 +357,60 @@ final class Commands {
     }
   }
 
-  ControlPlane plane() {
-    if (plane == null) {
-      plane = new ControlPlane(stateUrl, Secrets.read(tokenFile));
-    }
-    return plane;
+  @Command
+  void cells() {
+    var answer = plane.get("/cells");
+    printTable(
+        answer, "cells", "slug", "class", "clusters", "capacity", "base_url", "standby_urls");
+  }
+
+  /** Registers a cell, or replaces its brokers. */
+  @Command
+  void cell(
+      @Parameters(paramLabel = "CELL", index = "0") String slug,
+      @Parameters(paramLabel = "BROKER-URL", index = "1..*", arity = "1..*") List<String> urls,
+      @Option(names = "--capacity") Long capacity,
+      @Option(names = "--class") String cellClass,
+      @Option(names = "--secret-file") String secretFile) {
+    var body =
+        Json.object()
+            .put("slug", slug)
+            .put("base_url", urls.getFirst())
+            .putPOJO("standby_urls", urls.subList(1, urls.size()))
+            .put("capacity", capacity)
+            .put("class", cellClass)
+            .put("cell_secret", Secrets.readOrNull(secretFile));
+    print(plane.post("/cells", body), "cell %s is at %s".formatted(slug, String.join(" ", urls)));
+  }
+
+  @Command
+  void move(
+      @Parameters(paramLabel = "CLUSTER") String cluster,
+      @Parameters(paramLabel = "CELL") String cell,
+      @Option(names = "--max-seconds") Long maxSeconds,
+      @Option(names = "--drop-ephemeral") boolean dropEphemeral)
+      throws InterruptedException {
+    var body =
+        Json.object()
+            .put("cell", cell)
+            .put("max_seconds", maxSeconds)
+            .put("drop_ephemeral", dropEphemeral);
+    print(MoveWatch.follow(plane, cluster, body, progress), cluster + " is on cell " + cell);
   }
 
   private JsonNode cluster(String slug) {
-    return plane().get("/clusters/" + part(slug));
+    return plane.get("/clusters/" + part(slug));
   }
 
   private static String path(JsonNode cluster, String rest) {
     return "/clusters/" + part(text(cluster, "id")) + rest;
   }
 
-  void print(JsonNode answer, String text) {
+  private void printTable(JsonNode answer, String list, String... columns) {
+    print(answer, Table.of(answer.get(list), columns));
+  }
+
+  private void print(JsonNode answer, String text) {
     out.println(
         json ? Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(answer) : text);
   }

@@ -9,6 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import picocli.CommandLine.Option;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
@@ -17,18 +18,15 @@ final class ControlPlane {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
 
-  private final String base;
-  private final String token;
-  private final HttpClient http =
-      HttpClient.newBuilder()
-          .connectTimeout(CONNECT_TIMEOUT)
-          .version(HttpClient.Version.HTTP_1_1)
-          .build();
+  @Option(names = "--state-url", defaultValue = "http://127.0.0.1:6720")
+  private String base;
 
-  ControlPlane(String base, String token) {
-    this.base = base;
-    this.token = token;
-  }
+  @Option(names = "--admin-token-file", required = true)
+  private String tokenFile;
+
+  // The first call makes both.
+  private String token;
+  private HttpClient http;
 
   JsonNode get(String path) {
     return call("GET", path, null);
@@ -52,12 +50,17 @@ final class ControlPlane {
   }
 
   private JsonNode call(String method, String path, JsonNode body) {
+    if (http == null) {
+      token = Secrets.read(tokenFile);
+      http = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
+    }
     var publisher =
         body == null
             ? HttpRequest.BodyPublishers.noBody()
             : HttpRequest.BodyPublishers.ofByteArray(Json.bytes(body));
     var request =
         HttpRequest.newBuilder(URI.create(base + "/api/cp" + path))
+            .version(HttpClient.Version.HTTP_1_1)
             .timeout(ANSWER_TIMEOUT)
             .header("x-queen-cp-token", token)
             .header("Content-Type", "application/json")

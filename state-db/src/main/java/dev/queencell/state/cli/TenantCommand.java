@@ -1,5 +1,6 @@
 package dev.queencell.state.cli;
 
+import dev.queencell.http.Numbers;
 import java.io.PrintStream;
 import picocli.CommandLine;
 import picocli.CommandLine.TypeConversionException;
@@ -26,10 +27,7 @@ public final class TenantCommand {
 
   /** The same without ending the process. */
   public static int run(String[] words, PrintStream out, PrintStream err) {
-    return new CommandLine(new Commands(out))
-        .addSubcommand(new CellCommands.ListCells())
-        .addSubcommand(new CellCommands.SetCell())
-        .addSubcommand(new CellCommands.MoveCluster(err))
+    return new CommandLine(new Commands(out, err))
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .registerConverter(Long.class, TenantCommand::number)
@@ -56,10 +54,7 @@ public final class TenantCommand {
   }
 
   private static Long number(String text) {
-    try {
-      return Long.valueOf(text);
-    } catch (NumberFormatException e) {
-      throw new TypeConversionException("'%s' is not a number".formatted(text));
-    }
+    return Numbers.parse(text, Long.MIN_VALUE, Long.MAX_VALUE)
+        .orElseThrow(() -> new TypeConversionException("'%s' is not a number".formatted(text)));
   }
 }

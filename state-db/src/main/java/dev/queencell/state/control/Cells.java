@@ -7,10 +7,8 @@ import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The cells that clusters live on. */
@@ -47,64 +45,25 @@ public final class Cells {
     }
   }
 
-  private record Use(String slug, long clusters) {}
-
   public static final int STANDBYS_MAX = 7;
 
   /** The capacity by which a cell without one is compared with others. */
   private static final int CAPACITY_ASSUMED = 1000;
 
-  /** More cells than anybody runs under one tenant state. */
-  private static final int LISTED_MAX = 1000;
-
-  private final Ledger ledger;
-
-  public Cells(Ledger ledger) {
-    this.ledger = ledger;
-  }
+  private Cells() {}
 
   /**
    * Makes a cell known or brings a known one up to date.
    *
    * @param wanted without an id; null leaves a known cell's value as it is
    */
-  public Made<Cell> register(Cell wanted) {
-    return ledger.write(
-        mutation -> {
-          var made =
-              mutation
-                  .tx()
-                  .one(
-                      "cells/insert",
-                      Cell.class,
-                      wanted.slug(),
-                      wanted.baseUrl(),
-                      wanted.standbyUrls(),
-                      wanted.capacity(),
-                      wanted.region(),
-                      wanted.cellClass(),
-                      wanted.cellSecret());
-          if (made.isPresent()) {
-            audit(mutation, made.get(), "cell_created");
-            return new Made<>(made.get(), true);
-          }
-          return new Made<>(update(mutation, wanted), false);
-        });
-  }
-
-  /** The cell of a slug or an id. */
-  public Cell find(String reference) {
-    return ledger.read(tx -> resolve(tx, reference));
-  }
-
-  public List<Cell> list() {
-    return ledger.read(tx -> tx.list("cells/list", Cell.class, LISTED_MAX));
-  }
-
-  /** The number of clusters by the slug of their cell. */
-  public Map<String, Long> clusters() {
-    return ledger.read(tx -> tx.list("cells/use", Use.class)).stream()
-        .collect(Collectors.toMap(Use::slug, Use::clusters));
+  public static Made<Cell> register(Mutation tx, Cell wanted) throws SQLException {
+    var made = store(tx, "cells/insert", wanted, wanted.standbyUrls());
+    if (made.isPresent()) {
+      audit(tx, made.get(), "cell_created");
+      return new Made<>(made.get(), true);
+    }
+    return new Made<>(update(tx, wanted), false);
   }
 
   /**
@@ -114,38 +73,33 @@ public final class Cells {
    * @param ownerUrl of the broker that owns this broker's database, or null
    * @param formerUrl under which this broker was known, or null
    */
-  public Cell join(String slug, String url, String ownerUrl, String formerUrl) {
-    return ledger.write(
-        mutation -> {
-          var known =
-              mutation
-                  .tx()
-                  .one("cells/lock", Cell.class, slug)
-                  .orElseThrow(() -> new HttpProblem(404, "no cell " + slug, "cell_unknown"));
-          var urls = new ArrayList<>(known.brokerUrls());
-          if (urls.contains(url)) {
-            return known;
-          }
-          if (urls.contains(formerUrl)) {
-            urls.set(urls.indexOf(formerUrl), url);
-          } else if (!urls.contains(ownerUrl)) {
-            throw Refusal.conflict(
-                "cell '%s' has the brokers %s, and %s is no standby of theirs"
-                    .formatted(slug, urls, url));
-          } else if (urls.size() > STANDBYS_MAX) {
-            throw Refusal.conflict("cell '%s' has %d brokers already".formatted(slug, urls.size()));
-          } else {
-            urls.add(url);
-          }
-          var standbys = urls.subList(1, urls.size());
-          return update(
-              mutation, new Cell(null, slug, urls.getFirst(), standbys, null, null, null, null));
-        });
+  public static Cell join(Mutation tx, String slug, String url, String ownerUrl, String formerUrl)
+      throws SQLException {
+    var known =
+        tx.one("cells/lock", Cell.class, slug)
+            .orElseThrow(() -> new HttpProblem(404, "no cell " + slug, "cell_unknown"));
+    var urls = new ArrayList<>(known.brokerUrls());
+    if (urls.contains(url)) {
+      return known;
+    }
+    if (urls.contains(formerUrl)) {
+      urls.set(urls.indexOf(formerUrl), url);
+    } else if (!urls.contains(ownerUrl)) {
+      throw Refusal.conflict(
+          "cell '%s' has the brokers %s, and %s is no standby of theirs"
+              .formatted(slug, urls, url));
+    } else if (urls.size() > STANDBYS_MAX) {
+      throw Refusal.conflict("cell '%s' has %d brokers already".formatted(slug, urls.size()));
+    } else {
+      urls.add(url);
+    }
+    var standbys = urls.subList(1, urls.size());
+    return update(tx, new Cell(null, slug, urls.getFirst(), standbys, null, null, null, null));
   }
 
   /** The cell of a slug or an id. */
   public static Cell resolve(Tx tx, String reference) throws SQLException {
-    return tx.one("cells/by_reference", Cell.class, reference, reference)
+    return tx.one("cells/by_reference", Cell.class, reference)
         .orElseThrow(() -> Refusal.invalid("cell: there is no cell '" + reference + "'"));
   }
 
@@ -170,44 +124,36 @@ public final class Cells {
     return others.remove(wanted.baseUrl()) ? others : List.of();
   }
 
-  private static Cell update(Mutation mutation, Cell wanted) throws SQLException {
-    var known = mutation.tx().one("cells/lock", Cell.class, wanted.slug()).orElseThrow();
-    var updated =
-        new Cell(
-            known.cellId(),
-            known.slug(),
-            wanted.baseUrl(),
-            standbys(known, wanted),
-            wanted.capacity() == null ? known.capacity() : wanted.capacity(),
-            Objects.requireNonNullElse(wanted.region(), known.region()),
-            Objects.requireNonNullElse(wanted.cellClass(), known.cellClass()),
-            wanted.cellSecret() == null ? known.cellSecret() : wanted.cellSecret());
-    if (updated.equals(known)) {
-      return known;
+  private static Cell update(Mutation tx, Cell wanted) throws SQLException {
+    var known = tx.one("cells/lock", Cell.class, wanted.slug()).orElseThrow();
+    var updated = store(tx, "cells/update", wanted, standbys(known, wanted));
+    if (updated.isPresent()) {
+      audit(tx, updated.get(), "cell_updated");
+      // Any cluster may live on it; cells change so rarely that asking for all again is cheap.
+      tx.everythingChanged();
     }
-    mutation
-        .tx()
-        .change(
-            "cells/update",
-            updated.baseUrl(),
-            updated.standbyUrls(),
-            updated.capacity(),
-            updated.region(),
-            updated.cellClass(),
-            updated.cellSecret(),
-            updated.cellId());
-    audit(mutation, updated, "cell_updated");
-    // Any cluster may live on it; cells change so rarely that asking for all again is cheap.
-    mutation.everythingChanged();
-    return updated;
+    return updated.orElse(known);
   }
 
-  private static void audit(Mutation mutation, Cell cell, String action) throws SQLException {
-    mutation.audit(
-        null,
-        null,
-        action,
+  /** The row as it was written; nothing where the statement had nothing to write. */
+  private static Optional<Cell> store(Tx tx, String statement, Cell cell, List<String> standbys)
+      throws SQLException {
+    return tx.one(
+        statement,
+        Cell.class,
         cell.slug(),
+        cell.baseUrl(),
+        standbys,
+        cell.capacity(),
+        cell.region(),
+        cell.cellClass(),
+        cell.cellSecret());
+  }
+
+  private static void audit(Mutation tx, Cell cell, String action) throws SQLException {
+    tx.audit(
+        Target.inCell(cell.slug()),
+        action,
         Json.object()
             .put("base_url", cell.baseUrl())
             .put("region", cell.region())

@@ -4,6 +4,7 @@ import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -25,7 +26,15 @@ public final class Clusters {
       String status,
       String tenantStatus,
       String cell,
-      ObjectNode overrides) {}
+      ObjectNode overrides)
+      implements ClusterRow {
+    /** Refuses while the cluster or its tenant is being deleted. */
+    public void requireStaying() {
+      if (status.equals("deleting") || tenantStatus.equals("deleting")) {
+        throw Refusal.deleting("cluster %s is being deleted".formatted(slug));
+      }
+    }
+  }
 
   /**
    * What a creation asks for.
@@ -38,88 +47,87 @@ public final class Clusters {
       String tenantSlug, String tenantName, String slug, String plan, String cell) {}
 
   /** A cluster, and which of it and its tenant this call made. */
-  record Ensured(Cluster cluster, boolean created, boolean tenantCreated) {}
+  public record Ensured(Cluster cluster, boolean created, boolean tenantCreated) {}
 
   public static final List<String> STATUSES =
       List.of("active", "push_blocked", "suspended", "deleting");
-
-  public static final int PAGE_ROWS_MAX = 1000;
 
   /** The broker's namespace for requests that name no tenant. */
   public static final UUID DEFAULT_NAMESPACE = new UUID(0, 1);
 
   private static final String PLAN_DEFAULT = "free";
 
-  private final Ledger ledger;
-
-  public Clusters(Ledger ledger) {
-    this.ledger = ledger;
-  }
+  private Clusters() {}
 
   /** Makes a cluster, and its tenant if that is new, or finds it. */
-  public Made<Cluster> create(Creation wanted) {
-    return ledger.write(
-        mutation -> {
-          var made = ensure(mutation, wanted);
-          if (made.created()) {
-            mutation.audit(made.cluster(), "cluster_created", Json.object());
-          }
-          return new Made<>(made.cluster(), made.created());
-        });
+  public static Made<Cluster> create(Mutation tx, Creation wanted) throws SQLException {
+    var made = ensure(tx, wanted);
+    if (made.created()) {
+      tx.audit(Target.of(made.cluster()), "cluster_created", Json.object());
+    }
+    return new Made<>(made.cluster(), made.created());
   }
 
-  /** The next page of clusters, by slug, of one plan or of all. */
-  public List<Cluster> page(String afterSlug, String plan) {
-    return ledger.read(
-        tx -> tx.list("clusters/page", Cluster.class, afterSlug, plan, plan, PAGE_ROWS_MAX));
-  }
-
-  public Cluster bySlug(String slug) {
-    return ledger.read(
-        tx ->
-            tx.one("clusters/by_slug", Cluster.class, slug)
-                .orElseThrow(() -> Refusal.clusterUnknown(slug)));
+  public static Cluster bySlug(Tx tx, String slug) throws SQLException {
+    return tx.one("clusters/by_slug", Cluster.class, slug)
+        .orElseThrow(() -> Refusal.clusterUnknown(slug));
   }
 
   /** The cluster of a slug or an id. */
-  public Cluster find(String reference) {
-    return Ids.isUuid(reference)
-        ? ledger.read(tx -> get(tx, UUID.fromString(reference)))
-        : bySlug(reference);
+  public static Cluster find(Tx tx, String reference) throws SQLException {
+    return Ids.isUuid(reference) ? get(tx, UUID.fromString(reference)) : bySlug(tx, reference);
   }
 
-  public Cluster setStatus(UUID id, String status) {
-    return change(
-        id,
-        (mutation, cluster) -> {
-          if (!cluster.status().equals(status)) {
-            mutation.tx().change("clusters/set_status", status, id);
-            var meta = Json.object().put("from", cluster.status()).put("to", status);
-            mutation.audit(cluster, "cluster_status_set", meta);
-            mutation.clusterChanged(cluster);
-          }
-        });
+  public static Cluster setStatus(Mutation tx, UUID id, String status) throws SQLException {
+    var cluster = lock(tx, id);
+    if (cluster.status().equals(status)) {
+      return cluster;
+    }
+    tx.change("clusters/set_status", status, id);
+    var meta = Json.object().put("from", cluster.status()).put("to", status);
+    return changed(tx, cluster, "cluster_status_set", meta);
   }
 
-  public Cluster setPlan(UUID id, String planCode) {
-    return change(id, (mutation, cluster) -> assignPlan(mutation, cluster, planCode));
+  public static Cluster setPlan(Mutation tx, UUID id, String planCode) throws SQLException {
+    var cluster = lock(tx, id);
+    if (planCode.equals(cluster.planCode())) {
+      return cluster;
+    }
+    tx.change("clusters/set_plan", planId(tx, planCode), id);
+    var meta = Json.object().put("from", cluster.planCode()).put("to", planCode);
+    return changed(tx, cluster, "plan_assigned", meta);
   }
 
-  /**
-   * Replaces the overrides as a whole.
-   *
-   * @param overrides checked by the caller; empty clears them
-   */
-  public Cluster setOverrides(UUID id, ObjectNode overrides) {
-    return change(id, (mutation, cluster) -> assignOverrides(mutation, cluster, overrides));
+  /** Replaces the overrides, which the caller has checked, as a whole; empty clears them. */
+  public static Cluster setOverrides(Mutation tx, UUID id, ObjectNode overrides)
+      throws SQLException {
+    var cluster = lock(tx, id);
+    if (overrides.equals(cluster.overrides())) {
+      return cluster;
+    }
+    var wanted = overrides.isEmpty() ? null : overrides;
+    tx.change("clusters/set_overrides", Objects.toString(wanted, null), id);
+    return changed(tx, cluster, "limit_overrides_set", Json.object().set("overrides", wanted));
+  }
+
+  private static Cluster changed(Mutation tx, Cluster before, String action, ObjectNode meta)
+      throws SQLException {
+    tx.audit(Target.of(before), action, meta);
+    tx.clusterChanged(before);
+    return get(tx, before.id());
+  }
+
+  /** Plans are seeded with the schema; nothing here makes one. */
+  private static UUID planId(Tx tx, String code) throws SQLException {
+    return tx.one("plans/by_code", UUID.class, code)
+        .orElseThrow(() -> Refusal.invalid("plan: there is no plan '" + code + "'"));
   }
 
   /** Makes or finds a cluster and its tenant, and holds both rows until the transaction ends. */
-  static Ensured ensure(Mutation mutation, Creation wanted) throws SQLException {
-    var tenant = Tenants.ensure(mutation, wanted.tenantSlug(), wanted.tenantName());
+  static Ensured ensure(Mutation tx, Creation wanted) throws SQLException {
+    var tenant = Tenants.ensure(tx, wanted.tenantSlug(), wanted.tenantName());
     var tenantId = tenant.value().tenantId();
-    var tx = mutation.tx();
-    var plan = Plans.resolve(tx, wanted.plan() == null ? PLAN_DEFAULT : wanted.plan());
+    var plan = planId(tx, wanted.plan() == null ? PLAN_DEFAULT : wanted.plan());
     var known = tx.one("clusters/lock_by_slug", UUID.class, wanted.slug());
     if (known.isEmpty()) {
       var cell =
@@ -128,7 +136,7 @@ public final class Clusters {
           tx.one("clusters/insert", UUID.class, wanted.slug(), tenantId, cell.cellId(), plan);
       if (made.isPresent()) {
         var cluster = get(tx, made.get());
-        mutation.clusterChanged(cluster);
+        tx.clusterChanged(cluster);
         return new Ensured(cluster, true, tenant.created());
       }
       known = tx.one("clusters/lock_by_slug", UUID.class, wanted.slug());
@@ -138,51 +146,15 @@ public final class Clusters {
     return new Ensured(cluster, false, tenant.created());
   }
 
-  static void assignPlan(Mutation mutation, Cluster cluster, String planCode) throws SQLException {
-    var plan = Plans.resolve(mutation.tx(), planCode);
-    if (!planCode.equals(cluster.planCode())) {
-      mutation.tx().change("clusters/set_plan", plan, cluster.id());
-      var meta = Json.object().put("from", cluster.planCode()).put("to", planCode);
-      mutation.audit(cluster, "plan_assigned", meta);
-      mutation.clusterChanged(cluster);
-    }
-  }
-
-  static void assignOverrides(Mutation mutation, Cluster cluster, ObjectNode overrides)
-      throws SQLException {
-    if (!overrides.equals(cluster.overrides())) {
-      var wanted = overrides.isEmpty() ? null : overrides;
-      mutation
-          .tx()
-          .change(
-              "clusters/set_overrides", wanted == null ? null : wanted.toString(), cluster.id());
-      mutation.audit(cluster, "limit_overrides_set", Json.object().set("overrides", wanted));
-      mutation.clusterChanged(cluster);
-    }
-  }
-
   /** Holds the cluster's row and reads it. */
   public static Cluster lock(Tx tx, UUID id) throws SQLException {
     var _ = tx.one("clusters/lock_by_id", UUID.class, id);
     return get(tx, id);
   }
 
-  static Cluster get(Tx tx, UUID id) throws SQLException {
+  public static Cluster get(Tx tx, UUID id) throws SQLException {
     return tx.one("clusters/by_id", Cluster.class, id)
-        .orElseThrow(() -> Refusal.clusterUnknown(id.toString()));
-  }
-
-  @FunctionalInterface
-  private interface Step {
-    void run(Mutation mutation, Cluster cluster) throws SQLException;
-  }
-
-  private Cluster change(UUID id, Step step) {
-    return ledger.write(
-        mutation -> {
-          step.run(mutation, lock(mutation.tx(), id));
-          return get(mutation.tx(), id);
-        });
+        .orElseThrow(() -> Refusal.clusterUnknown(id));
   }
 
   private static void refuseForeign(Tx tx, Cluster cluster, UUID tenantId, String cell)

@@ -2,11 +2,10 @@ package dev.queencell.state.control;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
-import dev.queencell.http.token.Sha256;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
-import tools.jackson.databind.node.ObjectNode;
 
 /** API keys: issued, checked, revoked. The text of a key is never stored. */
 public final class Keys {
@@ -32,7 +31,8 @@ public final class Keys {
   private record Known(UUID id, UUID clusterId, boolean revoked) {}
 
   /** A key and whose it is, its row held. */
-  record Owned(
+  public record Key(
+      UUID id,
       String name,
       String keyHash,
       List<String> scopes,
@@ -40,123 +40,53 @@ public final class Keys {
       UUID replacedBy,
       String expiresAt,
       UUID clusterId,
-      UUID tenantId) {}
+      UUID tenantId) {
+    Target target() {
+      return new Target(tenantId, clusterId, id);
+    }
+  }
 
   public static final List<String> SCOPES = List.of("produce", "consume", "admin", "read");
 
-  private static final int LISTED_MAX = 1000;
+  private Keys() {}
 
-  private final Ledger ledger;
-
-  public Keys(Ledger ledger) {
-    this.ledger = ledger;
+  /** Issues a key; asking again with the same hash finds it. */
+  public static Issued issue(Mutation tx, UUID clusterId, Issue wanted) throws SQLException {
+    var cluster = Clusters.lock(tx, clusterId);
+    var issued = insert(tx, cluster, wanted);
+    if (!issued.existed()) {
+      var meta = Json.object().put("name", wanted.name());
+      tx.audit(Target.in(cluster, issued.id()), "api_key_issued", meta);
+    }
+    return issued;
   }
 
-  /**
-   * The keys that a cluster has or had, oldest first, without their hashes. Times are RFC 3339
-   * texts, null where they never came.
-   */
-  public List<ObjectNode> list(UUID clusterId) {
-    return ledger.read(tx -> tx.list("keys/of_cluster", ObjectNode.class, clusterId, LISTED_MAX));
-  }
-
-  /** What a key is known by: the lower-case hex SHA-256 of its text. */
-  public static String hash(String text) {
-    return Sha256.hex(text);
-  }
-
-  /**
-   * Issues a key; asking again with the same hash finds it.
-   *
-   * @param by who does it at the console, or null
-   */
-  public Issued issue(UUID clusterId, Issue wanted, UUID by) {
-    return ledger.write(
-        mutation -> {
-          var cluster = Clusters.lock(mutation.tx(), clusterId);
-          var issued = issue(mutation, cluster, wanted);
-          if (!issued.existed()) {
-            mutation.audit(
-                by,
-                cluster.tenantId(),
-                clusterId,
-                "api_key_issued",
-                issued.id().toString(),
-                Json.object().put("name", wanted.name()));
-          }
-          return issued;
-        });
+  /** Holds the key's row and reads it. */
+  public static Optional<Key> lock(Tx tx, UUID id) throws SQLException {
+    return tx.one("keys/lock_by_id", Key.class, id);
   }
 
   /** Revokes a key; answers whether it already was. */
-  public boolean revoke(UUID id) {
-    return ledger.write(
-        mutation -> {
-          var key = lock(mutation.tx(), id);
-          if (!key.revoked()) {
-            revoke(mutation, id, key, null);
-          }
-          return key.revoked();
-        });
+  public static boolean revoke(Mutation tx, Key key) throws SQLException {
+    if (!key.revoked()) {
+      tx.change("keys/revoke", key.id());
+      tx.audit(key.target(), "api_key_revoked", Json.object());
+      tx.keyChanged(key.clusterId(), key.keyHash());
+    }
+    return key.revoked();
   }
 
-  /**
-   * Revokes a key of one cluster for a person at the console.
-   *
-   * @return false where the cluster has no such live key
-   */
-  public boolean revokeOf(UUID clusterId, UUID id, UUID by) {
-    return ledger.write(
-        mutation -> {
-          var key =
-              mutation
-                  .tx()
-                  .one("keys/lock_by_id", Owned.class, id)
-                  .filter(known -> !known.revoked() && known.clusterId().equals(clusterId));
-          if (key.isPresent()) {
-            revoke(mutation, id, key.get(), by);
-          }
-          return key.isPresent();
-        });
-  }
-
-  /** Looks hashes up, answering in their order: whether each is live, and whose. */
-  public List<ObjectNode> check(List<String> keyHashes) {
-    return ledger.read(tx -> tx.list("keys/check", ObjectNode.class, keyHashes));
-  }
-
-  static Owned lock(Tx tx, UUID id) throws SQLException {
-    return tx.one("keys/lock_by_id", Owned.class, id)
-        .orElseThrow(() -> Refusal.keyUnknown(id.toString()));
-  }
-
-  /**
-   * Revokes a key inside a running mutation.
-   *
-   * @param by who does it at the console, or null
-   */
-  static void revoke(Mutation mutation, UUID id, Owned key, UUID by) throws SQLException {
-    mutation.tx().change("keys/revoke", id);
-    mutation.audit(
-        by, key.tenantId(), key.clusterId(), "api_key_revoked", id.toString(), Json.object());
-    mutation.keyChanged(key.clusterId(), key.keyHash());
-  }
-
-  /** Issues inside a running mutation, without an audit row of its own. */
-  static Issued issue(Mutation mutation, Clusters.Cluster cluster, Issue wanted)
-      throws SQLException {
+  /** Issues a key without an audit row of its own. */
+  static Issued insert(Mutation tx, Clusters.Cluster cluster, Issue wanted) throws SQLException {
     Clusters.refuseDeleting(cluster);
     var minted = wanted.keyHash() == null ? KeyText.mint(cluster.cell()) : null;
     var hash = minted == null ? wanted.keyHash() : minted.hash();
-    var id =
-        mutation
-            .tx()
-            .one("keys/insert", UUID.class, cluster.id(), wanted.name(), hash, wanted.scopes());
+    var id = tx.one("keys/insert", UUID.class, cluster.id(), wanted.name(), hash, wanted.scopes());
     if (id.isPresent()) {
-      mutation.keyChanged(cluster.id(), hash);
+      tx.keyChanged(cluster.id(), hash);
       return new Issued(id.get(), false, minted == null ? null : minted.text());
     }
-    var known = mutation.tx().one("keys/by_hash", Known.class, hash).orElseThrow();
+    var known = tx.one("keys/by_hash", Known.class, hash).orElseThrow();
     if (!known.clusterId().equals(cluster.id())) {
       throw Refusal.conflict("key_hash: that key belongs to another cluster");
     }

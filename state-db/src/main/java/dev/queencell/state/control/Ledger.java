@@ -2,7 +2,9 @@ package dev.queencell.state.control;
 
 import dev.queencell.state.store.Database;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The only door through which tenant state changes: one transaction per call, with the audit rows
@@ -23,20 +25,34 @@ public final class Ledger {
     void run(Mutation mutation) throws SQLException;
   }
 
+  /** The most rows of a list or of one of its pages. */
+  public static final int ROWS_MAX = 1000;
+
   private record Outcome<T>(T value, boolean edgeMustKnow) {}
 
-  /** The operator whose session makes the running call; unbound for the admin token. */
+  /** The operator whose session makes the running call; null or unbound for the admin token. */
   private static final ScopedValue<UUID> OPERATOR = ScopedValue.newInstance();
 
   private final Database database;
   private final Runnable afterChange;
+  private final UUID consoleUser;
 
   /**
    * @param afterChange called after each commit that added to the change feed
    */
   public Ledger(Database database, Runnable afterChange) {
+    this(database, afterChange, null);
+  }
+
+  private Ledger(Database database, Runnable afterChange, UUID consoleUser) {
     this.database = database;
     this.afterChange = afterChange;
+    this.consoleUser = consoleUser;
+  }
+
+  /** The ledger for a person at the console, whom the audit rows then name. */
+  public Ledger atConsole(UUID userId) {
+    return new Ledger(database, afterChange, userId);
   }
 
   /** Runs a call whose audit rows name an operator in place of the control plane. */
@@ -51,7 +67,8 @@ public final class Ledger {
     var outcome =
         database.transaction(
             tx -> {
-              var mutation = new Mutation(tx, OPERATOR.isBound() ? OPERATOR.get() : null);
+              var operator = OPERATOR.isBound() ? OPERATOR.get() : null;
+              var mutation = new Mutation(tx, operator, consoleUser);
               var value = work.run(mutation);
               return new Outcome<>(value, mutation.conclude());
             });
@@ -63,16 +80,25 @@ public final class Ledger {
 
   /** Runs one change that answers nothing. */
   public void change(Change change) {
-    var _ =
-        write(
-            mutation -> {
-              change.run(mutation);
-              return true;
-            });
+    write(
+        mutation -> {
+          change.run(mutation);
+          return true;
+        });
   }
 
   /** Reads in a transaction that changes nothing. */
   public <T> T read(Database.Work<T> work) {
     return database.transaction(work);
+  }
+
+  /** Reads the rows of one statement; see {@link Tx} for their types. */
+  public <T> List<T> list(String statement, Class<T> type, Object... parameters) {
+    return read(tx -> tx.list(statement, type, parameters));
+  }
+
+  /** Reads rows that are answered as they are. */
+  public List<ObjectNode> rows(String statement, Object... parameters) {
+    return list(statement, ObjectNode.class, parameters);
   }
 }

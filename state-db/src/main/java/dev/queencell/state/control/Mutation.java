@@ -4,6 +4,7 @@ import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -11,63 +12,41 @@ import tools.jackson.databind.node.ObjectNode;
  * One change under way: its transaction, in which it writes its audit rows, and what the edge must
  * forget because of it, which {@link Ledger} writes last, just before the commit.
  */
-public final class Mutation {
-  private final Tx tx;
+public final class Mutation extends Tx {
   private final UUID operator;
+  private final UUID consoleUser;
   private final List<Object[]> changes = new ArrayList<>();
 
   /**
    * @param operator who calls the control plane with a session, or null
+   * @param consoleUser who acts at a cluster's console, or null
    */
-  Mutation(Tx tx, UUID operator) {
+  Mutation(Tx tx, UUID operator, UUID consoleUser) {
+    super(tx);
     this.operator = operator;
-    this.tx = tx;
-  }
-
-  public Tx tx() {
-    return tx;
-  }
-
-  /** Notes what the control plane did; {@code meta} never holds a secret. */
-  public void audit(UUID tenantId, UUID clusterId, String action, String target, ObjectNode meta)
-      throws SQLException {
-    if (operator == null) {
-      note("control_plane", null, tenantId, clusterId, action, target, meta);
-    } else {
-      auditUser(operator, tenantId, clusterId, action, target, meta);
-    }
-  }
-
-  /** The same of a cluster. */
-  void audit(Clusters.Cluster cluster, String action, ObjectNode meta) throws SQLException {
-    audit(cluster.tenantId(), cluster.id(), action, cluster.slug(), meta);
-  }
-
-  /** Notes what happened without anybody's call. */
-  public void auditSystem(
-      UUID tenantId, UUID clusterId, String action, String target, ObjectNode meta)
-      throws SQLException {
-    note("system", null, tenantId, clusterId, action, target, meta);
-  }
-
-  /** Notes what a person did. */
-  public void auditUser(
-      UUID userId, UUID tenantId, UUID clusterId, String action, String target, ObjectNode meta)
-      throws SQLException {
-    note("user", userId.toString(), tenantId, clusterId, action, target, meta);
+    this.consoleUser = consoleUser;
   }
 
   /**
-   * Notes what was done to a cluster, and once more under the person who did it at the console.
-   *
-   * @param by null where it was not done at the console
+   * Notes what the caller did; {@code meta} never holds a secret. A change at the console is noted
+   * once more, under its person.
    */
-  void audit(UUID by, UUID tenantId, UUID clusterId, String action, String target, ObjectNode meta)
-      throws SQLException {
-    audit(tenantId, clusterId, action, target, meta);
-    if (by != null) {
-      auditUser(by, tenantId, clusterId, "console_" + action, target, meta);
+  public void audit(Target target, String action, ObjectNode meta) throws SQLException {
+    note(operator == null ? "control_plane" : "user", operator, target, action, meta);
+    if (consoleUser != null) {
+      auditUser(consoleUser, target, "console_" + action, meta);
     }
+  }
+
+  /** Notes what happened without anybody's call. */
+  public void auditSystem(Target target, String action, ObjectNode meta) throws SQLException {
+    note("system", null, target, action, meta);
+  }
+
+  /** Notes what a person did. */
+  public void auditUser(UUID userId, Target target, String action, ObjectNode meta)
+      throws SQLException {
+    note("user", userId, target, action, meta);
   }
 
   /** The edge must ask again for this cluster, also if it remembers that there is none. */
@@ -75,7 +54,7 @@ public final class Mutation {
     forget("cluster", id, slug, null, null);
   }
 
-  void clusterChanged(Clusters.Cluster cluster) {
+  public void clusterChanged(ClusterRow cluster) {
     clusterChanged(cluster.id(), cluster.slug());
   }
 
@@ -99,19 +78,14 @@ public final class Mutation {
     forget("all", null, null, null, null);
   }
 
-  /** Leaves word for whoever reads the outbox. */
-  public void emit(String kind, ObjectNode payload) throws SQLException {
-    tx.change("ledger/insert_outbox", kind, payload.toString());
-  }
-
   /** Writes what the edge must forget; answers whether there is anything. */
   boolean conclude() throws SQLException {
     if (changes.isEmpty()) {
       return false;
     }
-    tx.change("ledger/lock_feed");
+    change("ledger/lock_feed");
     for (var change : changes) {
-      tx.change("ledger/insert_change", change);
+      change("ledger/insert_change", change);
     }
     return true;
   }
@@ -120,23 +94,16 @@ public final class Mutation {
     changes.add(new Object[] {kind, clusterId, clusterSlug, keyHash, jti});
   }
 
-  private void note(
-      String actor,
-      String actorId,
-      UUID tenantId,
-      UUID clusterId,
-      String action,
-      String target,
-      ObjectNode meta)
+  private void note(String actor, UUID actorId, Target target, String action, ObjectNode meta)
       throws SQLException {
-    tx.change(
+    change(
         "ledger/insert_operation",
-        tenantId,
-        clusterId,
+        target.tenantId(),
+        target.clusterId(),
         actor,
-        actorId,
+        Objects.toString(actorId, null),
         action,
-        target,
+        target.name().toString(),
         meta.toString());
   }
 }

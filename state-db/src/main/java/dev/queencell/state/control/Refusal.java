@@ -19,7 +19,7 @@ public final class Refusal {
     return new HttpProblem(409, text, "deleting");
   }
 
-  public static HttpProblem clusterUnknown(String reference) {
+  public static HttpProblem clusterUnknown(Object reference) {
     return new HttpProblem(404, "no cluster " + reference, "cluster_unknown");
   }
 
@@ -29,5 +29,21 @@ public final class Refusal {
 
   public static HttpProblem keyUnknown(String id) {
     return new HttpProblem(404, "no key " + id, "key_unknown");
+  }
+
+  public static HttpProblem unauthorized(String text) {
+    return new HttpProblem(401, text, "unauthorized");
+  }
+
+  public static HttpProblem forbidden(String text) {
+    return new HttpProblem(403, text, "forbidden");
+  }
+
+  public static HttpProblem notFound(String text) {
+    return new HttpProblem(404, text, "not_found");
+  }
+
+  public static HttpProblem unavailable(String text) {
+    return new HttpProblem(503, text, "unavailable");
   }
 }

@@ -2,6 +2,8 @@ package dev.queencell.state.control;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Interrupts;
+import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
@@ -25,14 +27,21 @@ public final class Users {
    * @param passwordSet by this call
    * @param canLogin with a password or a verified identity
    */
-  record Ensured(UUID id, boolean created, boolean passwordSet, boolean canLogin) {}
+  public record Ensured(UUID id, boolean created, boolean passwordSet, boolean canLogin) {}
 
-  private record Known(UUID id, UUID tenantId, boolean hasPassword) {}
+  record Account(UUID id, UUID tenantId, boolean isOperator, boolean hasPassword) {
+    Target target() {
+      return Target.inTenant(tenantId, id);
+    }
+  }
+
+  /** An account that has a password. */
+  public record Login(UUID id, String passwordHash) {}
 
   private static final int PASSWORD_BYTES_MIN = 8;
 
   /** What bcrypt looks at; the rest of a longer password would count for nothing. */
-  public static final int PASSWORD_BYTES_MAX = 72;
+  private static final int PASSWORD_BYTES_MAX = 72;
 
   /** 2^10 rounds: about 50 ms, which is the point. */
   private static final int BCRYPT_COST = 10;
@@ -53,32 +62,42 @@ public final class Users {
     if (wanted.email() == null) {
       return new Ensured(null, false, false, false);
     }
-    var id = wanted.id() == null ? UUID.randomUUID() : wanted.id();
-    var made =
-        tx.one("tenants/insert_user", UUID.class, id, cluster.tenantId(), wanted.email(), hash);
-    if (made.isPresent()) {
-      tx.change("tenants/grant_role", made.get(), cluster.id(), wanted.role());
-      return new Ensured(made.get(), true, hash != null, hash != null);
+    var made = insert(tx, cluster.tenantId(), wanted.id(), wanted.email(), hash);
+    var user = made.value();
+    boolean sets = hash != null && (made.created() || !user.hasPassword());
+    if (sets && !made.created()) {
+      tx.change("tenants/set_password", hash, user.id());
     }
-    var known =
-        tx.one("tenants/user_by_email", Known.class, wanted.email())
+    tx.change("tenants/grant_role", user.id(), cluster.id(), wanted.role());
+    boolean canLogin = sets || user.hasPassword() || tx.holds("tenants/has_identity", user.id());
+    return new Ensured(user.id(), made.created(), sets, canLogin);
+  }
+
+  /** Makes an account of a tenant, without a role anywhere, or finds it. */
+  public static UUID create(Mutation tx, String tenantSlug, String email, String hash)
+      throws SQLException {
+    var tenantId = Tenants.lock(tx, tenantSlug).tenantId();
+    var made = insert(tx, tenantId, null, email, hash);
+    if (made.created()) {
+      tx.audit(made.value().target(), "user_created", Json.object());
+    }
+    return made.value().id();
+  }
+
+  /** Makes or finds an account, and holds its row; the id and the hash may be null. */
+  static Made<Account> insert(Tx tx, UUID tenantId, UUID id, String email, String hash)
+      throws SQLException {
+    boolean created = tx.change("tenants/insert_user", id, tenantId, email, hash) > 0;
+    var user =
+        tx.one("tenants/user_by_email", Account.class, email)
             .orElseThrow(() -> Refusal.conflict("user_id: that id belongs to another email"));
-    if (!known.tenantId().equals(cluster.tenantId())) {
+    if (!user.tenantId().equals(tenantId)) {
       throw Refusal.conflict("email: that address belongs to another tenant");
     }
-    if (wanted.id() != null && !wanted.id().equals(known.id())) {
+    if (id != null && !id.equals(user.id())) {
       throw Refusal.conflict("user_id: that email has another id");
     }
-    boolean sets = hash != null && !known.hasPassword();
-    if (sets) {
-      tx.change("tenants/set_password", hash, known.id());
-    }
-    tx.change("tenants/grant_role", known.id(), cluster.id(), wanted.role());
-    boolean canLogin =
-        sets
-            || known.hasPassword()
-            || tx.one("tenants/has_identity", Boolean.class, known.id()).orElseThrow();
-    return new Ensured(known.id(), false, sets, canLogin);
+    return new Made<>(user, created);
   }
 
   /**
@@ -89,7 +108,7 @@ public final class Users {
    * @throws HttpProblem 400 for an unusable password, 503 {@code unavailable} when the turn does
    *     not come
    */
-  static String hash(String password) {
+  public static String hash(String password) {
     if (password == null) {
       return null;
     }
@@ -99,7 +118,7 @@ public final class Users {
           "password is %d bytes; it takes %d to %d"
               .formatted(bytes, PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX));
     }
-    if (!await(HASHING_TURNS)) {
+    if (!Interrupts.await(() -> HASHING_TURNS.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS))) {
       throw new HttpProblem(503, "too many passwords to hash at once; try again", "unavailable");
     }
     try {
@@ -110,17 +129,10 @@ public final class Users {
   }
 
   /** Whether the hash is of this password; as slow as {@link #hash}. */
-  static boolean matches(String password, String hash) {
-    return password.getBytes(StandardCharsets.UTF_8).length <= PASSWORD_BYTES_MAX
-        && BCrypt.verifyer().verify(password.toCharArray(), hash).verified;
-  }
-
-  private static boolean await(Semaphore turns) {
-    try {
-      return turns.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+  public static boolean matches(String password, String hash) {
+    // Nobody was ever given a longer password; its refusal takes as long as any other.
+    boolean possible = password.getBytes(StandardCharsets.UTF_8).length <= PASSWORD_BYTES_MAX;
+    var checked = possible ? password : "";
+    return BCrypt.verifyer().verify(checked.toCharArray(), hash).verified && possible;
   }
 }

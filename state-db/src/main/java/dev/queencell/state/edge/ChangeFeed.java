@@ -1,13 +1,15 @@
 package dev.queencell.state.edge;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sql.Tx;
+import dev.queencell.state.control.Refusal;
 import dev.queencell.state.store.Database;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicReference;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -28,11 +30,7 @@ public final class ChangeFeed implements AutoCloseable {
    */
   public record Page(UUID epoch, long next, boolean reset, List<ObjectNode> changes) {}
 
-  private record Position(UUID epoch, long firstSeq, long lastSeq) {
-    Page reset() {
-      return new Page(epoch, lastSeq, true, List.of());
-    }
-  }
+  private record Position(UUID epoch, long firstSeq, long lastSeq) {}
 
   public static final int PAGE_ROWS_MAX = 1000;
   public static final long WAIT_MAX_MS = 30_000;
@@ -41,9 +39,11 @@ public final class ChangeFeed implements AutoCloseable {
   private static final Duration KEPT = Duration.ofDays(1);
 
   private final Database database;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private long wakes;
+
+  /** Opened and replaced by each wake. */
+  private final AtomicReference<CountDownLatch> nextWake =
+      new AtomicReference<>(new CountDownLatch(1));
+
   private volatile boolean closed;
 
   public ChangeFeed(Database database) {
@@ -52,42 +52,29 @@ public final class ChangeFeed implements AutoCloseable {
 
   /** Tells waiting followers to look. */
   public void wake() {
-    lock.lock();
-    try {
-      wakes++;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Where the feed stands: what a follower that remembers nothing starts from. */
-  public Page start() {
-    return database
-        .transaction(tx -> tx.one("edge/feed_position", Position.class))
-        .map(Position::reset)
-        .orElseThrow();
+    nextWake.getAndSet(new CountDownLatch(1)).countDown();
   }
 
   /**
    * What came after a position, waiting for something if there is nothing yet.
    *
+   * @param epoch null for a follower that remembers nothing, which learns where the feed stands
    * @param waitMs at most this long, and at most {@link #WAIT_MAX_MS}
    */
   public Page after(UUID epoch, long seq, long waitMs) throws InterruptedException {
     long deadline =
         System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(waitMs, WAIT_MAX_MS));
     while (true) {
-      long seen = wakes();
-      var page = look(epoch, seq);
+      var wake = nextWake.get();
+      var page = database.transaction(tx -> look(tx, epoch, seq));
       long leftMs = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
       if (page.reset() || !page.changes().isEmpty() || leftMs <= 0) {
         return page;
       }
       if (closed) {
-        throw new HttpProblem(503, "the service is stopping", "unavailable");
+        throw Refusal.unavailable("the service is stopping");
       }
-      await(seen, Math.min(leftMs, LOOK_AGAIN_MS));
+      var _ = wake.await(Math.min(leftMs, LOOK_AGAIN_MS), TimeUnit.MILLISECONDS);
     }
   }
 
@@ -103,37 +90,13 @@ public final class ChangeFeed implements AutoCloseable {
     return database.transaction(tx -> tx.change("edge/prune_changes", (double) KEPT.toSeconds()));
   }
 
-  private Page look(UUID epoch, long seq) {
-    return database.transaction(
-        tx -> {
-          var now = tx.one("edge/feed_position", Position.class).orElseThrow();
-          if (!now.epoch().equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-            return now.reset();
-          }
-          var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
-          long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-          return new Page(now.epoch(), next, false, changes);
-        });
-  }
-
-  private long wakes() {
-    lock.lock();
-    try {
-      return wakes;
-    } finally {
-      lock.unlock();
+  private static Page look(Tx tx, UUID epoch, long seq) throws SQLException {
+    var now = tx.one("edge/feed_position", Position.class).orElseThrow();
+    if (!now.epoch().equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
+      return new Page(now.epoch(), now.lastSeq(), true, List.of());
     }
-  }
-
-  private void await(long seen, long waitMs) throws InterruptedException {
-    long leftNs = TimeUnit.MILLISECONDS.toNanos(waitMs);
-    lock.lock();
-    try {
-      while (wakes == seen && leftNs > 0) {
-        leftNs = changed.awaitNanos(leftNs);
-      }
-    } finally {
-      lock.unlock();
-    }
+    var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
+    long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
+    return new Page(now.epoch(), next, false, changes);
   }
 }

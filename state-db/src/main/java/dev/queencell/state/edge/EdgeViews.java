@@ -9,34 +9,25 @@ import dev.queencell.state.policy.EffectiveStatus;
 import dev.queencell.state.policy.Features;
 import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.StorageQuota;
-import dev.queencell.state.store.Database;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Clusters and keys as the edge sees them: merged, ready to apply. Thread-safe. */
+/** Clusters and keys as the edge sees them: merged, ready to apply. */
 public final class EdgeViews {
   public static final int PAGE_ROWS_MAX = 200;
 
-  private final Database database;
-
-  public EdgeViews(Database database) {
-    this.database = database;
-  }
+  private EdgeViews() {}
 
   /**
    * The cluster of a slug.
    *
    * @throws HttpProblem 404 {@code cluster_unknown}
    */
-  public ObjectNode clusterBySlug(String slug) {
-    return database.transaction(
-        tx ->
-            cluster(
-                tx,
-                tx.one("edge/id_of_slug", UUID.class, slug)
-                    .orElseThrow(() -> Refusal.clusterUnknown(slug))));
+  public static ObjectNode clusterBySlug(Tx tx, String slug) throws SQLException {
+    var id = tx.one("edge/id_of_slug", UUID.class, slug);
+    return clusterById(tx, id.orElseThrow(() -> Refusal.clusterUnknown(slug)));
   }
 
   /**
@@ -44,8 +35,9 @@ public final class EdgeViews {
    *
    * @throws HttpProblem 404 {@code cluster_unknown}
    */
-  public ObjectNode clusterById(UUID id) {
-    return database.transaction(tx -> cluster(tx, id));
+  public static ObjectNode clusterById(Tx tx, UUID id) throws SQLException {
+    var row = tx.one("edge/cluster_by_id", ObjectNode.class, id);
+    return view(row.orElseThrow(() -> Refusal.clusterUnknown(id)));
   }
 
   /**
@@ -53,24 +45,19 @@ public final class EdgeViews {
    *
    * @throws HttpProblem 404 {@code key_unknown}, also for a revoked key
    */
-  public ObjectNode key(String hash) {
-    return database.transaction(
-        tx -> {
-          var key =
-              tx.one("keys/by_hash", ObjectNode.class, hash)
-                  .filter(found -> !found.get("revoked").booleanValue())
-                  .orElseThrow(() -> Refusal.keyUnknown("of that hash"));
-          var clusterId = UUID.fromString(key.get("cluster_id").stringValue());
-          key.set("cluster", cluster(tx, clusterId));
-          return key.retain("id", "cluster_id", "scopes", "cluster");
-        });
+  public static ObjectNode key(Tx tx, String hash) throws SQLException {
+    var key =
+        tx.one("keys/by_hash", ObjectNode.class, hash)
+            .filter(found -> !found.get("revoked").booleanValue())
+            .orElseThrow(() -> Refusal.keyUnknown("of that hash"));
+    var clusterId = UUID.fromString(key.get("cluster_id").stringValue());
+    key.set("cluster", clusterById(tx, clusterId));
+    return key.retain("id", "cluster_id", "scopes", "cluster");
   }
 
   /** The next page of clusters, by slug, each with what it has used of its quotas. */
-  public List<ObjectNode> page(String afterSlug) {
-    var rows =
-        database.transaction(
-            tx -> tx.list("edge/cluster_page", ObjectNode.class, afterSlug, PAGE_ROWS_MAX));
+  public static List<ObjectNode> page(Tx tx, String afterSlug) throws SQLException {
+    var rows = tx.list("edge/cluster_page", ObjectNode.class, afterSlug, PAGE_ROWS_MAX);
     return rows.stream().map(EdgeViews::viewWithUse).toList();
   }
 
@@ -80,22 +67,6 @@ public final class EdgeViews {
             .put("max_retained_bytes", row.get("storage_bytes").longValue())
             .put("monthly_msgs_quota", row.get("month_msgs").longValue());
     return view(row).set("used", used);
-  }
-
-  /** Whether limits are enforced by all proxies; null leaves it to each one's own setting. */
-  public Boolean enforce() {
-    return database.transaction(tx -> tx.one("edge/settings", Boolean.class)).orElse(null);
-  }
-
-  /** Notes that keys were in use just now. */
-  public void markUsed(List<UUID> keyIds) {
-    database.transaction(tx -> tx.change("keys/mark_used", keyIds));
-  }
-
-  private static ObjectNode cluster(Tx tx, UUID id) throws SQLException {
-    return tx.one("edge/cluster_by_id", ObjectNode.class, id)
-        .map(EdgeViews::view)
-        .orElseThrow(() -> Refusal.clusterUnknown(id.toString()));
   }
 
   private static ObjectNode view(ObjectNode row) {

@@ -1,14 +1,15 @@
 package dev.queencell.state.http;
 
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.BrokerNamespace;
-import dev.queencell.state.control.AuditTrail;
 import dev.queencell.state.control.Ledger;
-import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Made;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
@@ -26,43 +27,34 @@ final class Answers {
 
   private Answers() {}
 
-  /** A route that answers 200, or with the status that was set meanwhile. */
-  static Handler json(Answering answering) {
-    return ctx -> {
-      var answer = underCallersName(ctx, () -> answering.answer(ctx));
-      HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(answer));
-    };
-  }
-
-  /** A route that answers with the broker's status and body. */
-  static Handler relayed(Function<Context, BrokerNamespace.Answer> asking) {
-    return ctx -> {
-      var answer = underCallersName(ctx, () -> asking.apply(ctx));
-      HttpServer.json(ctx, answer.status(), answer.body());
-    };
-  }
-
-  private static <T> T underCallersName(
-      Context ctx, ScopedValue.CallableOp<T, InterruptedException> call)
-      throws InterruptedException {
-    UUID operator = ctx.attribute(OPERATOR);
-    return operator == null ? call.call() : Ledger.asOperator(operator, call);
-  }
-
   /**
-   * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} ask for.
+   * A route that answers 200, with the status that was set meanwhile, or with a broker's status and
+   * body.
    */
-  static AuditTrail.Page auditPage(Context ctx, AuditTrail trail, UUID clusterId) {
-    return trail.page(
-        uuidOrNull(ctx, "tenant_id"),
-        clusterId,
-        uuidOrNull(ctx, "before"),
-        number(ctx, "rows", AuditTrail.ROWS_DEFAULT, 1, AuditTrail.ROWS_MAX));
+  static Handler json(Answering answering) {
+    return worded(
+        ctx -> {
+          UUID operator = ctx.attribute(OPERATOR);
+          var answer = Ledger.asOperator(operator, () -> answering.answer(ctx));
+          if (answer instanceof BrokerNamespace.Answer(int status, byte[] body)) {
+            HttpServer.json(ctx, status, body);
+          } else {
+            HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(answer));
+          }
+        });
   }
 
-  private static UUID uuidOrNull(Context ctx, String name) {
-    var text = ctx.queryParam(name);
-    return text == null ? null : Fields.checkUuid(name, text);
+  /** The control plane says {@code invalid} where the contract of the edge says otherwise. */
+  static Handler worded(Handler handler) {
+    return ctx -> {
+      try {
+        handler.handle(ctx);
+      } catch (HttpProblem e) {
+        throw "invalid".equals(e.code()) && Caller.isAtFront(ctx)
+            ? new HttpProblem(e.status(), e.getMessage(), "invalid_request")
+            : e;
+      }
+    };
   }
 
   /** An object of one field. */
@@ -75,9 +67,14 @@ final class Answers {
     return Json.object().put("ok", true);
   }
 
-  /** A record as an object that takes more fields. */
+  /** A record as an object that takes more body. */
   static ObjectNode tree(Object record) {
     return Json.snakeCase().valueToTree(record);
+  }
+
+  /** A row that a call made or found. */
+  static ObjectNode made(Made<?> made) {
+    return tree(made.value()).put("created", made.created());
   }
 
   /** One page by slug; {@code next_after} says where the next one starts. */
@@ -88,24 +85,6 @@ final class Answers {
 
   /** Where the wanted page starts. */
   static String after(Context ctx) {
-    var after = ctx.queryParam("after");
-    return after == null ? "" : Fields.checkSlug("after", after);
-  }
-
-  /** A whole number of the query. */
-  static int number(Context ctx, String name, int fallback, int min, int max) {
-    var text = ctx.queryParam(name);
-    if (text == null) {
-      return fallback;
-    }
-    try {
-      int number = Integer.parseInt(text);
-      if (number >= min && number <= max) {
-        return number;
-      }
-    } catch (NumberFormatException e) {
-      // Falls through to the one message for every unusable number.
-    }
-    throw Refusal.invalid("%s takes a whole number from %d to %d".formatted(name, min, max));
+    return Objects.requireNonNullElse(Field.query(ctx, "after").slug(), "");
   }
 }

@@ -1,8 +1,6 @@
 package dev.queencell.state.http;
 
 import io.javalin.http.Context;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.UUID;
@@ -27,6 +25,10 @@ record Caller(
   /** The one path of the API that is a page, which people open by a link. */
   static final String REPORT_PAGE = "/api/cp/points/report";
 
+  /** What the proxy puts before the path that a client asked for. */
+  static final String FRONT = "/api/edge/front";
+
+  private static final String CLUSTER = "x-queen-edge-cluster";
   private static final String BEARER = "Bearer ";
   private static final String KEY_PREFIX = "qk_";
 
@@ -36,8 +38,7 @@ record Caller(
     boolean navigates = "navigate".equals(request.getHeader("Sec-Fetch-Mode"));
     boolean changes = !request.getMethod().equals("GET") && !request.getMethod().equals("HEAD");
     boolean foreign = changes && isForeign(ctx);
-    boolean isApi =
-        !ctx.path().startsWith(FrontRoutes.PREFIX + "/auth/") && !ctx.path().equals(REPORT_PAGE);
+    boolean isApi = !ctx.path().startsWith(FRONT + "/auth/") && !ctx.path().equals(REPORT_PAGE);
     return new Caller(
         authorization
             .filter(value -> value.regionMatches(true, 0, BEARER, 0, BEARER.length()))
@@ -45,8 +46,7 @@ record Caller(
         cookie(request.getHeader("Cookie"))
             .filter(value -> !value.startsWith(KEY_PREFIX))
             .filter(value -> !(navigates && isApi) && !foreign),
-        Optional.ofNullable(request.getHeader("x-queen-edge-cluster"))
-            .map(id -> Fields.checkUuid("x-queen-edge-cluster", id)),
+        Optional.ofNullable(Field.of(CLUSTER, request.getHeader(CLUSTER)).uuid()),
         "true".equals(request.getHeader("x-queen-edge-shared")),
         Optional.ofNullable(request.getHeader("x-queen-act-cluster")).map(String::strip),
         Optional.ofNullable(request.getHeader("x-queen-edge-client")).orElse("unknown"),
@@ -69,6 +69,10 @@ record Caller(
     return "cross-site".equals(site) || "same-site".equals(site);
   }
 
+  static boolean isAtFront(Context ctx) {
+    return ctx.path().startsWith(FRONT + "/");
+  }
+
   private static boolean isKey(String value) {
     return value.startsWith(KEY_PREFIX);
   }
@@ -82,14 +86,6 @@ record Caller(
         .filter(pair -> pair.startsWith(COOKIE + "="))
         .map(pair -> pair.substring(COOKIE.length() + 1))
         .filter(value -> !value.isEmpty())
-        .findFirst();
-  }
-
-  /** A field of a form body, or nothing. */
-  static Optional<String> formField(String body, String name) {
-    return Arrays.stream(body.split("&"))
-        .filter(pair -> pair.startsWith(name + "="))
-        .map(pair -> URLDecoder.decode(pair.substring(name.length() + 1), StandardCharsets.UTF_8))
         .findFirst();
   }
 }

@@ -5,30 +5,27 @@ import static dev.queencell.state.http.Answers.tree;
 
 import dev.queencell.http.Json;
 import dev.queencell.state.control.Cells;
-import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.move.Moves;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 
 /** {@code /api/cp}: the cells with their brokers, and the moves of clusters between them. */
 final class CellRoutes {
+  private record Use(String slug, long clusters) {}
+
   private static final List<String> CLASSES = List.of("shared", "dedicated");
   private static final long CAPACITY_MAX = 1_000_000;
   private static final long COPY_SECONDS_DEFAULT = 300;
   private static final long COPY_SECONDS_MAX = 3_600;
 
-  private final Cells cells;
-  private final Clusters clusters;
-  private final Moves moves;
+  private final Ledger ledger;
 
   CellRoutes(Ledger ledger) {
-    cells = new Cells(ledger);
-    clusters = new Clusters(ledger);
-    moves = new Moves(ledger);
+    this.ledger = ledger;
   }
 
   void addTo(RoutesConfig routes) {
@@ -36,62 +33,62 @@ final class CellRoutes {
     routes.get("/api/cp/cells", json(ctx -> list()));
     routes.post("/api/cp/cells/{slug}/brokers", json(this::join));
     routes.post("/api/cp/clusters/{ref}/move", json(this::move));
-    routes.get("/api/cp/clusters/{ref}/move", json(ctx -> shown(moves.last(cluster(ctx)))));
+    routes.get("/api/cp/clusters/{ref}/move", json(this::lastMove));
   }
 
   private Object register(Context ctx) {
-    var fields = Fields.of(ctx);
-    var standbys = fields.texts("standby_urls", Cells.STANDBYS_MAX);
-    var registered =
-        cells.register(
-            new Cells.Cell(
-                null,
-                fields.slug("slug"),
-                fields.baseUrl("base_url"),
-                standbys == null
-                    ? null
-                    : standbys.stream()
-                        .map(url -> Fields.checkBaseUrl("standby_urls", url))
-                        .toList(),
-                fields.numberOr("capacity", null, 0, CAPACITY_MAX),
-                fields.nameOr("region", null),
-                fields.choice("class", CLASSES),
-                fields.headerSecret("cell_secret")));
-    return tree(registered.value()).put("created", registered.created());
+    var body = Field.body(ctx);
+    var standbys = body.optional("standby_urls");
+    var wanted =
+        new Cells.Cell(
+            null,
+            body.required("slug").slug(),
+            body.required("base_url").baseUrl(),
+            standbys.list(
+                Cells.STANDBYS_MAX,
+                "addresses",
+                url -> Field.of("standby_urls", url.value().stringValue()).baseUrl()),
+            body.optional("capacity").number(0, CAPACITY_MAX),
+            body.optional("region").label(),
+            body.optional("class").choice(CLASSES),
+            body.optional("cell_secret").headerSecret());
+    return Answers.made(ledger.write(tx -> Cells.register(tx, wanted)));
   }
 
   private Object list() {
-    var all = cells.list();
-    var counts = cells.clusters();
+    var all = ledger.list("cells/list", Cells.Cell.class, Ledger.ROWS_MAX);
+    var counts = new HashMap<String, Long>();
+    ledger.list("cells/use", Use.class).forEach(use -> counts.put(use.slug(), use.clusters()));
     return Answers.of(
         "cells",
         all.stream().map(cell -> tree(cell).put("clusters", counts.get(cell.slug()))).toList());
   }
 
   private Object join(Context ctx) {
-    var fields = Fields.of(ctx);
-    return cells.join(
-        Fields.checkSlug("cell", ctx.pathParam("slug")),
-        fields.baseUrl("url"),
-        fields.has("owner_url") ? fields.baseUrl("owner_url") : null,
-        fields.has("former_url") ? fields.baseUrl("former_url") : null);
+    var body = Field.body(ctx);
+    var slug = Field.path(ctx, "slug", "cell").slug();
+    var url = body.required("url").baseUrl();
+    var owner = body.value().has("owner_url") ? body.required("owner_url").baseUrl() : null;
+    var former = body.value().has("former_url") ? body.required("former_url").baseUrl() : null;
+    return ledger.write(tx -> Cells.join(tx, slug, url, owner, former));
   }
 
   private Object move(Context ctx) {
-    var fields = Fields.of(ctx);
-    return shown(
-        moves.begin(
-            cluster(ctx),
-            Fields.required(fields.reference("cell"), "cell", "the slug of a cell"),
-            fields.numberOr("max_seconds", COPY_SECONDS_DEFAULT, 1, COPY_SECONDS_MAX),
-            fields.flagOr("drop_ephemeral", false)));
+    var body = Field.body(ctx);
+    var id = ClusterRoutes.named(ledger, ctx).id();
+    var cell = body.required("cell").require("the slug of a cell").reference();
+    long seconds =
+        body.optional("max_seconds").or(COPY_SECONDS_DEFAULT).number(1, COPY_SECONDS_MAX);
+    boolean dropEphemeral = body.optional("drop_ephemeral").or(false).flag();
+    return shown(ledger.write(tx -> Moves.begin(tx, id, cell, seconds, dropEphemeral)));
+  }
+
+  private Object lastMove(Context ctx) {
+    var id = ClusterRoutes.named(ledger, ctx).id();
+    return shown(ledger.read(tx -> Moves.last(tx, id)));
   }
 
   private static Object shown(Optional<Moves.Move> move) {
     return move.isPresent() ? move.get() : Json.object().put("state", "none");
-  }
-
-  private UUID cluster(Context ctx) {
-    return clusters.find(Fields.checkReference("cluster", ctx.pathParam("ref"))).id();
   }
 }

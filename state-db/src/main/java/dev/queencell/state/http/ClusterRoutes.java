@@ -6,59 +6,56 @@ import static dev.queencell.state.http.Answers.tree;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.state.broker.BrokerCalls;
-import dev.queencell.state.broker.BrokerNamespace;
+import dev.queencell.http.sql.Tx;
+import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Clusters;
+import dev.queencell.state.control.Clusters.Cluster;
 import dev.queencell.state.control.EdgeSettings;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
-import dev.queencell.state.control.Plans;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.usage.MonthlyQuotas;
-import dev.queencell.state.usage.UsageReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.sql.SQLException;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and what they stand
- * on: cells, plans, settings of the edge.
+ * on: plans, settings of the edge.
  */
 final class ClusterRoutes {
-  private static final int KEYS_CHECKED_MAX = 256;
-  private static final long QUEUE_BYTES_MAX = 1024 * 1024;
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
-  private final CellRoutes cells;
-  private final Plans plans;
-  private final Clusters clusters;
-  private final Keys keys;
-  private final KeyRotation rotation;
-  private final Members members;
-  private final UsageReport usage;
-  private final BrokerCalls broker;
-  private final EdgeSettings settings;
+  /** The most keys or clusters in one question. */
+  private static final int ASKED_MAX = 256;
+
+  /** A month: long enough for the slowest change-over, short enough to be one. */
+  private static final long OVERLAP_SECONDS_MAX = 31L * 86_400;
+
+  private static final long OVERLAP_SECONDS_DEFAULT = 86_400;
+
+  private final Ledger ledger;
   private final MonthlyQuotas quotas;
+  private final CellBroker broker;
 
-  ClusterRoutes(Ledger ledger, MonthlyQuotas quotas) {
+  ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
+    this.ledger = ledger;
     this.quotas = quotas;
-    cells = new CellRoutes(ledger);
-    plans = new Plans(ledger);
-    clusters = new Clusters(ledger);
-    keys = new Keys(ledger);
-    rotation = new KeyRotation(ledger);
-    members = new Members(ledger);
-    usage = new UsageReport(ledger);
-    broker = new BrokerCalls(ledger);
-    settings = new EdgeSettings(ledger);
+    this.broker = broker;
   }
 
   void addTo(RoutesConfig routes) {
-    cells.addTo(routes);
-    routes.get("/api/cp/plans", json(ctx -> Answers.of("plans", plans.list())));
+    routes.get(
+        "/api/cp/plans",
+        json(ctx -> Answers.of("plans", ledger.rows("plans/list", Ledger.ROWS_MAX))));
     routes.put("/api/cp/settings", json(this::changeSettings));
     routes.get("/api/cp/clusters", json(this::listClusters));
     routes.post("/api/cp/clusters", json(this::createCluster));
@@ -68,12 +65,13 @@ final class ClusterRoutes {
     routes.put("/api/cp/clusters/{ref}/plan", json(this::setPlan));
     routes.put("/api/cp/clusters/{ref}/overrides", json(this::setOverrides));
     routes.get("/api/cp/clusters/{ref}/usage", json(this::usage));
-    routes.get("/api/cp/clusters/{ref}/queues", Answers.relayed(ctx -> broker.queues(id(ctx))));
-    routes.post("/api/cp/clusters/{ref}/configure", Answers.relayed(this::configure));
-    routes.get("/api/cp/clusters/{ref}/members", json(this::listMembers));
-    routes.put("/api/cp/clusters/{ref}/members", json(this::grant));
-    routes.delete("/api/cp/clusters/{ref}/members", json(this::removeMember));
-    routes.get("/api/cp/clusters/{ref}/keys", json(ctx -> Answers.of("keys", keys.list(id(ctx)))));
+    routes.get("/api/cp/clusters/{ref}/queues", json(ctx -> broker.queues(named(ledger, ctx))));
+    routes.post("/api/cp/clusters/{ref}/configure", json(this::configure));
+    routes.get("/api/cp/clusters/{ref}/members", json(ctx -> members(ledger, id(ctx))));
+    routes.put("/api/cp/clusters/{ref}/members", json(ctx -> grant(ledger, ctx, id(ctx))));
+    routes.delete(
+        "/api/cp/clusters/{ref}/members", json(ctx -> removeMember(ledger, ctx, id(ctx))));
+    routes.get("/api/cp/clusters/{ref}/keys", json(ctx -> keys(ledger, id(ctx))));
     routes.post("/api/cp/keys/check", json(this::checkKeys));
     routes.post("/api/cp/keys", json(this::issueKey));
     routes.post("/api/cp/keys/{id}/rotate", json(this::rotateKey));
@@ -81,131 +79,146 @@ final class ClusterRoutes {
   }
 
   private Object changeSettings(Context ctx) {
-    var fields = Fields.of(ctx);
-    if (!fields.has("enforce")) {
+    var body = Field.body(ctx);
+    if (!body.value().has("enforce")) {
       // Null is a decision of its own: a misspelt name must not make it.
       throw Refusal.invalid("enforce is missing; it takes true, false or null");
     }
-    var enforce = fields.flagOr("enforce", null);
-    settings.setEnforce(enforce);
+    var enforce = body.optional("enforce").flag();
+    if (ledger.write(tx -> EdgeSettings.setEnforce(tx, enforce))) {
+      var decided = Boolean.TRUE.equals(enforce) ? "enforced" : "shadowed";
+      LOG.info("limits are now {}", enforce == null ? "up to each proxy" : decided);
+    }
     return ok().put("enforce", enforce);
   }
 
   private Object listClusters(Context ctx) {
-    var page = clusters.page(Answers.after(ctx), ctx.queryParam("plan"));
-    return Answers.page("clusters", page, Clusters.PAGE_ROWS_MAX, Clusters.Cluster::slug);
+    var plan = Field.query(ctx, "plan").anyText();
+    var page =
+        ledger.list("clusters/page", Cluster.class, Answers.after(ctx), plan, Ledger.ROWS_MAX);
+    return Answers.page("clusters", page, Ledger.ROWS_MAX, Cluster::slug);
   }
 
   private Object createCluster(Context ctx) {
-    var fields = Fields.of(ctx);
-    var made = clusters.create(fields.creation(fields.slug("tenant_slug"), fields.slug("slug")));
-    return tree(made.value()).put("created", made.created());
+    var body = Field.body(ctx);
+    var wanted = creation(body, body.required("tenant_slug").slug(), body.required("slug").slug());
+    return Answers.made(ledger.write(tx -> Clusters.create(tx, wanted)));
   }
 
+  /** What the creation of a cluster asks for. */
+  static Clusters.Creation creation(Field body, String tenantSlug, String slug) {
+    // Callers use either of the two names.
+    var cell = body.optional(body.value().hasNonNull("cell") ? "cell" : "cell_id").reference();
+    return new Clusters.Creation(
+        tenantSlug,
+        body.optional("tenant_name").label(),
+        slug,
+        body.optional("plan").label(),
+        cell);
+  }
+
+  /** The signs of life of clusters, under their slugs as they were spelt. */
   private Object activity(Context ctx) {
-    var slugs =
-        Fields.of(ctx)
-            .list(
-                "clusters",
-                UsageReport.CLUSTERS_MAX,
-                "slugs",
-                (name, slug) -> {
-                  var _ = Fields.checkSlug(name, slug);
-                  return slug;
-                });
-    return Answers.of("clusters", usage.activity(slugs));
+    var asked = Field.body(ctx).required("clusters");
+    var _ = asked.list(ASKED_MAX, "slugs", Field::slug);
+    var spelt = asked.value().valueStream().map(JsonNode::stringValue).toList();
+    return Answers.of("clusters", ledger.rows("usage/activity", spelt));
   }
 
   private Object showCluster(Context ctx) {
-    return clusters.bySlug(Fields.checkSlug("cluster slug", ctx.pathParam("ref")));
+    var slug = Field.path(ctx, "ref", "cluster slug").slug();
+    return ledger.read(tx -> Clusters.bySlug(tx, slug));
   }
 
   private Object setStatus(Context ctx) {
-    var id = Fields.checkUuid("cluster id", ctx.pathParam("ref"));
-    var status = Fields.of(ctx).requiredChoice("status", Clusters.STATUSES);
-    return tree(clusters.setStatus(id, status)).put("ok", true);
+    var id = Field.path(ctx, "ref", "cluster id").uuid();
+    var status = Field.body(ctx).required("status").choice(Clusters.STATUSES);
+    return tree(ledger.write(tx -> Clusters.setStatus(tx, id, status))).put("ok", true);
   }
 
   private Object setPlan(Context ctx) {
-    var id = Fields.checkUuid("cluster id", ctx.pathParam("ref"));
-    var cluster = clusters.setPlan(id, Fields.of(ctx).name("plan"));
+    var id = Field.path(ctx, "ref", "cluster id").uuid();
+    var plan = Field.body(ctx).required("plan").label();
+    var cluster = ledger.write(tx -> Clusters.setPlan(tx, id, plan));
     quotas.judge(id);
     return tree(cluster).put("ok", true);
   }
 
   private Object setOverrides(Context ctx) {
-    var id = Fields.checkUuid("cluster id", ctx.pathParam("ref"));
-    var cluster = clusters.setOverrides(id, LimitOverrides.of(ctx));
+    var id = Field.path(ctx, "ref", "cluster id").uuid();
+    var overrides = LimitOverrides.of(ctx);
+    var cluster = ledger.write(tx -> Clusters.setOverrides(tx, id, overrides));
     quotas.judge(id);
     return tree(cluster).put("ok", true);
   }
 
   /** Of the last hours, minute by minute; with {@code month}, a calendar month. */
   private Object usage(Context ctx) {
-    var month = ctx.queryParam("month");
+    var month = Field.query(ctx, "month").month();
     if (month != null) {
       // Also of a cluster that is gone: usage is kept under its id.
       var ref = ctx.pathParam("ref");
       var id = Ids.isUuid(ref) ? UUID.fromString(ref) : id(ctx);
-      return tree(usage.month(id, Fields.checkMonth(month))).put("month", month);
+      return Reports.month(ledger, id, month).put("month", ctx.queryParam("month"));
     }
-    int hours = Answers.number(ctx, "hours", 1, 1, UsageReport.HOURS_MAX);
-    return Answers.of("rows", usage.minutes(id(ctx), hours));
+    return Reports.minutes(ledger, ctx, id(ctx), 1);
   }
 
-  private BrokerNamespace.Answer configure(Context ctx) {
-    var body = HttpServer.body(ctx, QUEUE_BYTES_MAX);
-    return broker.configure(id(ctx), queue(body), body);
+  private Object configure(Context ctx) {
+    var body = HttpServer.body(ctx, Field.BODY_BYTES_MAX);
+    var cluster = named(ledger, ctx);
+    var queue = Field.object(body).path("queue").asString("");
+    if (queue.isEmpty()) {
+      throw Refusal.invalid("queue is missing; it takes a queue's name");
+    }
+    return broker.configure(cluster, Field.cut(queue), body);
   }
 
-  private static String queue(byte[] body) {
-    var queue = Fields.object(body).path("queue").asString("");
-    return Fields.cut(Fields.required(queue.isEmpty() ? null : queue, "queue", "a queue's name"));
+  static Object members(Ledger ledger, UUID clusterId) {
+    return Answers.of("members", ledger.rows("members/list", clusterId, Ledger.ROWS_MAX));
   }
 
-  private Object listMembers(Context ctx) {
-    return Answers.of("members", members.list(id(ctx)));
-  }
-
-  private Object grant(Context ctx) {
-    var id = id(ctx);
-    var fields = Fields.of(ctx);
-    var email = fields.requiredEmail("email");
-    members.grant(id, email, fields.requiredChoice("role", Members.ROLES), null);
+  static Object grant(Ledger ledger, Context ctx, UUID clusterId) {
+    var body = Field.body(ctx);
+    var email = body.required("email").email();
+    var role = body.required("role").choice(Members.ROLES);
+    ledger.change(tx -> Members.grant(tx, clusterId, email, role));
     return ok();
   }
 
-  private Object removeMember(Context ctx) {
-    members.remove(id(ctx), Fields.of(ctx).requiredEmail("email"), null);
+  static Object removeMember(Ledger ledger, Context ctx, UUID clusterId) {
+    var email = Field.body(ctx).required("email").email();
+    ledger.change(tx -> Members.remove(tx, clusterId, email));
     return ok();
+  }
+
+  /** The keys that a cluster has or had, oldest first, without their hashes. */
+  static Object keys(Ledger ledger, UUID clusterId) {
+    return Answers.of("keys", ledger.rows("keys/of_cluster", clusterId, Ledger.ROWS_MAX));
   }
 
   private Object checkKeys(Context ctx) {
-    var hashes =
-        Fields.of(ctx).list("key_hashes", KEYS_CHECKED_MAX, "hashes", Fields::checkKeyHash);
-    return Answers.of("results", keys.check(hashes));
+    var hashes = Field.body(ctx).required("key_hashes").list(ASKED_MAX, "hashes", Field::keyHash);
+    return Answers.of("results", ledger.rows("keys/check", hashes));
   }
 
   private Object issueKey(Context ctx) {
-    var fields = Fields.of(ctx);
-    var clusterId = fields.uuid("cluster_id");
+    var body = Field.body(ctx);
+    var clusterId = body.required("cluster_id").uuid();
     var wanted =
-        new Keys.Issue(fields.name("name"), fields.keyHashOrNull("key_hash"), fields.scopes());
-    return issued(ctx, keys.issue(clusterId, wanted, null));
+        new Keys.Issue(
+            body.required("name").label(),
+            body.optional("key_hash").keyHash(),
+            body.required("scopes").choices(Keys.SCOPES));
+    return issued(ctx, ledger.write(tx -> Keys.issue(tx, clusterId, wanted)));
   }
 
   private Object rotateKey(Context ctx) {
-    var id = Fields.checkUuid("key id", ctx.pathParam("id"));
-    var fields = Fields.of(ctx);
-    var rotated =
-        rotation.rotate(
-            id,
-            fields.keyHashOrNull("key_hash"),
-            fields.numberOr(
-                "overlap_seconds",
-                KeyRotation.OVERLAP_SECONDS_DEFAULT,
-                0,
-                KeyRotation.OVERLAP_SECONDS_MAX));
+    var id = Field.path(ctx, "id", "key id").uuid();
+    var body = Field.body(ctx);
+    var hash = body.optional("key_hash").keyHash();
+    long overlap = overlapSeconds(body);
+    var rotated = ledger.write(tx -> KeyRotation.rotate(tx, key(tx, id), hash, overlap));
     return issued(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 
@@ -216,12 +229,27 @@ final class ClusterRoutes {
   }
 
   private Object revokeKey(Context ctx) {
-    boolean already = keys.revoke(Fields.checkUuid("key id", ctx.pathParam("id")));
+    var id = Field.path(ctx, "id", "key id").uuid();
+    boolean already = ledger.write(tx -> Keys.revoke(tx, key(tx, id)));
     return ok().put("already_revoked", already);
   }
 
-  /** The id of the cluster that a path names by its slug or its id. */
+  static long overlapSeconds(Field body) {
+    var overlap = body.optional("overlap_seconds").or(OVERLAP_SECONDS_DEFAULT);
+    return overlap.number(0, OVERLAP_SECONDS_MAX);
+  }
+
+  private static Keys.Key key(Tx tx, UUID id) throws SQLException {
+    return Keys.lock(tx, id).orElseThrow(() -> Refusal.keyUnknown(id.toString()));
+  }
+
+  /** The cluster that a path names by its slug or its id. */
+  static Cluster named(Ledger ledger, Context ctx) {
+    var reference = Field.path(ctx, "ref", "cluster").reference();
+    return ledger.read(tx -> Clusters.find(tx, reference));
+  }
+
   private UUID id(Context ctx) {
-    return clusters.find(Fields.checkReference("cluster", ctx.pathParam("ref"))).id();
+    return named(ledger, ctx).id();
   }
 }

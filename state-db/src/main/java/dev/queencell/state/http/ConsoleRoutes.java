@@ -1,26 +1,30 @@
 package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
-import static dev.queencell.state.http.FrontRoutes.worded;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
-import dev.queencell.state.control.AuditTrail;
+import dev.queencell.http.sql.Tx;
+import dev.queencell.http.token.Sha256;
+import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
-import dev.queencell.state.control.Members;
+import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Target;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
 import dev.queencell.state.session.Sessions;
-import dev.queencell.state.usage.UsageReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import java.sql.SQLException;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -30,51 +34,46 @@ import tools.jackson.databind.node.ObjectNode;
  * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
  */
 final class ConsoleRoutes {
-  private static final String PREFIX = FrontRoutes.PREFIX + "/api/console";
+  private static final String PREFIX = Caller.FRONT + "/api/console";
   private static final int HOURS_DEFAULT = 24;
 
-  /** What a call found out about itself. */
-  private record Visit(Sessions.Acting acting, ObjectNode cluster) {
-    UUID clusterId() {
-      return acting.clusterId();
-    }
+  /** What a call found out about itself; the ledger names the person in audit rows. */
+  private record Visit(UUID clusterId, ObjectNode cluster, String role, Ledger ledger) {}
 
-    UUID userId() {
-      return acting.person().claims().userId();
-    }
-  }
-
+  private final Ledger ledger;
   private final Sessions sessions;
-  private final EdgeViews views;
-  private final Keys keys;
-  private final KeyRotation rotation;
-  private final AuditTrail trail;
-  private final Members members;
-  private final UsageReport usage;
 
-  ConsoleRoutes(Sessions sessions, EdgeViews views, Ledger ledger) {
+  ConsoleRoutes(Ledger ledger, Sessions sessions) {
+    this.ledger = ledger;
     this.sessions = sessions;
-    this.views = views;
-    keys = new Keys(ledger);
-    rotation = new KeyRotation(ledger);
-    trail = new AuditTrail(ledger);
-    members = new Members(ledger);
-    usage = new UsageReport(ledger);
   }
 
   void addTo(RoutesConfig routes) {
-    routes.get(PREFIX + "/overview", worded(json(this::overview)));
-    routes.get(PREFIX + "/usage", worded(json(this::usage)));
-    routes.get(PREFIX + "/keys", worded(json(this::listKeys)));
-    routes.post(PREFIX + "/keys", worded(json(this::issueKey)));
-    routes.delete(PREFIX + "/keys/{id}", worded(json(this::revokeKey)));
-    routes.post(PREFIX + "/keys/{id}/rotate", worded(json(this::rotateKey)));
-    routes.get(PREFIX + "/audit", worded(json(this::audit)));
-    routes.get(PREFIX + "/members", worded(json(this::listMembers)));
-    routes.post(PREFIX + "/members", worded(json(this::grant)));
-    routes.delete(PREFIX + "/members", worded(json(this::removeMember)));
+    routes.get(PREFIX + "/overview", json(this::overview));
+    routes.get(PREFIX + "/usage", json(this::usage));
+    routes.get(
+        PREFIX + "/keys", admins((_, visit) -> ClusterRoutes.keys(ledger, visit.clusterId())));
+    routes.post(PREFIX + "/keys", admins(this::issueKey));
+    routes.delete(PREFIX + "/keys/{id}", admins(this::revokeKey));
+    routes.post(PREFIX + "/keys/{id}/rotate", admins(this::rotateKey));
+    routes.get(
+        PREFIX + "/audit", admins((ctx, visit) -> Reports.audit(ledger, ctx, visit.clusterId())));
+    routes.get(
+        PREFIX + "/members",
+        admins((_, visit) -> ClusterRoutes.members(ledger, visit.clusterId())));
+    routes.post(
+        PREFIX + "/members",
+        admins((ctx, visit) -> ClusterRoutes.grant(visit.ledger(), ctx, visit.clusterId())));
+    routes.delete(
+        PREFIX + "/members",
+        admins((ctx, visit) -> ClusterRoutes.removeMember(visit.ledger(), ctx, visit.clusterId())));
     routes.post("/api/edge/sessions/verify", json(this::verify));
     routes.post("/api/edge/sessions/calls", json(this::noteCall));
+  }
+
+  /** A route for the admins of the cluster. */
+  private Handler admins(BiFunction<Context, Visit, Object> route) {
+    return json(ctx -> route.apply(ctx, enter(ctx, true)));
   }
 
   private Object overview(Context ctx) {
@@ -86,7 +85,7 @@ final class ConsoleRoutes {
     boolean overQuota = cluster.at("/blocks/storage").booleanValue();
     boolean monthly = cluster.at("/blocks/monthly").booleanValue();
     var answer = cluster.deepCopy().retain("slug", "status");
-    answer.put("role", visit.acting().role());
+    answer.put("role", visit.role());
     answer
         .putObject("plan")
         .put("code", cluster.get("plan_code").stringValue())
@@ -94,7 +93,7 @@ final class ConsoleRoutes {
     answer
         .putObject("usage")
         .put("month", month.toString())
-        .put("msgs", usage.month(visit.clusterId(), month).msgs());
+        .set("msgs", Reports.month(ledger, visit.clusterId(), month).get("msgs"));
     answer.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);
     answer
         .putObject("storage")
@@ -110,125 +109,97 @@ final class ConsoleRoutes {
 
   private Object usage(Context ctx) {
     var visit = enter(ctx, false);
-    var month = ctx.queryParam("month");
-    if (month != null) {
-      return Answers.tree(usage.month(visit.clusterId(), Fields.checkMonth(month)))
-          .put("month", month)
-          .set(
-              "retained_bytes",
-              usage
-                  .activity(List.of(visit.cluster().get("slug").stringValue()))
-                  .getFirst()
-                  .get("retained_bytes"));
+    var month = Field.query(ctx, "month").month();
+    if (month == null) {
+      return Reports.minutes(ledger, ctx, visit.clusterId(), HOURS_DEFAULT);
     }
-    int hours = Answers.number(ctx, "hours", HOURS_DEFAULT, 1, UsageReport.HOURS_MAX);
-    return Answers.of("rows", usage.minutes(visit.clusterId(), hours));
+    var slugs = List.of(visit.cluster().get("slug").stringValue());
+    return Reports.month(ledger, visit.clusterId(), month)
+        .put("month", ctx.queryParam("month"))
+        .set(
+            "retained_bytes",
+            ledger.rows("usage/activity", slugs).getFirst().get("retained_bytes"));
   }
 
-  private Object listKeys(Context ctx) {
-    return Answers.of("keys", keys.list(enter(ctx, true).clusterId()));
+  private Object issueKey(Context ctx, Visit visit) {
+    var body = Field.body(ctx);
+    var name = body.required("name").label();
+    var scopes = body.required("scopes").require("some of " + Keys.SCOPES).choices(Keys.SCOPES);
+    var wanted = new Keys.Issue(name, null, scopes);
+    var issued = visit.ledger().write(tx -> Keys.issue(tx, visit.clusterId(), wanted));
+    return shown(ctx, issued);
   }
 
-  private Object issueKey(Context ctx) {
-    var visit = enter(ctx, true);
-    var fields = Fields.of(ctx);
-    var name = fields.name("name");
-    var scopes =
-        Fields.required(fields.choices("scopes", Keys.SCOPES), "scopes", "some of " + Keys.SCOPES);
-    var issued = keys.issue(visit.clusterId(), new Keys.Issue(name, null, scopes), visit.userId());
-    ctx.status(201).header("Cache-Control", "no-store");
-    return Json.object().put("id", issued.id().toString()).put("key", issued.text());
-  }
-
-  private Object revokeKey(Context ctx) {
-    var visit = enter(ctx, true);
-    var id = Fields.checkUuid("key id", ctx.pathParam("id"));
-    if (!keys.revokeOf(visit.clusterId(), id, visit.userId())) {
-      throw new HttpProblem(404, "no such key", "not_found");
+  private Object revokeKey(Context ctx, Visit visit) {
+    var id = Field.path(ctx, "id", "key id").uuid();
+    boolean already = visit.ledger().write(tx -> Keys.revoke(tx, ownKey(tx, visit, id)));
+    if (already) {
+      throw Refusal.notFound("no such key");
     }
     return Answers.ok();
   }
 
-  private Object rotateKey(Context ctx) {
-    var visit = enter(ctx, true);
-    var id = Fields.checkUuid("key id", ctx.pathParam("id"));
-    long overlapSeconds =
-        Fields.of(ctx)
-            .numberOr(
-                "overlap_seconds",
-                KeyRotation.OVERLAP_SECONDS_DEFAULT,
-                0,
-                KeyRotation.OVERLAP_SECONDS_MAX);
+  private Object rotateKey(Context ctx, Visit visit) {
+    var id = Field.path(ctx, "id", "key id").uuid();
+    long overlap = ClusterRoutes.overlapSeconds(Field.body(ctx));
     var rotated =
-        rotation
-            .rotateOf(visit.clusterId(), id, overlapSeconds, visit.userId())
-            .orElseThrow(() -> new HttpProblem(404, "no such key", "not_found"));
-    var issued = rotated.issued();
-    ctx.status(issued.existed() ? 200 : 201).header("Cache-Control", "no-store");
-    return Json.object()
-        .put("id", issued.id().toString())
-        .put("key", issued.text())
-        .put("old_expires_at", rotated.oldExpiresAt());
+        visit.ledger().write(tx -> KeyRotation.rotate(tx, ownKey(tx, visit, id), null, overlap));
+    return shown(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 
-  private Object audit(Context ctx) {
-    return Answers.auditPage(ctx, trail, enter(ctx, true).clusterId());
+  /** The key of another cluster is as unknown as none. */
+  private static Keys.Key ownKey(Tx tx, Visit visit, UUID id) throws SQLException {
+    return Keys.lock(tx, id)
+        .filter(key -> key.clusterId().equals(visit.clusterId()))
+        .orElseThrow(() -> Refusal.notFound("no such key"));
   }
 
-  private Object listMembers(Context ctx) {
-    return Answers.of("members", members.list(enter(ctx, true).clusterId()));
-  }
-
-  private Object grant(Context ctx) {
-    var visit = enter(ctx, true);
-    var fields = Fields.of(ctx);
-    var email = fields.requiredEmail("email");
-    var role = fields.requiredChoice("role", Members.ROLES);
-    members.grant(visit.clusterId(), email, role, visit.userId());
-    return Answers.ok();
-  }
-
-  private Object removeMember(Context ctx) {
-    var visit = enter(ctx, true);
-    members.remove(visit.clusterId(), Fields.of(ctx).requiredEmail("email"), visit.userId());
-    return Answers.ok();
+  private static ObjectNode shown(Context ctx, Keys.Issued key) {
+    ctx.status(key.existed() ? 200 : 201).header("Cache-Control", "no-store");
+    return Json.object().put("id", key.id().toString()).put("key", key.text());
   }
 
   /** {@code /api/edge/sessions/verify}: who a session is on a broker's route. */
   private Object verify(Context ctx) {
-    var fields = Fields.of(ctx);
-    var person = person(fields);
+    var body = Field.body(ctx);
+    var person = person(body);
     var acting =
         sessions.act(
             person,
-            Optional.ofNullable(fields.uuidOrNull("cluster")),
-            Optional.ofNullable(fields.secretText("act_cluster")),
-            fields.flagOr("shared", false));
-    var answer =
-        Json.object()
-            .put("jti", person.claims().jti())
-            .put("user_id", person.claims().userId().toString())
-            .put("role", acting.role())
-            .put("operator", person.operator())
-            .put("expires_at", person.claims().expiresAt().toString());
-    return answer.set("cluster", views.clusterById(acting.clusterId()));
+            Optional.ofNullable(body.optional("cluster").uuid()),
+            Optional.ofNullable(body.optional("act_cluster").anyText()),
+            body.optional("shared").or(false).flag());
+    return Json.object()
+        .put("jti", person.claims().jti())
+        .put("user_id", person.id().toString())
+        .put("role", acting.role())
+        .put("operator", person.operator())
+        .put("expires_at", person.claims().expiresAt().toString())
+        .set("cluster", ledger.read(tx -> EdgeViews.clusterById(tx, acting.clusterId())));
   }
 
   /** {@code /api/edge/sessions/calls}: a change that a session is about to ask of a broker. */
   private Object noteCall(Context ctx) {
-    var fields = Fields.of(ctx);
-    trail.noteBrokerCall(
-        person(fields).claims().userId(),
-        fields.uuidOrNull("cluster"),
-        Fields.required(fields.secretText("call"), "call", "a method and a path"),
-        fields.secretText("body"));
+    var body = Field.body(ctx);
+    var userId = person(body).id();
+    // A change of the whole cell names no cluster.
+    var clusterId = body.optional("cluster").uuid();
+    var call = body.required("call").require("a method and a path").anyText();
+    var meta = Json.object().put("body", body.optional("body").anyText());
+    ledger.change(
+        tx -> {
+          var target =
+              clusterId == null
+                  ? Target.inCell(call)
+                  : Target.in(Clusters.get(tx, clusterId), call);
+          tx.auditUser(userId, target, "broker_called", meta);
+        });
     return Answers.ok();
   }
 
-  private Sessions.Person person(Fields fields) {
-    return Optional.ofNullable(fields.secretText("token"))
-        .flatMap(sessions::person)
-        .orElseThrow(() -> Sessions.unauthorized("the session is unknown, ended or expired"));
+  private Sessions.Person person(Field body) {
+    var token = Optional.ofNullable(body.optional("token").anyText());
+    return sessions.person(token, "the session is unknown, ended or expired");
   }
 
   private Visit enter(Context ctx, boolean adminOnly) {
@@ -242,44 +213,35 @@ final class ConsoleRoutes {
     if (caller.key().isPresent()) {
       throw refuseKey(caller, caller.key().get());
     }
-    var person =
-        caller
-            .token()
-            .flatMap(sessions::person)
-            .orElseThrow(() -> Sessions.unauthorized("a session is needed here"));
+    var person = sessions.person(caller.token(), "a session is needed here");
     var act = caller.sharedHost() ? caller.actCluster() : Optional.<String>empty();
     var acting = sessions.act(person, caller.hostCluster(), act, caller.sharedHost());
-    var cluster = views.clusterById(acting.clusterId());
+    var cluster = ledger.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));
     if (cluster.get("status").stringValue().equals("suspended")) {
       throw suspended();
     }
     if (adminOnly && !acting.role().equals("admin")) {
-      throw new HttpProblem(403, "this needs the role admin", "forbidden");
+      throw Refusal.forbidden("this needs the role admin");
     }
-    return new Visit(acting, cluster);
+    return new Visit(acting.clusterId(), cluster, acting.role(), ledger.atConsole(person.id()));
   }
 
   /** A key learns whether it is good before it learns that keys are no use here. */
   private HttpProblem refuseKey(Caller caller, String key) {
     JsonNode view;
     try {
-      view = views.key(Keys.hash(key));
+      view = ledger.read(tx -> EdgeViews.key(tx, Sha256.hex(key)));
     } catch (HttpProblem e) {
-      return e.status() == 404 ? Sessions.unauthorized("unknown API key") : e;
+      return e.status() == 404 ? Refusal.unauthorized("unknown API key") : e;
     }
-    boolean elsewhere =
-        caller
-            .hostCluster()
-            .filter(id -> !id.toString().equals(view.get("cluster_id").stringValue()))
-            .isPresent();
-    if (elsewhere && !caller.sharedHost()) {
-      return new HttpProblem(403, "key/cluster mismatch", "forbidden");
+    var keyCluster = UUID.fromString(view.get("cluster_id").stringValue());
+    if (!caller.sharedHost() && !caller.hostCluster().equals(Optional.of(keyCluster))) {
+      return Refusal.forbidden("key/cluster mismatch");
     }
     if (view.at("/cluster/status").stringValue().equals("suspended")) {
       return suspended();
     }
-    return new HttpProblem(
-        403, "api keys cannot access the console (human session required)", "forbidden");
+    return Refusal.forbidden("api keys cannot access the console (human session required)");
   }
 
   private static HttpProblem suspended() {

@@ -1,6 +1,7 @@
 package dev.queencell.state.http;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.state.control.Refusal;
 import dev.queencell.state.session.Sessions;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -38,11 +39,7 @@ final class ControlGuard implements Handler {
     if (caller.key().isPresent()) {
       throw blocked();
     }
-    var person =
-        caller
-            .token()
-            .flatMap(sessions::person)
-            .orElseThrow(() -> Sessions.unauthorized("a session is needed here"));
+    var person = sessions.person(caller.token(), "a session is needed here");
     if (!person.operator() || person.claims().cluster().isPresent()) {
       throw blocked();
     }
@@ -50,9 +47,9 @@ final class ControlGuard implements Handler {
         !ctx.req().getMethod().equals("GET")
             && ctx.path().matches("/api/cp/cells(/[^/]*(/brokers)?)?");
     if (changesCell || ctx.path().startsWith("/api/cp/operators")) {
-      throw new HttpProblem(403, "this call needs the admin token, not a session", "forbidden");
+      throw Refusal.forbidden("this call needs the admin token, not a session");
     }
-    ctx.attribute(Answers.OPERATOR, person.claims().userId());
+    ctx.attribute(Answers.OPERATOR, person.id());
     ctx.header("Cache-Control", "no-store");
   }
 

@@ -2,22 +2,52 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
+import dev.queencell.http.Numbers;
+import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.edge.EdgeViews;
+import dev.queencell.state.quota.Reservations;
+import dev.queencell.state.store.Database;
+import dev.queencell.state.usage.Metering;
+import dev.queencell.state.usage.MonthlyQuotas;
+import dev.queencell.state.usage.Storage;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+import tools.jackson.databind.node.ObjectNode;
 
-/** {@code /api/edge}: what the proxy asks about clusters and keys, and what it must forget. */
+/**
+ * {@code /api/edge}: what the proxy asks about clusters and keys, what it must forget, and what it
+ * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
+ */
 final class EdgeRoutes {
   private static final int KEYS_USED_MAX = 1000;
+  private static final long SECONDS_PER_MINUTE = 60;
+  private static final int QUEUE_NAME_CHARS_MAX = 1024;
+  private static final int TIME_CHARS_MAX = 40;
 
-  private final EdgeViews views;
+  private static final List<String> BUCKETS =
+      Arrays.stream(Reservations.Bucket.values()).map(Reservations.Bucket::wireName).toList();
+
+  private final Ledger ledger;
+  private final Database database;
   private final ChangeFeed feed;
+  private final MonthlyQuotas quotas;
 
-  EdgeRoutes(EdgeViews views, ChangeFeed feed) {
-    this.views = views;
+  EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas) {
+    this.ledger = ledger;
+    this.database = database;
     this.feed = feed;
+    this.quotas = quotas;
   }
 
   void addTo(RoutesConfig routes) {
@@ -27,55 +57,139 @@ final class EdgeRoutes {
     routes.post("/api/edge/keys/used", json(this::markUsed));
     routes.get("/api/edge/changes", json(this::changes));
     routes.get("/api/edge/clusters", json(this::clusters));
-    routes.get("/api/edge/settings", json(ctx -> Answers.of("enforce", views.enforce())));
+    routes.get("/api/edge/settings", json(ctx -> ledger.rows("edge/settings").getFirst()));
+    routes.post("/api/edge/usage", json(this::usage));
+    routes.put("/api/edge/clusters/{id}/inventory", json(this::inventory));
+    routes.get("/api/edge/clusters/{id}/queues", json(this::queues));
+    routes.post("/api/edge/reservations", json(this::reserve));
   }
 
   private Object clusterBySlug(Context ctx) {
-    return views.clusterBySlug(Fields.checkSlug("slug", ctx.pathParam("slug")));
+    var slug = Field.path(ctx, "slug", "slug").slug();
+    return ledger.read(tx -> EdgeViews.clusterBySlug(tx, slug));
   }
 
-  private Object clusterById(Context ctx) {
-    return views.clusterById(Fields.checkUuid("id", ctx.pathParam("id")));
+  private ObjectNode clusterById(Context ctx) {
+    var id = Field.path(ctx, "id", "id").uuid();
+    return ledger.read(tx -> EdgeViews.clusterById(tx, id));
   }
 
   private Object clusters(Context ctx) {
+    var after = Answers.after(ctx);
+    var page = ledger.read(tx -> EdgeViews.page(tx, after));
     return Answers.page(
-        "clusters",
-        views.page(Answers.after(ctx)),
-        EdgeViews.PAGE_ROWS_MAX,
-        cluster -> cluster.get("slug").stringValue());
+        "clusters", page, EdgeViews.PAGE_ROWS_MAX, row -> row.get("slug").asString());
   }
 
   private Object key(Context ctx) {
-    return views.key(Fields.checkKeyHash("hash", ctx.pathParam("hash")));
+    var hash = Field.path(ctx, "hash", "hash").keyHash();
+    return ledger.read(tx -> EdgeViews.key(tx, hash));
   }
 
   private Object markUsed(Context ctx) {
-    views.markUsed(Fields.of(ctx).list("key_ids", KEYS_USED_MAX, "ids", Fields::checkUuid));
+    var ids = Field.body(ctx).required("key_ids").list(KEYS_USED_MAX, "ids", Field::uuid);
+    database.transaction(tx -> tx.change("keys/mark_used", ids));
     return Answers.ok();
   }
 
   /** Without {@code epoch} it answers at once where the feed stands. */
   private Object changes(Context ctx) throws InterruptedException {
-    var epoch = ctx.queryParam("epoch");
-    return epoch == null
-        ? feed.start()
-        : feed.after(Fields.checkUuid("epoch", epoch), number(ctx, "after"), number(ctx, "waitMs"));
+    var epoch = Field.query(ctx, "epoch").uuid();
+    return feed.after(epoch, number(ctx, "after"), number(ctx, "waitMs"));
   }
 
   private static long number(Context ctx, String name) {
-    var text = ctx.queryParam(name);
-    if (text == null) {
-      return 0;
+    return Numbers.parse(Objects.requireNonNullElse(ctx.queryParam(name), "0"), 0, Long.MAX_VALUE)
+        .orElseThrow(() -> Refusal.invalid(name + " takes a whole number from 0"));
+  }
+
+  private Object usage(Context ctx) {
+    var body = Field.body(ctx);
+    var batchId = body.required("batch_id").uuid();
+    var samples = body.required("rows").objects(Metering.ROWS_MAX, EdgeRoutes::sample);
+    if (samples.isEmpty()) {
+      throw Refusal.invalid("rows is empty; an empty batch needs no sending");
     }
-    try {
-      long value = Long.parseLong(text);
-      if (value >= 0) {
-        return value;
+    refuseRepeats(
+        samples,
+        row -> List.of(row.clusterId(), row.minute(), row.opClass()),
+        "rows[%d] repeats the key of another row");
+    return Answers.of("applied", ledger.write(tx -> Metering.count(tx, batchId, samples, quotas)));
+  }
+
+  private Object inventory(Context ctx) {
+    var id = Field.path(ctx, "id", "id").uuid();
+    var body = Field.body(ctx);
+    var queues = body.required("queues").objects(Storage.QUEUES_MAX, EdgeRoutes::queue);
+    refuseRepeats(queues, Storage.Queue::name, "queues names a queue twice");
+    var retained = body.optional("retained_bytes").number(0, Long.MAX_VALUE);
+    var seen = new Storage.Inventory(retained, body.optional("complete").or(false).flag(), queues);
+    ledger.change(tx -> Storage.report(tx, id, seen));
+    return clusterById(ctx).retain("blocks");
+  }
+
+  private static Storage.Queue queue(Field queue) {
+    var name = queue.required("name").shortText(QUEUE_NAME_CHARS_MAX);
+    return new Storage.Queue(name, queue.required("partitions").number(0, Integer.MAX_VALUE));
+  }
+
+  private Object queues(Context ctx) {
+    var id = Field.path(ctx, "id", "id").uuid();
+    return Answers.of("queues", ledger.rows("storage/queues", id, Storage.QUEUES_MAX));
+  }
+
+  private Object reserve(Context ctx) {
+    var asks = Field.body(ctx).required("asks").objects(Reservations.ASKS_MAX, EdgeRoutes::ask);
+    refuseRepeats(
+        asks,
+        ask -> List.of(ask.clusterId(), ask.bucket()),
+        "asks[%d] names the bucket of another ask");
+    return Answers.of("grants", database.transaction(tx -> Reservations.reserve(tx, asks)));
+  }
+
+  /** Refuses the first row whose key an earlier row has; the complaint takes the row's index. */
+  private static <T> void refuseRepeats(List<T> rows, Function<T, ?> key, String complaint) {
+    var keys = new HashSet<Object>();
+    for (var row : rows) {
+      if (!keys.add(key.apply(row))) {
+        throw Refusal.invalid(complaint.formatted(keys.size()));
       }
-    } catch (NumberFormatException e) {
-      // Falls through to the one message for every unusable number.
     }
-    throw Refusal.invalid(name + " takes a whole number from 0");
+  }
+
+  private static Metering.Sample sample(Field row) {
+    return new Metering.Sample(
+        row.required("cluster_id").uuid(),
+        minute(row.required("minute")),
+        row.required("op_class").choice(Metering.OP_CLASSES),
+        row.required("reqs").number(0, Metering.NUMBER_MAX),
+        row.required("msgs").number(0, Metering.NUMBER_MAX),
+        row.required("bytes_in").number(0, Metering.NUMBER_MAX),
+        row.required("bytes_out").number(0, Metering.NUMBER_MAX));
+  }
+
+  private static Reservations.Ask ask(Field ask) {
+    UUID clusterId = ask.required("cluster_id").uuid();
+    var bucket = ask.required("bucket").choice(BUCKETS);
+    long need = ask.required("need").number(0, Reservations.TOKENS_MAX);
+    return new Reservations.Ask(
+        clusterId,
+        Reservations.Bucket.valueOf(bucket.toUpperCase(Locale.ROOT)),
+        need,
+        ask.optional("want").or(need).number(need, Reservations.TOKENS_MAX),
+        ask.optional("give_back").or(0L).number(0, Reservations.TOKENS_MAX),
+        ask.optional("debit").or(0L).number(0, Reservations.TOKENS_MAX));
+  }
+
+  private static Instant minute(Field field) {
+    try {
+      var minute = Instant.parse(field.shortText(TIME_CHARS_MAX));
+      if (minute.getNano() == 0 && minute.getEpochSecond() % SECONDS_PER_MINUTE == 0) {
+        return minute;
+      }
+    } catch (DateTimeException e) {
+      // Falls through to the one message for every unusable minute.
+    }
+    throw field.refusal("takes a full minute in UTC like 2026-11-30T18:55:00Z");
   }
 }

@@ -2,20 +2,18 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.http.Resources;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.session.SessionTokens;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import io.javalin.http.Handler;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -25,13 +23,12 @@ import java.util.regex.Pattern;
  * {@link StateApi}.
  */
 final class FrontRoutes {
-  /** What the proxy puts before the path that a client asked for. */
-  static final String PREFIX = "/api/edge/front";
 
   private static final long BODY_BYTES_MAX = 64 * 1024;
   private static final String AFTER_LOGIN = "/console";
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
-  private static final String PAGE = page();
+  private static final Pattern FORM_FIELD = Pattern.compile("(?:^|&)(email|password|next)=([^&]*)");
+  private static final String PAGE = Resources.text("/dev/queencell/state/login.html");
 
   private final Sessions sessions;
   private final Optional<String> cookieDomain;
@@ -45,25 +42,12 @@ final class FrontRoutes {
   }
 
   void addTo(RoutesConfig routes) {
-    routes.get(PREFIX + "/.well-known/jwks.json", json(ctx -> keySet()));
-    routes.get(PREFIX + "/auth/login", this::loginPage);
-    routes.post(PREFIX + "/auth/login", worded(this::login));
-    routes.post(PREFIX + "/auth/logout", json(this::logout));
-    routes.get(PREFIX + "/auth/me", json(this::me));
-    routes.get(PREFIX + "/auth/session-token", json(this::bearer));
-  }
-
-  /** The control plane says {@code invalid} where the contract of the edge says otherwise. */
-  static Handler worded(Handler handler) {
-    return ctx -> {
-      try {
-        handler.handle(ctx);
-      } catch (HttpProblem e) {
-        throw "invalid".equals(e.code())
-            ? new HttpProblem(e.status(), e.getMessage(), "invalid_request")
-            : e;
-      }
-    };
+    routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));
+    routes.get(Caller.FRONT + "/auth/login", this::loginPage);
+    routes.post(Caller.FRONT + "/auth/login", Answers.worded(this::login));
+    routes.post(Caller.FRONT + "/auth/logout", json(this::logout));
+    routes.get(Caller.FRONT + "/auth/me", json(this::me));
+    routes.get(Caller.FRONT + "/auth/session-token", json(this::bearer));
   }
 
   private Object keySet() {
@@ -84,19 +68,26 @@ final class FrontRoutes {
   /** Takes JSON, and the form of the page, which is sent on afterwards. */
   private void login(Context ctx) throws Exception {
     if (Caller.isForeign(ctx)) {
-      throw new HttpProblem(403, "another site asked to log in here", "forbidden");
+      throw Refusal.forbidden("another site asked to log in here");
     }
     var caller = Caller.of(ctx);
     var type = ctx.req().getContentType();
     boolean isForm = type != null && type.startsWith("application/x-www-form-urlencoded");
-    var given = isForm ? form(ctx) : document(ctx);
-    var token = sessions.login(caller.client(), given.email(), given.password());
+    var body = isForm ? form(ctx) : Field.body(ctx);
+    var email = isForm ? body.optional("email").anyText() : body.optional("email").email();
+    var password = body.optional("password").anyText();
+    var wanted = body.optional("next").anyText();
+    if (email == null || password == null) {
+      throw Refusal.invalid("email and password are needed to log in");
+    }
+    var next = isOwnPath(wanted) ? wanted : AFTER_LOGIN;
+    var token = sessions.login(caller.client(), Field.lowerCase(email), password);
     setCookie(ctx, caller, token, sessions.life().toSeconds());
     if (isForm) {
       ctx.res().setStatus(303);
-      ctx.res().setHeader("Location", given.next());
+      ctx.res().setHeader("Location", next);
     } else {
-      json(_ -> Answers.ok().put("next", given.next())).handle(ctx);
+      json(_ -> Answers.ok().put("next", next)).handle(ctx);
     }
   }
 
@@ -111,15 +102,13 @@ final class FrontRoutes {
   private Object me(Context ctx) {
     var caller = Caller.of(ctx);
     var person = person(caller.cookie());
+    var account = person.account();
     var answer = Answers.of("clusters", sessions.clusters(person));
-    answer
-        .putObject("user")
-        .put("id", person.claims().userId().toString())
-        .put("email", person.email());
+    answer.putObject("user").put("id", person.id().toString()).put("email", account.email());
     answer
         .putObject("tenant")
-        .put("id", person.tenantId().toString())
-        .put("slug", person.tenantSlug());
+        .put("id", account.tenantId().toString())
+        .put("slug", account.tenantSlug());
     var acting =
         caller
             .actCluster()
@@ -140,28 +129,18 @@ final class FrontRoutes {
         .put("expires_in", Sessions.BEARER_LIFE.toSeconds());
   }
 
-  private record Given(String email, String password, String next) {}
-
-  private static Given document(Context ctx) {
-    var fields = Fields.of(ctx);
-    return given(fields.email("email"), fields.secretText("password"), fields.secretText("next"));
-  }
-
-  private static Given form(Context ctx) {
-    var body = new String(HttpServer.body(ctx, BODY_BYTES_MAX), StandardCharsets.UTF_8);
-    return given(
-        Caller.formField(body, "email")
-            .map(email -> email.strip().toLowerCase(Locale.ROOT))
-            .orElse(null),
-        Caller.formField(body, "password").orElse(null),
-        Caller.formField(body, "next").orElse(null));
-  }
-
-  private static Given given(String email, String password, String next) {
-    if (email == null || password == null) {
-      throw Refusal.invalid("email and password are needed to log in");
+  /** The fields of the login form; of a repeated field the first one counts. */
+  private static Field form(Context ctx) {
+    var text = new String(HttpServer.body(ctx, BODY_BYTES_MAX), StandardCharsets.UTF_8);
+    var form = Json.object();
+    try {
+      for (var pair : FORM_FIELD.matcher(text).results().toList().reversed()) {
+        form.put(pair.group(1), URLDecoder.decode(pair.group(2), StandardCharsets.UTF_8));
+      }
+    } catch (IllegalArgumentException e) {
+      throw Refusal.invalid("the form has a % without two hex digits");
     }
-    return new Given(email, password, isOwnPath(next) ? next : AFTER_LOGIN);
+    return new Field("", form, true);
   }
 
   /** A place on this host: nothing that a browser could take for another one. */
@@ -188,16 +167,6 @@ final class FrontRoutes {
   }
 
   private Sessions.Person person(Optional<String> token) {
-    return token
-        .flatMap(sessions::person)
-        .orElseThrow(() -> Sessions.unauthorized("there is no live session"));
-  }
-
-  private static String page() {
-    try (var in = FrontRoutes.class.getResourceAsStream("/dev/queencell/state/login.html")) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return sessions.person(token, "there is no live session");
   }
 }

@@ -22,47 +22,32 @@ final class LimitOverrides {
    *     by sending nothing
    */
   static ObjectNode of(Context ctx) {
-    var bytes = HttpServer.body(ctx, Fields.BODY_BYTES_MAX);
+    var bytes = HttpServer.body(ctx, Field.BODY_BYTES_MAX);
     if (bytes.length == 0) {
       throw Refusal.invalid("there is no body; it takes an object of limits, {} for none");
     }
-    return check("", Fields.object(bytes));
+    return check(new Field("", Field.object(bytes), true));
   }
 
-  /**
-   * Refuses what is no limit.
-   *
-   * @param prefix before a limit's name where it is refused
-   */
-  static ObjectNode check(String prefix, ObjectNode overrides) {
-    for (var entry : overrides.properties()) {
-      if (Features.NAMES.contains(entry.getKey())) {
-        if (!entry.getValue().isBoolean()) {
-          throw Refusal.invalid(
-              prefix + entry.getKey() + " is a feature; it takes true or false (on or off)");
-        }
-        continue;
-      }
-      if (!Limit.columns().contains(entry.getKey())) {
-        throw Refusal.invalid(
-            "%s%s is no limit; there are %s, and the features %s"
-                .formatted(
-                    prefix,
-                    Fields.cut(entry.getKey()),
-                    String.join(", ", Limit.columns()),
-                    String.join(", ", Features.NAMES)));
-      }
-      if (!isLimit(entry.getValue())) {
-        throw Refusal.invalid(
-            "%s%s takes a whole number from 0, or null for unlimited"
-                .formatted(prefix, entry.getKey()));
+  /** Refuses what is no limit; null where the field is absent. */
+  static ObjectNode check(Field overrides) {
+    var object = overrides.node("an object of limits", JsonNode::isObject);
+    for (var name : overrides.value().propertyNames()) {
+      var field = overrides.optional(Field.cut(name));
+      if (Limit.columns().contains(name)) {
+        var _ = field.node("a whole number from 0, or null for unlimited", LimitOverrides::isLimit);
+      } else if (!Features.NAMES.contains(name)) {
+        throw field.refusal(
+            "is no limit; there are %s, and the features %s"
+                .formatted(String.join(", ", Limit.columns()), String.join(", ", Features.NAMES)));
+      } else if (!field.value().isBoolean()) {
+        throw field.refusal("is a feature; it takes true or false (on or off)");
       }
     }
-    return overrides;
+    return (ObjectNode) object.orElse(null);
   }
 
   private static boolean isLimit(JsonNode value) {
-    return value.isNull()
-        || (value.isIntegralNumber() && value.canConvertToLong() && value.longValue() >= 0);
+    return value.isIntegralNumber() && value.canConvertToLong() && value.longValue() >= 0;
   }
 }

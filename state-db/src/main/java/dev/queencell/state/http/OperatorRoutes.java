@@ -1,12 +1,9 @@
 package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
-import static dev.queencell.state.http.Answers.relayed;
 
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.state.broker.BrokerNamespace;
 import dev.queencell.state.broker.CellBroker;
-import dev.queencell.state.control.AuditTrail;
 import dev.queencell.state.control.FirstOperator;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
@@ -15,7 +12,6 @@ import dev.queencell.state.watch.MeasuredPoints;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
-import java.util.stream.Stream;
 
 /**
  * {@code /api/cp}: the cell as a whole: its broker's switches, its last hour, its measured points,
@@ -32,50 +28,45 @@ final class OperatorRoutes {
       "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline';"
           + " style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
+  private final Ledger ledger;
   private final CellBroker broker;
-  private final AuditTrail trail;
-  private final FirstOperator firstOperator;
   private final CellHistory history;
   private final MeasuredPoints points;
 
-  OperatorRoutes(Ledger ledger, CellHistory history, MeasuredPoints points) {
+  OperatorRoutes(Ledger ledger, CellBroker broker, CellHistory history, MeasuredPoints points) {
+    this.ledger = ledger;
+    this.broker = broker;
     this.history = history;
     this.points = points;
-    broker = new CellBroker(ledger);
-    trail = new AuditTrail(ledger);
-    firstOperator = new FirstOperator(ledger);
   }
 
   void addTo(RoutesConfig routes) {
     routes.put("/api/cp/operators/first", json(this::ensureOperator));
-    routes.get("/api/cp/audit", json(ctx -> Answers.auditPage(ctx, trail, null)));
+    routes.get("/api/cp/audit", json(ctx -> Reports.audit(ledger, ctx, null)));
     routes.get("/api/cp/history", json(this::samples));
     routes.get("/api/cp/points", json(ctx -> points.list()));
     routes.get(
         "/api/cp/points/summaries", json(ctx -> Answers.of("points", points.points(folder(ctx)))));
     routes.get(Caller.REPORT_PAGE, this::report);
-    Stream.concat(CellBroker.VIEWS.stream(), CellBroker.SWITCHES.stream())
-        .forEach(
-            path ->
-                routes.get(
-                    BROKER + path, relayed(ctx -> broker.get(cell(ctx), BROKER_API + path))));
+    for (var path : CellBroker.VIEWS) {
+      routes.get(BROKER + path, json(ctx -> broker.get(cell(ctx), BROKER_API + path)));
+    }
     for (var path : CellBroker.SWITCHES) {
-      routes.post(BROKER + path, relayed(ctx -> set(ctx, path)));
+      routes.get(BROKER + path, json(ctx -> broker.get(cell(ctx), BROKER_API + path)));
+      routes.post(BROKER + path, json(ctx -> set(ctx, path)));
     }
   }
 
-  private BrokerNamespace.Answer set(Context ctx, String path) {
-    var body = Fields.object(HttpServer.body(ctx, SWITCH_BYTES_MAX));
+  private Object set(Context ctx, String path) {
+    var body = Field.object(HttpServer.body(ctx, SWITCH_BYTES_MAX));
     return broker.set(cell(ctx), BROKER_API + path, body);
   }
 
   private Object ensureOperator(Context ctx) {
-    var fields = Fields.of(ctx);
-    var made =
-        firstOperator.ensure(
-            fields.requiredEmail("email"),
-            Fields.required(fields.secretText("password"), "password", "8 to 72 bytes"),
-            fields.slugOr("cell", null));
+    var body = Field.body(ctx);
+    var email = body.required("email").email();
+    var password = body.required("password").require("8 to 72 bytes").anyText();
+    var made = FirstOperator.ensure(ledger, email, password, body.optional("cell").slug());
     return Answers.of("user_id", made.value()).put("created", made.created());
   }
 
@@ -99,10 +90,10 @@ final class OperatorRoutes {
   }
 
   private static String folder(Context ctx) {
-    return Fields.required(ctx.queryParam("folder"), "folder", "a name from /api/cp/points");
+    return Field.query(ctx, "folder").require("a name from /api/cp/points").value().stringValue();
   }
 
   private static String cell(Context ctx) {
-    return Fields.checkReference("cell", ctx.pathParam("cell"));
+    return Field.path(ctx, "cell", "cell").reference();
   }
 }

@@ -4,24 +4,19 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Refusal;
 import dev.queencell.state.edge.ChangeFeed;
-import dev.queencell.state.edge.EdgeViews;
-import dev.queencell.state.quota.Reservations;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
-import dev.queencell.state.usage.Metering;
 import dev.queencell.state.usage.MonthlyQuotas;
-import dev.queencell.state.usage.Storage;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.MeasuredPoints;
-import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.NotFoundResponse;
 import java.io.IOException;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** All routes of the service on one listener. */
 public final class StateApi {
@@ -46,40 +41,19 @@ public final class StateApi {
       CellHistory history,
       MeasuredPoints points) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(StateApi.class);
-
   /** Below the ten seconds that a service has for stopping. */
   private static final long STOP_TIMEOUT_MS = 5_000;
 
-  private final Database database;
-  private final BuildIdentity identity;
-
-  private StateApi(Database database, BuildIdentity identity) {
-    this.database = database;
-    this.identity = identity;
-  }
+  private StateApi() {}
 
   /**
    * Starts listening.
    *
    * @throws IllegalStateException when the address can't be bound
    */
-  public static HttpServer start(
-      Access access, Database database, Ledger ledger, Parts parts, BuildIdentity identity) {
-    var api = new StateApi(database, identity);
-    var views = new EdgeViews(database);
-    var tenants = new TenantRoutes(ledger);
-    var clusters = new ClusterRoutes(ledger, parts.quotas());
-    var edge = new EdgeRoutes(views, parts.feed());
-    var edgeUsage =
-        new EdgeUsageRoutes(
-            new Metering(ledger, parts.quotas()),
-            new Storage(ledger),
-            new Reservations(database),
-            views);
-    var front = new FrontRoutes(parts.sessions(), access.cookieDomain());
-    var console = new ConsoleRoutes(parts.sessions(), views, ledger);
-    var operator = new OperatorRoutes(ledger, parts.history(), parts.points());
+  public static HttpServer start(Access access, Database database, Ledger ledger, Parts parts) {
+    var identity = BuildIdentity.read();
+    var broker = new CellBroker(ledger);
     var adminToken = new TokenGuard("x-queen-cp-token", access.adminToken());
     var edgeToken = new TokenGuard("x-queen-edge-token", access.edgeToken());
     return HttpServer.start(
@@ -87,33 +61,30 @@ public final class StateApi {
         access.port(),
         STOP_TIMEOUT_MS,
         routes -> {
-          api.addTo(routes);
+          routes.get("/healthz", ctx -> health(ctx, database, identity));
+          routes.get("/live", Answers.json(ctx -> Json.object().put("status", "live")));
+          routes.get("/ready", Answers.json(ctx -> ready(database)));
+          routes.exception(NotFoundResponse.class, (_, ctx) -> HttpServer.write(noRoute(ctx), ctx));
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
-          tenants.addTo(routes);
-          clusters.addTo(routes);
-          edge.addTo(routes);
-          edgeUsage.addTo(routes);
-          front.addTo(routes);
-          console.addTo(routes);
-          operator.addTo(routes);
+          new TenantRoutes(ledger).addTo(routes);
+          new CellRoutes(ledger).addTo(routes);
+          new ClusterRoutes(ledger, parts.quotas(), broker).addTo(routes);
+          new EdgeRoutes(ledger, database, parts.feed(), parts.quotas()).addTo(routes);
+          new FrontRoutes(parts.sessions(), access.cookieDomain()).addTo(routes);
+          new ConsoleRoutes(ledger, parts.sessions()).addTo(routes);
+          new OperatorRoutes(ledger, broker, parts.history(), parts.points()).addTo(routes);
         });
   }
 
-  private void addTo(RoutesConfig routes) {
-    routes.get("/healthz", this::health);
-    routes.get("/live", Answers.json(ctx -> Json.object().put("status", "live")));
-    routes.get("/ready", Answers.json(ctx -> ready()));
-    routes.exception(NotFoundResponse.class, (e, ctx) -> noSuchRoute(ctx));
-  }
-
   /** Ready is a service that can read: the proxy needs its keys also while nothing commits. */
-  private Object ready() {
+  private static Object ready(Database database) {
     database.ping();
     return Json.object().put("status", "ready");
   }
 
-  private void health(Context ctx) throws IOException {
+  private static void health(Context ctx, Database database, BuildIdentity identity)
+      throws IOException {
     int status = 200;
     var answer =
         Json.object()
@@ -131,19 +102,12 @@ public final class StateApi {
     HttpServer.json(ctx, status, Json.mapper().writeValueAsBytes(answer));
   }
 
-  private static void noSuchRoute(Context ctx) {
+  private static HttpProblem noRoute(Context ctx) {
     // Who came through the proxy is not told the path that it was carried under.
-    var problem =
-        ctx.path().startsWith(FrontRoutes.PREFIX + "/")
-            ? new HttpProblem(404, "no such page", "not_found")
-            : new HttpProblem(
-                404,
-                "no route %s %s".formatted(ctx.method(), Fields.cut(ctx.path())),
-                "no_such_route");
-    try {
-      HttpServer.json(ctx, problem.status(), problem.body());
-    } catch (IOException e) {
-      LOG.debug("client left before its answer: {}", e.toString());
+    if (Caller.isAtFront(ctx)) {
+      return Refusal.notFound("no such page");
     }
+    var text = "no route %s %s".formatted(ctx.method(), Field.cut(ctx.path()));
+    return new HttpProblem(404, text, "no_such_route");
   }
 }

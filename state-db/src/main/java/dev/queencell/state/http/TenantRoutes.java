@@ -5,16 +5,15 @@ import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
 
 import dev.queencell.http.Json;
+import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
-import dev.queencell.state.control.Outbox;
 import dev.queencell.state.control.Provisioning;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Tenants;
 import dev.queencell.state.control.Users;
 import dev.queencell.state.purge.Deletion;
-import dev.queencell.state.usage.UsageReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.time.YearMonth;
@@ -25,22 +24,12 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code /api/cp}: a tenant's life: its making, people, usage, audit trail and end. */
 final class TenantRoutes {
   private static final int AUDIT_ROWS_DEFAULT = 100;
-  private static final String KEY_NAME_DEFAULT = "default";
+  private static final int OUTBOX_ROWS_MAX = 100;
 
-  private final Tenants tenants;
-  private final Provisioning provisioning;
-  private final Members members;
-  private final UsageReport usage;
-  private final Deletion deletion;
-  private final Outbox outbox;
+  private final Ledger ledger;
 
   TenantRoutes(Ledger ledger) {
-    tenants = new Tenants(ledger);
-    provisioning = new Provisioning(ledger);
-    members = new Members(ledger);
-    usage = new UsageReport(ledger);
-    deletion = new Deletion(ledger);
-    outbox = new Outbox(ledger);
+    this.ledger = ledger;
   }
 
   void addTo(RoutesConfig routes) {
@@ -52,55 +41,61 @@ final class TenantRoutes {
     routes.put("/api/cp/tenants/{slug}/status", json(this::setStatus));
     routes.get("/api/cp/tenants/{slug}/usage", json(this::usage));
     routes.get("/api/cp/tenants/{slug}/audit", json(this::audit));
-    routes.get("/api/cp/tenants/{slug}/purge", json(ctx -> deletion.progress(slug(ctx))));
-    routes.post("/api/cp/tenants/{slug}/purge", json(ctx -> deletion.purge(slug(ctx))));
+    routes.get(
+        "/api/cp/tenants/{slug}/purge",
+        json(ctx -> ledger.read(tx -> Deletion.progress(tx, slug(ctx)))));
+    routes.post(
+        "/api/cp/tenants/{slug}/purge",
+        json(ctx -> ledger.write(tx -> Deletion.purge(tx, slug(ctx)))));
     routes.delete("/api/cp/tenants/{slug}", json(this::deleteTenant));
     routes.post("/api/cp/users", json(this::createUser));
     routes.put("/api/cp/operators", json(this::setOperator));
-    routes.get("/api/cp/outbox", json(ctx -> Answers.of("messages", outbox.open())));
+    routes.get("/api/cp/outbox", json(ctx -> outbox()));
     routes.delete("/api/cp/outbox/{id}", json(this::consumeMessage));
   }
 
   private Object bootstrap(Context ctx) {
-    var fields = Fields.of(ctx);
-    var tenantSlug = fields.slug("tenant_slug");
-    var email = fields.email("admin_email");
-    var password = fields.secretText("password");
+    var body = Field.body(ctx);
+    var tenantSlug = body.required("tenant_slug").slug();
+    var email = body.optional("admin_email").email();
+    var password = body.optional("password").anyText();
     if (password != null && email == null) {
       throw Refusal.invalid("admin_email is missing; a password needs somebody who has it");
     }
-    var made =
-        provisioning.bootstrap(
-            fields.creation(tenantSlug, fields.slugOr("cluster_slug", tenantSlug)),
-            email,
-            password,
-            fields.nameOr("key_name", KEY_NAME_DEFAULT));
+    var cluster = creation(body, tenantSlug);
+    var keyName = keyName(body);
+    var hash = Users.hash(password);
+    var made = ledger.write(tx -> Provisioning.bootstrap(tx, cluster, email, hash, keyName));
     return answer(made)
-        .put("api_key", made.apiKey())
-        .put("password_set", made.passwordSet())
-        .put("can_login", made.canLogin());
+        .put("api_key", made.key().text())
+        .put("password_set", made.user().passwordSet())
+        .put("can_login", made.user().canLogin());
   }
 
   private Object provision(Context ctx) {
-    var fields = Fields.of(ctx);
-    var tenantSlug = fields.slug("tenant_slug");
-    var keyHash = fields.keyHashOrNull("key_hash");
+    var body = Field.body(ctx);
+    var tenantSlug = body.required("tenant_slug").slug();
+    var keyHash = body.optional("key_hash").keyHash();
     var key =
         keyHash == null
             ? null
-            : new Keys.Issue(fields.nameOr("key_name", KEY_NAME_DEFAULT), keyHash, fields.scopes());
-    var role = fields.choice("role", Members.ROLES);
+            : new Keys.Issue(keyName(body), keyHash, body.required("scopes").choices(Keys.SCOPES));
+    var role = body.optional("role").or("admin").choice(Members.ROLES);
     var user =
-        new Users.Wanted(
-            fields.uuidOrNull("user_id"), fields.email("email"), role == null ? "admin" : role);
-    var made =
-        provisioning.provision(
-            new Provisioning.Provision(
-                fields.creation(tenantSlug, fields.slugOr("cluster_slug", tenantSlug)),
-                user,
-                key,
-                fields.overrides("overrides")));
+        new Users.Wanted(body.optional("user_id").uuid(), body.optional("email").email(), role);
+    var cluster = creation(body, tenantSlug);
+    var overrides = LimitOverrides.check(body.optional("overrides"));
+    var made = ledger.write(tx -> Provisioning.provision(tx, cluster, user, key, overrides));
     return answer(made).set("overrides", made.cluster().overrides());
+  }
+
+  private static Clusters.Creation creation(Field body, String tenantSlug) {
+    var slug = body.optional("cluster_slug").or(tenantSlug).slug();
+    return ClusterRoutes.creation(body, tenantSlug, slug);
+  }
+
+  private static String keyName(Field body) {
+    return body.optional("key_name").or("default").label();
   }
 
   /** What both ways to set a tenant up answer. */
@@ -111,43 +106,44 @@ final class TenantRoutes {
         .put("cluster_id", cluster.id().toString())
         .put("broker_tenant_uuid", cluster.brokerTenantUuid().toString())
         .put("plan_code", cluster.planCode())
-        .putPOJO("user_id", made.userId())
-        .putPOJO("key_id", made.keyId())
+        .putPOJO("user_id", made.user().id())
+        .putPOJO("key_id", made.key().id())
         .putPOJO("created", made.created());
   }
 
   private Object listTenants(Context ctx) {
-    var page = tenants.page(Answers.after(ctx));
-    return Answers.page("tenants", page, Tenants.PAGE_ROWS_MAX, Tenants.Tenant::slug);
+    var page =
+        ledger.list("tenants/page", Tenants.Tenant.class, Answers.after(ctx), Ledger.ROWS_MAX);
+    return Answers.page("tenants", page, Ledger.ROWS_MAX, Tenants.Tenant::slug);
   }
 
   private Object createTenant(Context ctx) {
-    var fields = Fields.of(ctx);
-    var made = tenants.create(fields.slug("slug"), fields.nameOr("name", null));
-    return tree(made.value()).put("created", made.created());
+    var body = Field.body(ctx);
+    var slug = body.required("slug").slug();
+    var name = body.optional("name").label();
+    return Answers.made(ledger.write(tx -> Tenants.create(tx, slug, name)));
   }
 
   private Object showTenant(Context ctx) {
-    var tenant = tenants.bySlug(slug(ctx));
-    return tree(tenant).putPOJO("clusters", tenants.clusters(tenant));
+    var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
+    return tree(tenant).putPOJO("clusters", clusters(tenant));
   }
 
   private Object setStatus(Context ctx) {
     var slug = slug(ctx);
-    var status = Fields.of(ctx).requiredChoice("status", Tenants.STATUSES);
-    return tree(tenants.setStatus(slug, status)).put("ok", true);
+    var status = Field.body(ctx).required("status").choice(Tenants.STATUSES);
+    return tree(ledger.write(tx -> Tenants.setStatus(tx, slug, status))).put("ok", true);
   }
 
   /** A calendar month of every cluster: the numbers of an invoice. */
   private Object usage(Context ctx) {
-    var tenant = tenants.bySlug(slug(ctx));
-    var asked = ctx.queryParam("month");
-    var month = asked == null ? YearMonth.now(ZoneOffset.UTC) : Fields.checkMonth(asked);
+    var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
+    var month = Field.query(ctx, "month").or(YearMonth.now(ZoneOffset.UTC).toString()).month();
     var answer = Json.object().put("tenant", tenant.slug()).put("month", month.toString());
     var list = answer.putArray("clusters");
-    for (var cluster : tenants.clusters(tenant)) {
+    for (var cluster : clusters(tenant)) {
       list.add(
-          tree(usage.month(cluster.id(), month))
+          Reports.month(ledger, cluster.id(), month)
               .put("id", cluster.id().toString())
               .put("slug", cluster.slug())
               .put("plan_code", cluster.planCode()));
@@ -156,37 +152,48 @@ final class TenantRoutes {
   }
 
   private Object audit(Context ctx) {
-    int rows = Answers.number(ctx, "rows", AUDIT_ROWS_DEFAULT, 1, Tenants.OPERATIONS_MAX);
-    return Answers.of("operations", tenants.operations(slug(ctx), rows));
+    int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, Ledger.ROWS_MAX);
+    return Answers.of("operations", ledger.rows("ledger/operations_of_tenant", slug(ctx), rows));
   }
 
   private Object deleteTenant(Context ctx) {
     boolean force = "true".equals(ctx.queryParam("force"));
-    var gone = deletion.delete(slug(ctx), force);
+    var gone = ledger.write(tx -> Deletion.delete(tx, slug(ctx), force));
     return Answers.of("clusters", gone.orElse(List.of())).put("existed", gone.isPresent());
   }
 
   private Object createUser(Context ctx) {
-    var fields = Fields.of(ctx);
-    var tenantSlug = fields.slug("tenant_slug");
-    var email = fields.requiredEmail("email");
-    return Answers.of(
-        "user_id", members.createUser(tenantSlug, email, fields.secretText("password")));
+    var body = Field.body(ctx);
+    var tenantSlug = body.required("tenant_slug").slug();
+    var email = body.required("email").email();
+    var hash = Users.hash(body.optional("password").anyText());
+    return Answers.of("user_id", ledger.write(tx -> Users.create(tx, tenantSlug, email, hash)));
   }
 
   private Object setOperator(Context ctx) {
-    var fields = Fields.of(ctx);
-    boolean enabled = Fields.required(fields.flagOr("enabled", null), "enabled", "true or false");
-    members.setOperator(fields.requiredEmail("email"), enabled);
+    var body = Field.body(ctx);
+    boolean enabled = body.required("enabled").flag();
+    var email = body.required("email").email();
+    ledger.change(tx -> Members.setOperator(tx, email, enabled));
     return ok();
   }
 
+  /** The oldest events that somebody outside should act on and has not ticked off. */
+  private Object outbox() {
+    return Answers.of("messages", ledger.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
+  }
+
   private Object consumeMessage(Context ctx) {
-    boolean open = outbox.consume(Fields.checkUuid("message id", ctx.pathParam("id")));
+    var id = Field.path(ctx, "id", "message id").uuid();
+    boolean open = ledger.write(tx -> tx.change("ledger/consume_message", id)) > 0;
     return ok().put("already_consumed", !open);
   }
 
   private static String slug(Context ctx) {
-    return Fields.checkSlug("tenant slug", ctx.pathParam("slug"));
+    return Field.path(ctx, "slug", "tenant slug").slug();
+  }
+
+  private List<Clusters.Cluster> clusters(Tenants.Tenant tenant) {
+    return ledger.list("clusters/whole_of_tenant", Clusters.Cluster.class, tenant.tenantId());
   }
 }

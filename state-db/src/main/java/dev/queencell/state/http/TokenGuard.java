@@ -2,6 +2,7 @@ package dev.queencell.state.http;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.token.Sha256;
+import dev.queencell.state.control.Refusal;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.security.MessageDigest;
@@ -30,8 +31,7 @@ final class TokenGuard implements Handler {
   public void handle(Context ctx) {
     var sent = ctx.req().getHeader(header);
     if (sent == null || !MessageDigest.isEqual(Sha256.of(sent), wanted)) {
-      throw new HttpProblem(
-          401, "the header %s is missing or wrong".formatted(header), "unauthorized");
+      throw Refusal.unauthorized("the header %s is missing or wrong".formatted(header));
     }
   }
 }

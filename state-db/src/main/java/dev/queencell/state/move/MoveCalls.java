@@ -50,12 +50,8 @@ final class MoveCalls implements AutoCloseable {
   JsonNode copyTo(MoveCalls target) throws IOException, InterruptedException {
     var timeout = Duration.ofSeconds(move.maxSeconds());
     try (var rows = send(step("export").timeout(timeout).POST(BodyPublishers.noBody()))) {
-      return json(
-          target.send(
-              target
-                  .step("import")
-                  .timeout(timeout)
-                  .POST(BodyPublishers.ofInputStream(() -> rows))));
+      var request = target.step("import").timeout(timeout);
+      return json(target.send(request.POST(BodyPublishers.ofInputStream(() -> rows))));
     }
   }
 

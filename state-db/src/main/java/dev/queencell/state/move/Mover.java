@@ -4,6 +4,7 @@ import dev.queencell.http.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
+import dev.queencell.state.control.Target;
 import dev.queencell.state.move.Moves.Move;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -12,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Carries moves through their states.
@@ -37,12 +37,10 @@ public final class Mover {
   private static final double CLAIM_SECONDS = 8;
 
   private final Ledger ledger;
-  private final Cells cells;
   private final Set<Long> running = ConcurrentHashMap.newKeySet();
 
   public Mover(Ledger ledger) {
     this.ledger = ledger;
-    this.cells = new Cells(ledger);
   }
 
   /**
@@ -51,11 +49,11 @@ public final class Mover {
   public void run() {
     var due =
         ledger.write(
-            mutation -> {
+            tx -> {
               for (var id : running) {
-                mutation.tx().change("moves/keep", CLAIM_SECONDS, id);
+                tx.change("moves/keep", CLAIM_SECONDS, id);
               }
-              return mutation.tx().list("moves/claim", Move.class, CLAIM_SECONDS);
+              return tx.list("moves/claim", Move.class, CLAIM_SECONDS);
             });
     for (var move : due) {
       if (running.add(move.id())) {
@@ -81,8 +79,8 @@ public final class Mover {
 
   /** The move in its next state; nothing at its end, or where it has to wait. */
   private Optional<Move> step(Move move) throws InterruptedException {
-    try (var source = new MoveCalls(cells.find(move.source()), move);
-        var target = new MoveCalls(cells.find(move.target()), move)) {
+    try (var source = calls(move.source(), move);
+        var target = calls(move.target(), move)) {
       return switch (move.state()) {
         case "waiting" -> {
           var begun = advance(move, "copying");
@@ -100,9 +98,7 @@ public final class Mover {
       };
     } catch (IOException e) {
       LOG.warn("the move of cluster {} is {}: {}", move.slug(), move.state(), e.getMessage());
-      ledger.change(
-          mutation ->
-              mutation.tx().change("moves/failed", e.getMessage(), move.id(), move.state()));
+      ledger.change(tx -> tx.change("moves/failed", e.getMessage(), move.id(), move.state()));
       return Optional.empty();
     }
   }
@@ -127,66 +123,41 @@ public final class Mover {
       var copied = source.copyTo(target);
       // A push of this cluster that was spooled meanwhile stays there, and undoes the move.
       source.awaitEmptySpools();
-      return switchOver(move, copied);
+      return ledger.write(tx -> decide(tx, move, copied.toString(), null));
     } catch (IOException e) {
       return undo(move, String.valueOf(e.getMessage()));
     }
   }
 
-  private Optional<Move> switchOver(Move move, JsonNode copied) {
-    return ledger.write(
-        mutation -> {
-          var next =
-              mutation
-                  .tx()
-                  .one(
-                      "moves/advance",
-                      Move.class,
-                      "switched",
-                      copied.toString(),
-                      null,
-                      move.id(),
-                      move.state());
-          if (next.isPresent()) {
-            place(mutation, move, move.target());
-            audit(mutation, move, "cluster_moved");
-          }
-          return next;
-        });
-  }
-
   private Optional<Move> undo(Move move, String why) {
     LOG.warn("the move of cluster {} is undone: {}", move.slug(), why);
-    return ledger.write(
-        mutation -> {
-          var next =
-              mutation
-                  .tx()
-                  .one("moves/advance", Move.class, "undoing", null, why, move.id(), move.state());
-          if (next.isPresent()) {
-            place(mutation, move, move.source());
-            audit(mutation, move, "cluster_move_undone");
-          }
-          return next;
-        });
+    return ledger.write(tx -> decide(tx, move, null, why));
   }
 
   private Optional<Move> advance(Move move, String state) {
     return ledger.write(
-        mutation ->
-            mutation
-                .tx()
-                .one("moves/advance", Move.class, state, null, null, move.id(), move.state()));
+        tx -> tx.one("moves/advance", Move.class, state, null, null, move.id(), move.state()));
   }
 
-  private static void place(Mutation mutation, Move move, String cell) throws SQLException {
-    mutation.tx().change("moves/switch", cell, move.clusterId());
-    mutation.clusterChanged(move.clusterId(), move.slug());
+  /** Places the cluster on the target, or on the source where there is a reason to undo. */
+  private static Optional<Move> decide(Mutation tx, Move move, String copied, String whyUndone)
+      throws SQLException {
+    boolean moved = whyUndone == null;
+    var state = moved ? "switched" : "undoing";
+    var next =
+        tx.one("moves/advance", Move.class, state, copied, whyUndone, move.id(), move.state());
+    if (next.isPresent()) {
+      tx.change("moves/switch", moved ? move.target() : move.source(), move.clusterId());
+      tx.clusterChanged(move.clusterId(), move.slug());
+      // Tenants may read the audit trail, so it leaves out reasons, which name brokers.
+      var meta = Json.object().put("from", move.source()).put("to", move.target());
+      var cluster = new Target(move.tenantId(), move.clusterId(), move.slug());
+      tx.auditSystem(cluster, moved ? "cluster_moved" : "cluster_move_undone", meta);
+    }
+    return next;
   }
 
-  /** Tenants may read the audit trail, so it leaves out reasons, which name brokers. */
-  private static void audit(Mutation mutation, Move move, String action) throws SQLException {
-    var meta = Json.object().put("from", move.source()).put("to", move.target());
-    mutation.auditSystem(move.tenantId(), move.clusterId(), action, move.slug(), meta);
+  private MoveCalls calls(String cell, Move move) {
+    return new MoveCalls(ledger.read(tx -> Cells.resolve(tx, cell)), move);
   }
 }

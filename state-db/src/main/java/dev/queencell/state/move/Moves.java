@@ -4,8 +4,9 @@ import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Target;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
-/** Begins moves and tells how far they are; {@link Mover} does the work. Thread-safe. */
+/** Begins moves and tells how far they are; {@link Mover} does the work. */
 public final class Moves {
   /**
    * A cluster's move.
@@ -43,57 +44,49 @@ public final class Moves {
     }
   }
 
-  private final Ledger ledger;
-
-  public Moves(Ledger ledger) {
-    this.ledger = ledger;
-  }
+  private Moves() {}
 
   /** The newest move of a cluster. */
-  public Optional<Move> last(UUID clusterId) {
-    return ledger.read(tx -> tx.one("moves/last", Move.class, clusterId));
+  public static Optional<Move> last(Tx tx, UUID clusterId) throws SQLException {
+    return tx.one("moves/last", Move.class, clusterId);
   }
 
   /** Begins a move, or finds the one to that cell; nothing where the cluster needs none. */
-  public Optional<Move> begin(UUID clusterId, String cell, long maxSeconds, boolean dropEphemeral) {
-    return ledger.write(
-        mutation -> {
-          var tx = mutation.tx();
-          tx.change("moves/take_turn");
-          var cluster = Clusters.lock(tx, clusterId);
-          var target = Cells.resolve(tx, cell).slug();
-          var last = tx.one("moves/last", Move.class, clusterId);
-          var same = last.filter(move -> move.target().equals(target));
-          boolean underWay = last.filter(Move::holdsCluster).isPresent();
-          if (underWay && same.isEmpty()) {
-            throw Refusal.conflict(
-                "cluster %s is moving to cell %s".formatted(cluster.slug(), last.get().target()));
-          }
-          if (underWay || cluster.cell().equals(target)) {
-            return same;
-          }
-          requireMovable(tx, cluster, target);
-          tx.change(
-              "moves/begin",
-              clusterId,
-              cluster.slug(),
-              cluster.tenantId(),
-              cluster.brokerTenantUuid(),
-              cluster.cell(),
-              target,
-              maxSeconds,
-              dropEphemeral);
-          var meta = Json.object().put("from", cluster.cell()).put("to", target);
-          mutation.audit(cluster.tenantId(), clusterId, "cluster_move_begun", cluster.slug(), meta);
-          return tx.one("moves/last", Move.class, clusterId);
-        });
+  public static Optional<Move> begin(
+      Mutation tx, UUID clusterId, String cell, long maxSeconds, boolean dropEphemeral)
+      throws SQLException {
+    tx.change("moves/take_turn");
+    var cluster = Clusters.lock(tx, clusterId);
+    var target = Cells.resolve(tx, cell).slug();
+    var last = tx.one("moves/last", Move.class, clusterId);
+    var same = last.filter(move -> move.target().equals(target));
+    boolean underWay = last.filter(Move::holdsCluster).isPresent();
+    if (underWay && same.isEmpty()) {
+      throw Refusal.conflict(
+          "cluster %s is moving to cell %s".formatted(cluster.slug(), last.get().target()));
+    }
+    if (underWay || cluster.cell().equals(target)) {
+      return same;
+    }
+    requireMovable(tx, cluster, target);
+    tx.change(
+        "moves/begin",
+        clusterId,
+        cluster.slug(),
+        cluster.tenantId(),
+        cluster.brokerTenantUuid(),
+        cluster.cell(),
+        target,
+        maxSeconds,
+        dropEphemeral);
+    var meta = Json.object().put("from", cluster.cell()).put("to", target);
+    tx.audit(Target.of(cluster), "cluster_move_begun", meta);
+    return tx.one("moves/last", Move.class, clusterId);
   }
 
   private static void requireMovable(Tx tx, Clusters.Cluster cluster, String target)
       throws SQLException {
-    if (cluster.status().equals("deleting") || cluster.tenantStatus().equals("deleting")) {
-      throw Refusal.deleting("cluster %s is being deleted".formatted(cluster.slug()));
-    }
+    cluster.requireStaying();
     if (cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE)) {
       throw Refusal.conflict(
           "cluster %s is the broker's default namespace, which stays in its cell"

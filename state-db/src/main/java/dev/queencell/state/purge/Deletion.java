@@ -5,7 +5,6 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Tenants.Tenant;
 import java.sql.SQLException;
@@ -17,7 +16,6 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Deletes tenants in three calls that can each be repeated: the status {@code deleting} shuts the
  * edge, a purge empties the brokers ({@link Purger} does the work), a deletion removes the rows.
- * Thread-safe.
  */
 public final class Deletion {
   /** How far the purge of one cluster is. */
@@ -40,43 +38,32 @@ public final class Deletion {
 
   private record Key(UUID clusterId, String keyHash) {}
 
-  private final Ledger ledger;
-
-  public Deletion(Ledger ledger) {
-    this.ledger = ledger;
-  }
+  private Deletion() {}
 
   /**
    * Begins the purge of a tenant, unless it was begun, and says how far it is.
    *
    * @throws HttpProblem 409 {@code not_deleting} or {@code system_tenant}
    */
-  public Purge purge(String slug) {
-    return ledger.write(
-        mutation -> {
-          var tx = mutation.tx();
-          var tenant = tx.one("tenants/lock", Tenant.class, slug).orElse(null);
-          if (tenant == null) {
-            return Purge.of(false, List.of());
-          }
-          var before = deletable(tx, tenant);
-          if (before.stream().allMatch(Progress::started)) {
-            return Purge.of(true, before);
-          }
-          tx.change("purges/begin", tenant.tenantId());
-          mutation.audit(tenant.tenantId(), null, "tenant_purge_begun", slug, meta(before));
-          return Purge.of(true, deletable(tx, tenant));
-        });
+  public static Purge purge(Mutation tx, String slug) throws SQLException {
+    var tenant = tx.one("tenants/lock", Tenant.class, slug).orElse(null);
+    if (tenant == null) {
+      return Purge.of(false, List.of());
+    }
+    var before = deletable(tx, tenant);
+    if (before.stream().allMatch(Progress::started)) {
+      return Purge.of(true, before);
+    }
+    tx.change("purges/begin", tenant.tenantId());
+    tx.audit(tenant.target(), "tenant_purge_begun", meta(before));
+    return Purge.of(true, deletable(tx, tenant));
   }
 
   /** Says how far the purge is, with the refusals of {@link #purge}, and begins none. */
-  public Purge progress(String slug) {
-    return ledger.read(
-        tx -> {
-          var tenant = tx.one("tenants/by_slug", Tenant.class, slug);
-          return Purge.of(
-              tenant.isPresent(), tenant.isPresent() ? deletable(tx, tenant.get()) : List.of());
-        });
+  public static Purge progress(Tx tx, String slug) throws SQLException {
+    var tenant = tx.one("tenants/by_slug", Tenant.class, slug);
+    return Purge.of(
+        tenant.isPresent(), tenant.isPresent() ? deletable(tx, tenant.get()) : List.of());
   }
 
   /**
@@ -86,35 +73,31 @@ public final class Deletion {
    * @return the slugs of the clusters that are gone; nothing when there was no such tenant
    * @throws HttpProblem 409 {@code not_deleting}, {@code not_purged} or {@code system_tenant}
    */
-  public Optional<List<String>> delete(String slug, boolean force) {
-    return ledger.write(
-        mutation -> {
-          var tenant = mutation.tx().one("tenants/lock", Tenant.class, slug).orElse(null);
-          if (tenant == null) {
-            return Optional.empty();
-          }
-          var clusters = deletable(mutation.tx(), tenant);
-          if (!force && !clusters.stream().allMatch(Progress::done)) {
-            throw new HttpProblem(
-                409,
-                "tenant %s is not purged yet; its messages would stay at the broker"
-                    .formatted(slug),
-                "not_purged");
-          }
-          delete(mutation, tenant.tenantId(), clusters);
-          var meta = meta(clusters).put("forced", force);
-          mutation.audit(tenant.tenantId(), null, "tenant_deleted", slug, meta);
-          return Optional.of(clusters.stream().map(Progress::slug).toList());
-        });
+  public static Optional<List<String>> delete(Mutation tx, String slug, boolean force)
+      throws SQLException {
+    var tenant = tx.one("tenants/lock", Tenant.class, slug).orElse(null);
+    if (tenant == null) {
+      return Optional.empty();
+    }
+    var clusters = deletable(tx, tenant);
+    if (!force && !clusters.stream().allMatch(Progress::done)) {
+      throw new HttpProblem(
+          409,
+          "tenant %s is not purged yet; its messages would stay at the broker".formatted(slug),
+          "not_purged");
+    }
+    deleteRows(tx, tenant.tenantId(), clusters);
+    var meta = meta(clusters).put("forced", force);
+    tx.audit(tenant.target(), "tenant_deleted", meta);
+    return Optional.of(clusters.stream().map(Progress::slug).toList());
   }
 
-  private static void delete(Mutation mutation, UUID tenantId, List<Progress> clusters)
+  private static void deleteRows(Mutation tx, UUID tenantId, List<Progress> clusters)
       throws SQLException {
-    var tx = mutation.tx();
     for (var key : tx.list("purges/live_keys_of_tenant", Key.class, tenantId)) {
-      mutation.keyChanged(key.clusterId(), key.keyHash());
+      tx.keyChanged(key.clusterId(), key.keyHash());
     }
-    clusters.forEach(cluster -> mutation.clusterChanged(cluster.id(), cluster.slug()));
+    clusters.forEach(cluster -> tx.clusterChanged(cluster.id(), cluster.slug()));
     tx.change("purges/delete_clusters", tenantId);
     tx.change("purges/delete_users", tenantId);
     tx.change("purges/delete_tenant", tenantId);

@@ -2,9 +2,13 @@ package dev.queencell.state.purge;
 
 import dev.queencell.http.Json;
 import dev.queencell.state.broker.BrokerNamespace;
+import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Ledger;
-import dev.queencell.state.store.Database;
+import dev.queencell.state.control.Mutation;
+import dev.queencell.state.control.Target;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -24,21 +28,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class Purger {
   private record Job(
-      UUID clusterId,
+      UUID id,
       String slug,
       UUID tenantId,
       UUID brokerTenantUuid,
-      List<String> brokerUrls,
-      String cellSecret,
+      String cell,
       int attempts,
       long queuesDeleted,
       long partitionsDeleted,
-      boolean settled) {
-    @Override
-    public String toString() {
-      return "Job[" + slug + "]";
-    }
-  }
+      boolean settled)
+      implements ClusterRow {}
 
   private static final Logger LOG = LoggerFactory.getLogger(Purger.class);
 
@@ -55,52 +54,40 @@ public final class Purger {
   private static final Duration PAUSE_TO_SETTLE = Duration.ofSeconds(1);
   private static final int ERROR_CHARS_MAX = 300;
 
-  private final Database database;
-  private final Ledger ledger;
-  private final Duration settle;
+  /** The edge hears of a deletion within two seconds; what it let pass before has come by then. */
+  private static final Duration SETTLE = Duration.ofSeconds(5);
 
-  /**
-   * @param settle the earliest end after the beginning
-   */
-  public Purger(Database database, Ledger ledger, Duration settle) {
-    this.database = database;
+  private final Ledger ledger;
+
+  public Purger(Ledger ledger) {
     this.ledger = ledger;
-    this.settle = settle;
   }
 
-  /** Does one round of everything that is due; answers how many rounds. */
-  public int run() {
-    int rounds = 0;
+  /** Does one round of everything that is due. */
+  public void run() {
     for (var job = claim(); job.isPresent(); job = claim()) {
       round(job.get());
-      rounds++;
     }
-    return rounds;
   }
 
   private void round(Job job) {
-    try (var broker =
-        new BrokerNamespace(job.brokerUrls(), job.cellSecret(), job.brokerTenantUuid())) {
+    try (var broker = new CellBroker(ledger).namespace(job.cell(), job.brokerTenantUuid())) {
       // Timers go first: one that fires makes a queue.
       boolean stateLeft = !broker.deleteState();
       var queues = broker.queues();
-      var failure = delete(job, broker, queues);
-      if (failure != null) {
-        failed(job, failure);
-      } else if (stateLeft
+      delete(job, broker, queues);
+      if (stateLeft
           || !queues.isEmpty()
           || broker.deleteGroups()
           || broker.deleteEphemeralQueues()) {
         again(job, Duration.ZERO, null);
       } else if (!job.settled()) {
         again(job, PAUSE_TO_SETTLE, null);
-      } else {
-        finish(job);
+      } else if (ledger.write(tx -> finish(tx, job))) {
+        LOG.info("cluster {} is empty at its broker", job.slug());
       }
     } catch (IOException e) {
       failed(job, String.valueOf(e.getMessage()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 
@@ -108,10 +95,10 @@ public final class Purger {
    * Deletes what there is time for. A queue that fails holds up none of the others: they come in
    * another order each round.
    *
-   * @return what went wrong; null for nothing
+   * @throws IOException at the end, when a queue has failed
    */
-  private String delete(Job job, BrokerNamespace broker, List<BrokerNamespace.Queue> queues)
-      throws InterruptedException {
+  private void delete(Job job, BrokerNamespace broker, List<BrokerNamespace.Queue> queues)
+      throws IOException {
     long startedNanos = System.nanoTime();
     int failures = 0;
     String first = null;
@@ -122,18 +109,17 @@ public final class Purger {
       }
       try {
         broker.delete(queue.name());
-        var _ =
-            database.transaction(
-                tx -> tx.change("purges/progress", queue.partitions(), job.clusterId()));
+        ledger.change(tx -> tx.change("purges/progress", queue.partitions(), job.id()));
       } catch (IOException e) {
         failures++;
         first = first == null ? "'%s': %s".formatted(queue.name(), e.getMessage()) : first;
       }
     }
-    return first == null
-        ? null
-        : "%d of %d queues could not be deleted, first %s"
-            .formatted(failures, queues.size(), first);
+    if (failures > 0) {
+      throw new IOException(
+          "%d of %d queues could not be deleted, first %s"
+              .formatted(failures, queues.size(), first));
+    }
   }
 
   private void failed(Job job, String reason) {
@@ -143,38 +129,24 @@ public final class Purger {
   }
 
   private Optional<Job> claim() {
-    return database.transaction(
-        tx ->
-            tx.one(
-                "purges/claim", Job.class, (double) CLAIM.toSeconds(), settle.toMillis() / 1000.0));
+    return ledger.write(
+        tx -> tx.one("purges/claim", Job.class, CLAIM.toSeconds(), SETTLE.toSeconds()));
   }
 
   private void again(Job job, Duration pause, String error) {
-    var _ =
-        database.transaction(
-            tx -> tx.change("purges/again", (double) pause.toSeconds(), error, job.clusterId()));
+    ledger.change(tx -> tx.change("purges/again", pause.toSeconds(), error, job.id()));
   }
 
-  private void finish(Job job) {
-    boolean finished =
-        ledger.write(
-            mutation -> {
-              if (mutation.tx().change("purges/finish", job.clusterId()) == 0) {
-                return false;
-              }
-              mutation.auditSystem(
-                  job.tenantId(),
-                  job.clusterId(),
-                  "cluster_purged",
-                  job.slug(),
-                  Json.object()
-                      .put("broker_tenant_uuid", job.brokerTenantUuid().toString())
-                      .put("queues_deleted", job.queuesDeleted())
-                      .put("partitions_deleted", job.partitionsDeleted()));
-              return true;
-            });
-    if (finished) {
-      LOG.info("cluster {} is empty at its broker", job.slug());
+  private static boolean finish(Mutation tx, Job job) throws SQLException {
+    if (tx.change("purges/finish", job.id()) == 0) {
+      return false;
     }
+    var meta =
+        Json.object()
+            .put("broker_tenant_uuid", job.brokerTenantUuid().toString())
+            .put("queues_deleted", job.queuesDeleted())
+            .put("partitions_deleted", job.partitionsDeleted());
+    tx.auditSystem(Target.of(job), "cluster_purged", meta);
+    return true;
   }
 }

@@ -3,15 +3,14 @@ package dev.queencell.state.quota;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.Limit;
-import dev.queencell.state.store.Database;
 import java.sql.SQLException;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -21,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
  * held unspent when it began.
  *
  * <p>A bucket starts full, a refused ask takes nothing, a debit is unconditional and may leave the
- * bucket below zero, and a change of plan hands out no tokens. Time is the database's. Thread-safe.
+ * bucket below zero, and a change of plan hands out no tokens. Time is the database's.
  */
 public final class Reservations {
   /** The kinds of buckets, each with its two limits. */
@@ -68,35 +67,21 @@ public final class Reservations {
   /** One ask's numbers: in millionths they still fit a 64-bit number. */
   public static final long TOKENS_MAX = 1_000_000_000_000L;
 
-  private final Database database;
-
-  public Reservations(Database database) {
-    this.database = database;
-  }
+  private Reservations() {}
 
   /**
-   * Decides asks in one transaction, answering in their order. A cluster that is gone has no limits
-   * here; whether it may do anything is another question.
+   * Decides asks, each for another bucket, answering in their order. A cluster that is gone has no
+   * limits here; whether it may do anything is another question.
    */
-  public List<Grant> reserve(List<Ask> asks) {
+  public static List<Grant> reserve(Tx tx, List<Ask> asks) throws SQLException {
+    var limits = limits(tx, asks);
+    var grants = new HashMap<Ask, Grant>();
     // Rows are locked in one order, whoever asks.
-    var order =
-        IntStream.range(0, asks.size())
-            .boxed()
-            .sorted(
-                Comparator.comparing((Integer i) -> asks.get(i).clusterId())
-                    .thenComparing(i -> asks.get(i).bucket()))
-            .toList();
-    return database.transaction(
-        tx -> {
-          var limits = limits(tx, asks);
-          var grants = new Grant[asks.size()];
-          for (int i : order) {
-            var ask = asks.get(i);
-            grants[i] = reserve(tx, ask, limits.getOrDefault(ask.clusterId(), Map.of()));
-          }
-          return List.of(grants);
-        });
+    var order = Comparator.comparing(Ask::clusterId).thenComparing(Ask::bucket);
+    for (var ask : asks.stream().sorted(order).toList()) {
+      grants.put(ask, reserve(tx, ask, limits.getOrDefault(ask.clusterId(), Map.of())));
+    }
+    return asks.stream().map(grants::get).toList();
   }
 
   private static Grant reserve(Tx tx, Ask ask, Map<Limit, Long> limits) throws SQLException {
@@ -113,12 +98,6 @@ public final class Reservations {
             Grant.class,
             cluster,
             bucket,
-            rate,
-            capacity,
-            ask.need(),
-            ask.want(),
-            ask.giveBack(),
-            ask.debit(),
             rate,
             capacity,
             ask.need(),

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Counts attempts to log in per client address: so many in a window that begins with the first of
@@ -24,23 +24,17 @@ final class LoginThrottle {
   private static final int CLIENTS_MAX = 10_000;
   private static final int NETWORK_BYTES = 8;
 
-  private final Map<String, Window> windows =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Window> eldest) {
-          return size() > CLIENTS_MAX;
-        }
-      };
+  private final SequencedMap<String, Window> windows = new LinkedHashMap<>();
 
   /** Counts an attempt; answers whether it may go on. */
   synchronized boolean admit(String address, Instant now) {
     var client = counted(address);
     var window = windows.get(client);
     if (window == null || !now.isBefore(window.began().plus(WINDOW))) {
-      windows.remove(client);
-      windows.put(client, new Window(now, 1));
+      windows.putLast(client, new Window(now, 1));
+      if (windows.size() > CLIENTS_MAX) {
+        windows.pollFirstEntry();
+      }
       return true;
     }
     if (window.attempts() >= ATTEMPTS_MAX) {

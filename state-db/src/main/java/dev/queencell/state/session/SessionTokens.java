@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -95,27 +96,16 @@ public final class SessionTokens {
     if (!usable) {
       return Optional.empty();
     }
-    var cluster = claims.path("cluster").asString("");
-    return Optional.of(
-        new Claims(
-            UUID.fromString(subject),
-            jti,
-            Instant.ofEpochSecond(expires.asLong()),
-            cluster.isEmpty() ? Optional.empty() : Optional.of(cluster)));
+    var cluster = claims.path("cluster").asStringOpt().filter(id -> !id.isEmpty());
+    var expiresAt = Instant.ofEpochSecond(expires.asLong());
+    return Optional.of(new Claims(UUID.fromString(subject), jti, expiresAt, cluster));
   }
 
   private boolean isForUs(JsonNode named) {
-    if (audience.isEmpty() || named.isMissingNode() || named.isNull()) {
-      return true;
-    }
-    var wanted = audience.get();
-    if (named.isArray()) {
-      return named.isEmpty()
-          || named
-              .valueStream()
-              .anyMatch(one -> one.asString("").toLowerCase(Locale.ROOT).equals(wanted));
-    }
-    var one = named.asString("");
-    return one.isEmpty() || one.toLowerCase(Locale.ROOT).equals(wanted);
+    var names = named.isArray() ? named.valueStream() : Stream.of(named);
+    boolean namesNone = named.isArray() ? named.isEmpty() : named.asString("").isEmpty();
+    return audience.isEmpty()
+        || namesNone
+        || names.anyMatch(one -> one.asString("").toLowerCase(Locale.ROOT).equals(audience.get()));
   }
 }

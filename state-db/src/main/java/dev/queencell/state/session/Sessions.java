@@ -1,14 +1,14 @@
 package dev.queencell.state.session;
 
-import at.favre.lib.crypto.bcrypt.BCrypt;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Target;
 import dev.queencell.state.control.Users;
 import dev.queencell.state.session.SessionTokens.Claims;
-import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -36,18 +36,18 @@ public final class Sessions {
    */
   public record Rules(Optional<SessionTokens> tokens, Duration life, boolean operators) {}
 
-  /** A person with a live session. */
-  public record Person(
-      Claims claims, UUID tenantId, String tenantSlug, String email, boolean operator) {}
+  /** A person with a live session; the claims are those of the session's token. */
+  public record Person(Claims claims, Account account, boolean operator) {
+    public UUID id() {
+      return claims.userId();
+    }
+  }
 
-  /** A person acting on a cluster. */
-  public record Acting(Person person, UUID clusterId, String role) {}
+  /** A person's row. */
+  public record Account(UUID tenantId, String tenantSlug, String email, boolean isOperator) {}
 
-  private record Login(UUID id, String passwordHash) {}
-
-  private record Account(UUID tenantId, String tenantSlug, String email, boolean isOperator) {}
-
-  private record Target(UUID clusterId, String role) {}
+  /** A cluster that a person acts on, and the role there. */
+  public record Acting(UUID clusterId, String role) {}
 
   /** Of one-time bearers for a page's scripts. */
   public static final Duration BEARER_LIFE = Duration.ofMinutes(15);
@@ -57,7 +57,6 @@ public final class Sessions {
 
   private static final int CHECK_WAIT_SECONDS = 5;
   private static final int RETRY_AFTER_SECONDS = (int) LoginThrottle.WINDOW.toSeconds();
-  private static final int CLUSTERS_MAX = 1000;
 
   /**
    * What an unknown email is checked against, so that it takes as long as a known one. Of a word,
@@ -100,26 +99,33 @@ public final class Sessions {
       throw new HttpProblem(
           429, "too many attempts to log in; wait a minute", "rate_limited", RETRY_AFTER_SECONDS);
     }
-    var login = ledger.read(tx -> tx.one("sessions/login", Login.class, email));
-    var hash = login.map(Login::passwordHash).orElse(NOBODYS_HASH);
-    // bcrypt looks at 72 bytes; nobody was ever given a longer password.
-    boolean possible = password.getBytes(StandardCharsets.UTF_8).length <= Users.PASSWORD_BYTES_MAX;
-    if (!matches(possible ? password : "", hash) || login.isEmpty() || !possible) {
-      throw unauthorized("wrong email or password");
+    var login = ledger.read(tx -> tx.one("sessions/login", Users.Login.class, email));
+    var hash = login.map(Users.Login::passwordHash).orElse(NOBODYS_HASH);
+    if (!matches(password, hash) || login.isEmpty()) {
+      throw Refusal.unauthorized("wrong email or password");
     }
     return tokens.mint(login.get().id(), clock.instant(), rules.life(), Optional.empty());
   }
 
   /** A bearer for a page's scripts, good for one cluster or for all. */
   public String bearer(Person person, Optional<UUID> cluster) {
-    return minting()
-        .mint(person.claims().userId(), clock.instant(), BEARER_LIFE, cluster.map(UUID::toString));
+    return minting().mint(person.id(), clock.instant(), BEARER_LIFE, cluster.map(UUID::toString));
   }
 
-  /** The person of a token, or nothing when it is no live session. */
-  public Optional<Person> person(String token) {
-    var claims = rules.tokens().flatMap(tokens -> tokens.verify(token, clock.instant()));
-    return claims.flatMap(said -> ledger.read(tx -> person(tx, said)));
+  /** The person of a token; 401 with the given text when there is no live session. */
+  public Person person(Optional<String> token, String refusal) {
+    return token
+        .flatMap(text -> rules.tokens().flatMap(tokens -> tokens.verify(text, clock.instant())))
+        .flatMap(claims -> ledger.read(tx -> lookUp(tx, claims)))
+        .orElseThrow(() -> Refusal.unauthorized(refusal));
+  }
+
+  private Optional<Person> lookUp(Tx tx, Claims claims) throws SQLException {
+    if (tx.holds("sessions/revoked", claims.jti())) {
+      return Optional.empty();
+    }
+    return tx.one("sessions/person", Account.class, claims.userId())
+        .map(account -> new Person(claims, account, rules.operators() && account.isOperator()));
   }
 
   /** Ends a session; the edge hears of it. */
@@ -127,38 +133,20 @@ public final class Sessions {
     var claims = person.claims();
     var jti = claims.jti();
     ledger.change(
-        mutation -> {
-          if (mutation.tx().change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
-            mutation.auditUser(
-                claims.userId(), person.tenantId(), null, "session_ended", jti, Json.object());
-            mutation.sessionEnded(jti);
+        tx -> {
+          if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
+            var session = Target.inTenant(person.account().tenantId(), jti);
+            tx.auditUser(person.id(), session, "session_ended", Json.object());
+            tx.sessionEnded(jti);
           }
         });
   }
 
-  /** Forgets ended sessions that would be over anyway. */
-  public void sweep() {
-    ledger.change(mutation -> mutation.tx().change("sessions/sweep"));
-  }
-
   /** The clusters that somebody has a role on, by id, slug and role; all for an operator. */
   public List<ObjectNode> clusters(Person person) {
-    if (person.operator()) {
-      return ledger.read(
-          tx ->
-              tx.list(
-                  "sessions/clusters_of_operator",
-                  ObjectNode.class,
-                  person.tenantId(),
-                  CLUSTERS_MAX));
-    }
-    return ledger.read(
-        tx ->
-            tx.list(
-                "sessions/clusters_of_user",
-                ObjectNode.class,
-                person.claims().userId(),
-                CLUSTERS_MAX));
+    return person.operator()
+        ? ledger.rows("sessions/clusters_of_operator", person.account().tenantId(), Ledger.ROWS_MAX)
+        : ledger.rows("sessions/clusters_of_user", person.id(), Ledger.ROWS_MAX);
   }
 
   /**
@@ -172,54 +160,20 @@ public final class Sessions {
   public Acting act(Person person, Optional<UUID> host, Optional<String> act, boolean shared) {
     var named = act.or(() -> shared ? person.claims().cluster() : host.map(UUID::toString));
     if (named.isEmpty()) {
-      throw forbidden("this host serves several clusters; name one with x-queen-act-cluster");
+      throw Refusal.forbidden(
+          "this host serves several clusters; name one with x-queen-act-cluster");
     }
-    var target = ledger.read(tx -> role(tx, person.claims().userId(), named.get()));
-    var acting =
-        target
-            .flatMap(found -> allowed(person, found))
-            .orElseThrow(() -> forbidden("no such cluster, or no role on it"));
-    if (person
-        .claims()
-        .cluster()
-        .filter(only -> !only.equals(acting.clusterId().toString()))
-        .isPresent()) {
-      throw forbidden("token not valid for this cluster");
+    var statement = Ids.isUuid(named.get()) ? "sessions/role_by_id" : "sessions/role_by_slug";
+    var found = ledger.read(tx -> tx.one(statement, Acting.class, person.id(), named.get()));
+    if (found.isEmpty() || (found.get().role() == null && !person.operator())) {
+      throw Refusal.forbidden("no such cluster, or no role on it");
     }
-    return acting;
-  }
-
-  /** 401: whatever is wrong with a credential. */
-  public static HttpProblem unauthorized(String text) {
-    return new HttpProblem(401, text, "unauthorized");
-  }
-
-  private static Optional<Acting> allowed(Person person, Target target) {
-    if (person.operator()) {
-      return Optional.of(new Acting(person, target.clusterId(), "admin"));
+    var clusterId = found.get().clusterId();
+    var only = person.claims().cluster();
+    if (only.isPresent() && !only.get().equals(clusterId.toString())) {
+      throw Refusal.forbidden("token not valid for this cluster");
     }
-    return Optional.ofNullable(target.role())
-        .map(role -> new Acting(person, target.clusterId(), role));
-  }
-
-  private static Optional<Target> role(Tx tx, UUID userId, String cluster) throws SQLException {
-    var statement = Ids.isUuid(cluster) ? "sessions/role_by_id" : "sessions/role_by_slug";
-    return tx.one(statement, Target.class, userId, cluster);
-  }
-
-  private Optional<Person> person(Tx tx, Claims claims) throws SQLException {
-    if (tx.one("sessions/revoked", Boolean.class, claims.jti()).orElseThrow()) {
-      return Optional.empty();
-    }
-    return tx.one("sessions/person", Account.class, claims.userId())
-        .map(
-            account ->
-                new Person(
-                    claims,
-                    account.tenantId(),
-                    account.tenantSlug(),
-                    account.email(),
-                    rules.operators() && account.isOperator()));
+    return person.operator() ? new Acting(clusterId, "admin") : found.get();
   }
 
   private boolean matches(String password, String hash) throws InterruptedException {
@@ -228,7 +182,7 @@ public final class Sessions {
           429, "too many attempts to log in at once", "rate_limited", CHECK_WAIT_SECONDS);
     }
     try {
-      return BCrypt.verifyer().verify(password.toCharArray(), hash).verified;
+      return Users.matches(password, hash);
     } finally {
       checks.release();
     }
@@ -240,9 +194,5 @@ public final class Sessions {
 
   private static HttpProblem notConfigured() {
     return new HttpProblem(503, "this cell has no key to sign sessions with", "not_configured");
-  }
-
-  private static HttpProblem forbidden(String text) {
-    return new HttpProblem(403, text, "forbidden");
   }
 }

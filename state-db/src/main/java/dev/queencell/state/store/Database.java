@@ -10,7 +10,6 @@ import dev.queencell.http.sql.Primary;
 import dev.queencell.http.sql.PrimaryStatus;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
@@ -46,6 +45,7 @@ public final class Database implements AutoCloseable {
   private static final int STATEMENT_TIMEOUT_MS = 10_000;
   private static final int VALIDATION_TIMEOUT_MS = 2_000;
   private static final int SILENCE_SECONDS_MAX = 15;
+  private static final int LONG_STATEMENT_SECONDS = 600;
   private static final int ATTEMPTS_MAX = 3;
 
   private static final String DEADLOCK = "40P01";
@@ -111,6 +111,16 @@ public final class Database implements AutoCloseable {
     }
   }
 
+  /** Runs one transaction whose statements may take minutes. */
+  public <T> T longTransaction(Work<T> work) {
+    return transaction(
+        tx -> {
+          tx.allowSilence(LONG_STATEMENT_SECONDS + SILENCE_SECONDS_MAX);
+          tx.change("usage/patiently", LONG_STATEMENT_SECONDS + "s");
+          return work.run(tx);
+        });
+  }
+
   /**
    * Asks the database for a sign of life.
    *
@@ -144,34 +154,21 @@ public final class Database implements AutoCloseable {
   }
 
   private <T> T attempt(Work<T> work) throws SQLException {
+    boolean onlyReads = primary.status().unwritable() != null;
+    // The pool rolls back a connection that returns without a commit.
     try (var connection = pool.getConnection()) {
-      boolean onlyReads = primary.status().unwritable() != null;
-      try {
-        connection.setReadOnly(onlyReads);
-        var result = work.run(new Tx(connection, STATEMENTS));
-        Commits.commit(connection);
-        return result;
-      } catch (SQLException e) {
-        rollback(connection, e);
-        if (Commits.isUnconfirmed(e)) {
-          primary.commitFailed(e);
-        } else if (Primary.isReadOnly(e) && !onlyReads) {
-          primary.searchAgain();
-          pool.getHikariPoolMXBean().softEvictConnections();
-        }
-        throw e;
-      } catch (RuntimeException e) {
-        rollback(connection, e);
-        throw e;
-      }
-    }
-  }
-
-  private static void rollback(Connection connection, Exception cause) {
-    try {
-      connection.rollback();
+      connection.setReadOnly(onlyReads);
+      var result = work.run(new Tx(connection, STATEMENTS));
+      Commits.commit(connection);
+      return result;
     } catch (SQLException e) {
-      cause.addSuppressed(e);
+      if (Commits.isUnconfirmed(e)) {
+        primary.commitFailed(e);
+      } else if (Primary.isReadOnly(e) && !onlyReads) {
+        primary.searchAgain();
+        pool.getHikariPoolMXBean().softEvictConnections();
+      }
+      throw e;
     }
   }
 

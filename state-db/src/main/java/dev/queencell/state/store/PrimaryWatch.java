@@ -1,5 +1,6 @@
 package dev.queencell.state.store;
 
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.http.sql.Statements;
@@ -36,20 +37,16 @@ final class PrimaryWatch implements Runnable {
 
   @Override
   public void run() {
-    try {
-      do {
-        try (var session = primary.open("state-watch", TIMEOUT_SECONDS)) {
-          watch(session);
-        } catch (SQLException e) {
-          LOG.warn("can't write the tenant state now: {}", e.getMessage());
-        }
-      } while (goesOn());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    do {
+      try (var session = primary.open("state-watch", TIMEOUT_SECONDS)) {
+        watch(session);
+      } catch (SQLException e) {
+        LOG.warn("can't write the tenant state now: {}", e.getMessage());
+      }
+    } while (goesOn());
   }
 
-  private void watch(Connection session) throws SQLException, InterruptedException {
+  private void watch(Connection session) throws SQLException {
     try {
       do {
         primary.inspect(session);
@@ -72,8 +69,8 @@ final class PrimaryWatch implements Runnable {
     }
   }
 
-  private boolean goesOn() throws InterruptedException {
-    return !closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS);
+  private boolean goesOn() {
+    return Interrupts.await(() -> !closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS));
   }
 
   /** The thread ends soon after. */

@@ -3,7 +3,7 @@ package dev.queencell.state.usage;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.http.token.Sha256;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * the database's present minute: what happened is billed, and billed in the month in which it is
  * told.
  *
- * <p>The same transaction decides what the counts mean for the month's quota. Thread-safe.
+ * <p>The same transaction decides what the counts mean for the month's quota.
  */
 public final class Metering {
   /**
@@ -67,13 +67,7 @@ public final class Metering {
           .thenComparing(Sample::minute)
           .thenComparing(Sample::opClass);
 
-  private final Ledger ledger;
-  private final MonthlyQuotas quotas;
-
-  public Metering(Ledger ledger, MonthlyQuotas quotas) {
-    this.ledger = ledger;
-    this.quotas = quotas;
-  }
+  private Metering() {}
 
   /**
    * Counts a batch, unless it was counted.
@@ -82,25 +76,22 @@ public final class Metering {
    * @return whether this call counted it
    * @throws HttpProblem 409 when the id came with other rows, 400 {@code too_old}
    */
-  public boolean count(UUID batchId, List<Sample> samples) {
+  public static boolean count(Mutation tx, UUID batchId, List<Sample> samples, MonthlyQuotas quotas)
+      throws SQLException {
     var sorted = samples.stream().sorted(BY_KEY).toList();
     var digest = digest(sorted);
-    return ledger.write(
-        mutation -> {
-          var tx = mutation.tx();
-          if (tx.change("usage/note_batch", batchId, digest) == 0) {
-            var known = tx.one("usage/digest_of_batch", String.class, batchId).orElseThrow();
-            if (!known.equals(digest)) {
-              throw Refusal.conflict("batch_id: that id was used for other rows");
-            }
-            return false;
-          }
-          long nowSeconds = tx.one("usage/now", Long.class).orElseThrow();
-          refuseTooOld(sorted, nowSeconds);
-          add(tx, noneAhead(sorted, nowSeconds));
-          quotas.judge(mutation, sorted.stream().map(Sample::clusterId).distinct().toList());
-          return true;
-        });
+    if (tx.change("usage/note_batch", batchId, digest) == 0) {
+      var known = tx.one("usage/digest_of_batch", String.class, batchId).orElseThrow();
+      if (!known.equals(digest)) {
+        throw Refusal.conflict("batch_id: that id was used for other rows");
+      }
+      return false;
+    }
+    long nowSeconds = tx.number("usage/now");
+    refuseTooOld(sorted, nowSeconds);
+    add(tx, noneAhead(sorted, nowSeconds));
+    quotas.judge(tx, sorted.stream().map(Sample::clusterId).distinct().toList());
+    return true;
   }
 
   private static void add(Tx tx, List<Sample> samples) throws SQLException {

@@ -1,8 +1,10 @@
 package dev.queencell.state.usage;
 
 import dev.queencell.http.Json;
+import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
+import dev.queencell.state.control.Target;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.MonthlyQuota;
@@ -26,9 +28,10 @@ public final class MonthlyQuotas {
       ObjectNode overrides,
       long msgs,
       String announced,
-      boolean blocked) {}
+      boolean blocked)
+      implements ClusterRow {}
 
-  private record Past(UUID clusterId, String month, String slug, UUID tenantId) {}
+  private record Past(UUID id, String month, String slug, UUID tenantId) implements ClusterRow {}
 
   private static final int PAGE_ROWS = 500;
   private static final UUID BEFORE_ALL = new UUID(0, 0);
@@ -46,7 +49,7 @@ public final class MonthlyQuotas {
     var after = BEFORE_ALL;
     while (after != null) {
       var from = after;
-      after = ledger.write(mutation -> judgePage(mutation, from));
+      after = ledger.write(tx -> judgePage(tx, from));
     }
     while (ledger.write(MonthlyQuotas::endPastBlocks) == PAGE_ROWS) {
       // A page at a time.
@@ -55,23 +58,23 @@ public final class MonthlyQuotas {
 
   /** Judges a cluster whose quota may have changed. */
   public void judge(UUID clusterId) {
-    ledger.change(mutation -> judge(mutation, List.of(clusterId)));
+    ledger.change(tx -> judge(tx, List.of(clusterId)));
   }
 
   /** Judges clusters whose counts or quotas may have changed in this transaction. */
-  void judge(Mutation mutation, List<UUID> clusterIds) throws SQLException {
-    for (var now : mutation.tx().list("usage/quotas_of_clusters", Standing.class, clusterIds)) {
-      judge(mutation, now);
+  void judge(Mutation tx, List<UUID> clusterIds) throws SQLException {
+    for (var now : tx.list("usage/quotas_of_clusters", Standing.class, clusterIds)) {
+      judge(tx, now);
     }
   }
 
-  private UUID judgePage(Mutation mutation, UUID after) throws SQLException {
-    var ids = mutation.tx().list("usage/clusters_of_month", UUID.class, after, PAGE_ROWS);
-    judge(mutation, ids);
+  private UUID judgePage(Mutation tx, UUID after) throws SQLException {
+    var ids = tx.list("usage/clusters_of_month", UUID.class, after, PAGE_ROWS);
+    judge(tx, ids);
     return ids.size() == PAGE_ROWS ? ids.getLast() : null;
   }
 
-  private void judge(Mutation mutation, Standing now) throws SQLException {
+  private void judge(Mutation tx, Standing now) throws SQLException {
     var quota =
         EffectiveLimits.one(Limit.MONTHLY_MSGS_QUOTA, now.monthlyMsgsQuota(), now.overrides());
     var level = MonthlyQuota.of(now.msgs(), quota, warnPercent);
@@ -82,27 +85,26 @@ public final class MonthlyQuotas {
     }
     var meta = Json.object().put("msgs", now.msgs()).put("monthly_msgs_quota", quota);
     if (rises) {
-      mutation.emit(
-          blocked ? "cluster_monthly_quota_blocked" : "cluster_monthly_quota_warning",
-          meta.deepCopy().put("cluster_id", now.id().toString()).put("slug", now.slug()));
+      var kind = blocked ? "cluster_monthly_quota_blocked" : "cluster_monthly_quota_warning";
+      var payload = meta.deepCopy().put("cluster_id", now.id().toString()).put("slug", now.slug());
+      tx.change("ledger/insert_outbox", kind, payload.toString());
     }
     if (blocked != now.blocked()) {
       var action = blocked ? "monthly_quota_blocked" : "monthly_quota_released";
-      mutation.auditSystem(now.tenantId(), now.id(), action, now.slug(), meta);
-      mutation.clusterChanged(now.id(), now.slug());
+      tx.auditSystem(Target.of(now), action, meta);
+      tx.clusterChanged(now);
     }
     var announced = rises ? level.wireName() : now.announced();
-    mutation.tx().change("usage/set_month", announced, blocked, now.id());
+    tx.change("usage/set_month", announced, blocked, now.id());
   }
 
-  private static int endPastBlocks(Mutation mutation) throws SQLException {
-    var past = mutation.tx().list("usage/blocked_in_past", Past.class, PAGE_ROWS);
+  private static int endPastBlocks(Mutation tx) throws SQLException {
+    var past = tx.list("usage/blocked_in_past", Past.class, PAGE_ROWS);
     for (var block : past) {
-      mutation.tx().change("usage/end_past_block", block.clusterId(), block.month());
+      tx.change("usage/end_past_block", block.id(), block.month());
       var meta = Json.object().put("month", block.month());
-      mutation.auditSystem(
-          block.tenantId(), block.clusterId(), "monthly_quota_released", block.slug(), meta);
-      mutation.clusterChanged(block.clusterId(), block.slug());
+      tx.auditSystem(Target.of(block), "monthly_quota_released", meta);
+      tx.clusterChanged(block);
     }
     return past.size();
   }

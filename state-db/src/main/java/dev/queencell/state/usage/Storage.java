@@ -2,9 +2,10 @@ package dev.queencell.state.usage;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Target;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.StorageQuota;
@@ -16,7 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * What a cluster keeps at its broker, as the edge last saw it: queues, and whether the bytes block
  * its pushes. Reports about one cluster take turns on its row, so that several proxies may send
- * them; the block is kept, and announced when it changes. Thread-safe.
+ * them; the block is kept, and announced when it changes.
  */
 public final class Storage {
   /** A queue and how many partitions it has. */
@@ -36,67 +37,50 @@ public final class Storage {
       UUID tenantId,
       Long maxRetainedBytes,
       ObjectNode overrides,
-      boolean overQuota) {}
+      boolean overQuota)
+      implements ClusterRow {}
 
   public static final int QUEUES_MAX = 10_000;
 
-  private final Ledger ledger;
-
-  public Storage(Ledger ledger) {
-    this.ledger = ledger;
-  }
+  private Storage() {}
 
   /**
    * Takes a report in.
    *
    * @throws HttpProblem 404 {@code cluster_unknown}
    */
-  public void report(UUID clusterId, Inventory seen) {
-    ledger.change(
-        mutation -> {
-          var known =
-              mutation
-                  .tx()
-                  .one("storage/cluster_for_update", Known.class, clusterId)
-                  .orElseThrow(() -> Refusal.clusterUnknown(clusterId.toString()));
-          if (seen.retainedBytes() != null) {
-            judge(mutation, known, seen.retainedBytes());
-          }
-          putQueues(mutation, clusterId, seen);
-        });
+  public static void report(Mutation tx, UUID clusterId, Inventory seen) throws SQLException {
+    var known =
+        tx.one("storage/cluster_for_update", Known.class, clusterId)
+            .orElseThrow(() -> Refusal.clusterUnknown(clusterId));
+    if (seen.retainedBytes() != null) {
+      judge(tx, known, seen.retainedBytes());
+    }
+    putQueues(tx, clusterId, seen);
   }
 
-  /** The queues of a cluster that the edge last saw. */
-  public List<Queue> queues(UUID clusterId) {
-    return ledger.read(tx -> tx.list("storage/queues", Queue.class, clusterId, QUEUES_MAX));
-  }
-
-  private static void judge(Mutation mutation, Known known, long measuredBytes)
-      throws SQLException {
+  private static void judge(Mutation tx, Known known, long measuredBytes) throws SQLException {
     var capBytes =
         EffectiveLimits.one(Limit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
     boolean over = StorageQuota.over(known.overQuota(), capBytes, measuredBytes);
-    mutation.tx().change("storage/set_state", known.id(), measuredBytes, over);
+    tx.change("storage/set_state", known.id(), measuredBytes, over);
     if (over != known.overQuota()) {
-      mutation.auditSystem(
-          known.tenantId(),
-          known.id(),
+      tx.auditSystem(
+          Target.of(known),
           over ? "storage_quota_blocked" : "storage_quota_released",
-          known.slug(),
           Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes));
-      mutation.clusterChanged(known.id(), known.slug());
+      tx.clusterChanged(known);
     }
   }
 
-  private static void putQueues(Mutation mutation, UUID clusterId, Inventory seen)
-      throws SQLException {
+  private static void putQueues(Mutation tx, UUID clusterId, Inventory seen) throws SQLException {
     var names = seen.queues().stream().map(Queue::name).toList();
     if (!names.isEmpty()) {
       var partitions = seen.queues().stream().map(Queue::partitions).toList();
-      mutation.tx().change("storage/put_queues", clusterId, names, partitions);
+      tx.change("storage/put_queues", clusterId, names, partitions);
     }
     if (seen.complete()) {
-      mutation.tx().change("storage/drop_other_queues", clusterId, names);
+      tx.change("storage/drop_other_queues", clusterId, names);
     }
   }
 }

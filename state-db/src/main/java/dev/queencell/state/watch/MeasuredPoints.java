@@ -2,6 +2,7 @@ package dev.queencell.state.watch;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.state.control.Refusal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -127,7 +128,7 @@ public final class MeasuredPoints {
     return folders().stream()
         .filter(folder -> name(folder).equals(name))
         .findFirst()
-        .orElseThrow(() -> new HttpProblem(404, "folder: no such folder of points", "not_found"));
+        .orElseThrow(() -> Refusal.notFound("folder: no such folder of points"));
   }
 
   private List<Path> folders() {

@@ -11,9 +11,13 @@ WHERE slug = ?
 FOR UPDATE;
 
 -- name: update
+-- NULL keeps a value. Yields nothing where all values stay.
 UPDATE queen_proxy.cells
-SET base_url = ?, standby_urls = ?, capacity_slots = ?, region = ?, class = ?, cell_secret = ?
-WHERE id = ?;
+SET (base_url, standby_urls, capacity_slots, region, class, cell_secret)
+  = (?2, ?3, coalesce(?4, capacity_slots), coalesce(?5, region), coalesce(?6, class), coalesce(?7, cell_secret))
+WHERE slug = ?1 AND (base_url, standby_urls, capacity_slots, region, class, cell_secret) IS DISTINCT FROM
+    (?2, ?3, coalesce(?4, capacity_slots), coalesce(?5, region), coalesce(?6, class), coalesce(?7, cell_secret))
+RETURNING id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret;
 
 -- name: list
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
@@ -25,7 +29,7 @@ LIMIT ?;
 -- By slug or id; there are few cells.
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
 FROM queen_proxy.cells
-WHERE slug = ? OR id::text = lower(?);
+WHERE slug = ?1 OR id::text = lower(?1);
 
 -- name: use
 -- clusters_cell

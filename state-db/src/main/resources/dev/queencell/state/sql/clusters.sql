@@ -48,9 +48,9 @@ FROM queen_proxy.clusters c
 JOIN queen_proxy.tenants t ON t.id = c.tenant_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 JOIN queen_proxy.cells l ON l.id = c.cell_id
-WHERE c.slug > ? AND (?::text IS NULL OR p.code = ?)
+WHERE c.slug > ?1 AND (?2::text IS NULL OR p.code = ?2)
 ORDER BY c.slug
-LIMIT ?;
+LIMIT ?3;
 
 -- name: whole_of_tenant
 -- clusters_tenant

@@ -12,7 +12,7 @@ FROM queen_proxy.api_keys
 WHERE key_hash = ?;
 
 -- name: lock_by_id
-SELECT k.name, k.key_hash, k.scopes, k.revoked_at IS NOT NULL AS revoked,
+SELECT k.id, k.name, k.key_hash, k.scopes, k.revoked_at IS NOT NULL AS revoked,
        k.replaced_by, c.id AS cluster_id, c.tenant_id,
        to_char(k.expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS expires_at
 FROM queen_proxy.api_keys k
@@ -60,9 +60,8 @@ RETURNING to_char(expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') A
 
 -- name: expired
 -- api_keys_expiring
-SELECT k.id, k.key_hash, k.cluster_id, c.tenant_id
+SELECT k.id
 FROM queen_proxy.api_keys k
-JOIN queen_proxy.clusters c ON c.id = k.cluster_id
 WHERE k.expires_at <= now() AND k.revoked_at IS NULL
 ORDER BY k.expires_at
 LIMIT ?

@@ -22,12 +22,12 @@ SELECT to_char(at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
          AS actor_email
 FROM queen_proxy.operations
 WHERE tenant_id IN (
-  SELECT id FROM queen_proxy.tenants WHERE slug = ?
+  SELECT id FROM queen_proxy.tenants WHERE slug = ?1
   UNION
-  SELECT tenant_id FROM queen_proxy.operations WHERE action = 'tenant_deleted' AND target = ?
+  SELECT tenant_id FROM queen_proxy.operations WHERE action = 'tenant_deleted' AND target = ?1
 )
 ORDER BY operations.at DESC, id
-LIMIT ?;
+LIMIT ?2;
 
 -- name: trail
 -- Walks operations_cluster, operations_tenant or operations_at downwards. A change at the console has
@@ -42,15 +42,15 @@ SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:
        ) END AS target_name,
        (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
 FROM queen_proxy.operations o
-WHERE (?::uuid IS NULL OR o.tenant_id = ?::uuid)
-  AND (?::uuid IS NULL OR o.cluster_id = ?::uuid)
-  AND (?::uuid IS NULL OR (o.at, o.id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?::uuid))
+WHERE (?1::uuid IS NULL OR o.tenant_id = ?1::uuid)
+  AND (?2::uuid IS NULL OR o.cluster_id = ?2::uuid)
+  AND (?3::uuid IS NULL OR (o.at, o.id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?3::uuid))
   AND NOT EXISTS (
     SELECT 1 FROM queen_proxy.operations twin
     WHERE twin.cluster_id = o.cluster_id AND twin.at = o.at AND twin.action = 'console_' || o.action
   )
 ORDER BY o.at DESC, o.id DESC
-LIMIT ?;
+LIMIT ?4;
 
 -- name: open_messages
 -- outbox_open

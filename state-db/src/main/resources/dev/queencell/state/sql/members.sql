@@ -11,10 +11,6 @@ LIMIT ?;
 -- users_email_key
 SELECT id FROM queen_proxy.users WHERE tenant_id = ? AND email = ?;
 
--- name: user_by_email
--- users_email_key
-SELECT id, tenant_id, is_operator FROM queen_proxy.users WHERE email = ? FOR UPDATE;
-
 -- name: role_for_update
 SELECT role FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ? FOR UPDATE;
 

@@ -29,7 +29,7 @@ FROM (
   FOR UPDATE OF d SKIP LOCKED
 ) AS due, queen_proxy.clusters c, queen_proxy.cells l
 WHERE p.cluster_id = due.cluster_id AND c.id = p.cluster_id AND l.id = c.cell_id
-RETURNING p.cluster_id, c.slug, c.tenant_id, c.broker_tenant_uuid, l.base_url || l.standby_urls AS broker_urls, l.cell_secret, p.attempts,
+RETURNING c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, l.slug AS cell, p.attempts,
           p.queues_deleted, p.partitions_deleted,
           extract(epoch FROM now() - p.started_at)::float8 >= ?::float8 AS settled;
 

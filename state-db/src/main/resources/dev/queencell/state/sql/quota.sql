@@ -21,8 +21,8 @@ SELECT a.cluster_id, a.bucket, a.rate, a.capacity,
        CASE WHEN g.granted >= a.need THEN 0
             WHEN a.rate = 0 THEN 3600000
             ELSE least(3600000, ceil((a.need * 1000000::numeric - f.held) / a.rate / 1000)) END
-FROM (SELECT ?::uuid AS cluster_id, ?::text AS bucket, ?::bigint AS rate, ?::bigint AS capacity,
-             ?::bigint AS need, ?::bigint AS want, ?::bigint AS give_back, ?::bigint AS debit) AS a
+FROM (SELECT ?1::uuid AS cluster_id, ?2::text AS bucket, ?3::bigint AS rate, ?4::bigint AS capacity,
+             ?5::bigint AS need, ?6::bigint AS want, ?7::bigint AS give_back, ?8::bigint AS debit) AS a
 CROSS JOIN LATERAL (SELECT (a.capacity - a.debit) * 1000000::numeric AS held) AS f
 CROSS JOIN LATERAL (
   SELECT CASE WHEN floor(f.held / 1000000) >= a.need
@@ -35,8 +35,8 @@ SET (rate, capacity, micro_tokens, refilled_at, granted, retry_after_ms) = (
               WHEN a.rate = 0 THEN 3600000
               ELSE least(3600000, ceil((a.need * 1000000::numeric - f.held) / a.rate / 1000)) END
   FROM (SELECT greatest(b.refilled_at, clock_timestamp()) AS now) AS c
-  CROSS JOIN (SELECT ?::bigint AS rate, ?::bigint AS capacity, ?::bigint AS need, ?::bigint AS want,
-                     ?::bigint AS give_back, ?::bigint AS debit) AS a
+  CROSS JOIN (SELECT ?3::bigint AS rate, ?4::bigint AS capacity, ?5::bigint AS need, ?6::bigint AS want,
+                     ?7::bigint AS give_back, ?8::bigint AS debit) AS a
   CROSS JOIN LATERAL (
     SELECT least(
              a.capacity * 1000000::numeric,

@@ -39,13 +39,12 @@ WHERE id = ?;
 
 -- name: insert_user
 INSERT INTO queen_proxy.users (id, tenant_id, email, password_hash)
-VALUES (?, ?, ?, ?)
-ON CONFLICT DO NOTHING
-RETURNING id;
+VALUES (coalesce(?::uuid, gen_random_uuid()), ?, ?, ?)
+ON CONFLICT DO NOTHING;
 
 -- name: user_by_email
 -- users_email_key
-SELECT id, tenant_id, password_hash IS NOT NULL AS has_password
+SELECT id, tenant_id, is_operator, password_hash IS NOT NULL AS has_password
 FROM queen_proxy.users
 WHERE email = ?
 FOR UPDATE;

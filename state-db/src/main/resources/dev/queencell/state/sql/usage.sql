@@ -42,7 +42,7 @@ ON CONFLICT (cluster_id, month) DO UPDATE SET msgs = m.msgs + excluded.msgs;
 
 -- name: patiently
 -- A day of a large cell takes longer than a request may.
-SET LOCAL statement_timeout = '600s';
+SELECT set_config('statement_timeout', ?, true);
 
 -- name: closed_open_days
 -- Waits for running batches of those days; what they added is seen by the next statement.
@@ -56,10 +56,10 @@ FOR UPDATE;
 -- name: roll_up_day
 -- usage_minutes_minute for the day. Sets sums, never adds: running it again changes nothing.
 INSERT INTO queen_proxy.usage_days (cluster_id, day, op_class, reqs, msgs, bytes_in, bytes_out)
-SELECT cluster_id, ?::date, op_class, sum(reqs), sum(msgs), sum(bytes_in), sum(bytes_out)
+SELECT cluster_id, ?1::date, op_class, sum(reqs), sum(msgs), sum(bytes_in), sum(bytes_out)
 FROM queen_proxy.usage_minutes
-WHERE minute >= ?::date::timestamp AT TIME ZONE 'UTC'
-  AND minute < (?::date + 1)::timestamp AT TIME ZONE 'UTC'
+WHERE minute >= ?1::date::timestamp AT TIME ZONE 'UTC'
+  AND minute < (?1::date + 1)::timestamp AT TIME ZONE 'UTC'
 GROUP BY cluster_id, op_class
 ON CONFLICT (cluster_id, day, op_class) DO UPDATE
 SET reqs = excluded.reqs, msgs = excluded.msgs,
@@ -105,7 +105,7 @@ WHERE cluster_id = ? AND month = date_trunc('month', now() AT TIME ZONE 'UTC')::
 
 -- name: blocked_in_past
 -- usage_months_blocked
-SELECT m.cluster_id, m.month::text AS month, c.slug, c.tenant_id
+SELECT c.id, m.month::text AS month, c.slug, c.tenant_id
 FROM queen_proxy.usage_months m
 JOIN queen_proxy.clusters c ON c.id = m.cluster_id
 WHERE m.blocked AND m.month < date_trunc('month', now() AT TIME ZONE 'UTC')::date
@@ -132,14 +132,14 @@ SELECT op_class, sum(reqs)::bigint AS reqs, sum(msgs)::bigint AS msgs,
 FROM (
   SELECT op_class, reqs, msgs, bytes_in, bytes_out
   FROM queen_proxy.usage_days
-  WHERE cluster_id = ? AND day >= ?::date AND day < (?::date + interval '1 month')::date
+  WHERE cluster_id = ?1 AND day >= ?2::date AND day < (?2::date + interval '1 month')::date
     AND day NOT IN (SELECT day FROM queen_proxy.usage_open_days)
   UNION ALL
   SELECT op_class, reqs, msgs, bytes_in, bytes_out
   FROM queen_proxy.usage_minutes
-  WHERE cluster_id = ?
-    AND minute >= ?::date::timestamp AT TIME ZONE 'UTC'
-    AND minute < (?::date + interval '1 month')::timestamp AT TIME ZONE 'UTC'
+  WHERE cluster_id = ?1
+    AND minute >= ?2::date::timestamp AT TIME ZONE 'UTC'
+    AND minute < (?2::date + interval '1 month')::timestamp AT TIME ZONE 'UTC'
     AND (minute AT TIME ZONE 'UTC')::date IN (SELECT day FROM queen_proxy.usage_open_days)
 ) AS parts
 GROUP BY op_class
@@ -152,14 +152,14 @@ SELECT day::text AS day, sum(reqs)::bigint AS reqs, sum(msgs)::bigint AS msgs,
 FROM (
   SELECT day, reqs, msgs, bytes_in, bytes_out
   FROM queen_proxy.usage_days
-  WHERE cluster_id = ? AND day >= ?::date AND day < (?::date + interval '1 month')::date
+  WHERE cluster_id = ?1 AND day >= ?2::date AND day < (?2::date + interval '1 month')::date
     AND day NOT IN (SELECT day FROM queen_proxy.usage_open_days)
   UNION ALL
   SELECT (minute AT TIME ZONE 'UTC')::date, reqs, msgs, bytes_in, bytes_out
   FROM queen_proxy.usage_minutes
-  WHERE cluster_id = ?
-    AND minute >= ?::date::timestamp AT TIME ZONE 'UTC'
-    AND minute < (?::date + interval '1 month')::timestamp AT TIME ZONE 'UTC'
+  WHERE cluster_id = ?1
+    AND minute >= ?2::date::timestamp AT TIME ZONE 'UTC'
+    AND minute < (?2::date + interval '1 month')::timestamp AT TIME ZONE 'UTC'
     AND (minute AT TIME ZONE 'UTC')::date IN (SELECT day FROM queen_proxy.usage_open_days)
 ) AS parts
 GROUP BY day
@@ -171,6 +171,7 @@ SELECT coalesce((
 ), 0) AS msgs;
 
 -- name: activity
+-- In the order asked. Times are those of the metering: to the minute, or to the day where the minutes are gone.
 -- clusters_slug_key, then the ends of usage_minutes_pkey, usage_days_pkey, api_keys_cluster.
 SELECT asked.slug, c.id IS NOT NULL AS found, c.id AS cluster_id,
        to_char(greatest(m.last, d.last::timestamp AT TIME ZONE 'UTC') AT TIME ZONE 'UTC',

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.token.Sha256;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.regex.Pattern;
@@ -47,7 +48,7 @@ public class KeyTextTest {
   void twoKeysDifferAndTheHashIsOfTheWholeText() {
     var one = KeyText.mint("live");
     assertNotEquals(one.text(), KeyText.mint("live").text());
-    assertEquals(Keys.hash(one.text()), one.hash());
+    assertEquals(Sha256.hex(one.text()), one.hash());
     assertFalse(one.toString().contains(one.text()));
     assertTrue(KeyText.mint("a-b.c/").text().startsWith("qk_abc_"));
     assertTrue(KeyText.mint("-").text().startsWith("qk_live_"));

@@ -1,0 +1,54 @@
+package dev.queencell.state.cli;
+
+import java.io.PrintStream;
+import tools.jackson.databind.JsonNode;
+
+/** Follows a cluster's move to its end. */
+final class MoveWatch {
+  private static final long LOOK_MS = 250;
+
+  /** The command stops following a move whose step has failed for so many looks. */
+  private static final int FAILING_LOOKS_MAX = 120;
+
+  private static final int LOOKS_PER_LINE = 20;
+
+  private MoveWatch() {}
+
+  /** Begins the move, or finds it, and answers its last state; a move that is undone throws. */
+  static JsonNode follow(ControlPlane plane, String cluster, JsonNode body, PrintStream progress)
+      throws InterruptedException {
+    var path = "/clusters/" + ControlPlane.part(cluster) + "/move";
+    var move = plane.post(path, body);
+    int failing = 0;
+    for (int looks = 1; !isOver(move); looks++) {
+      var error = move.path("last_error").stringValue(null);
+      var line =
+          "the move is " + move.get("state").asString() + (error == null ? "" : "; " + error);
+      failing = error == null ? 0 : failing + 1;
+      if (failing == FAILING_LOOKS_MAX) {
+        throw new CommandException(line + "; the tenant state keeps trying");
+      }
+      if (looks % LOOKS_PER_LINE == 0) {
+        progress.printf("%d s: %s%n", looks * LOOK_MS / 1000, line);
+      }
+      Thread.sleep(LOOK_MS);
+      move = plane.get(path);
+    }
+    if (move.hasNonNull("undone_because")) {
+      throw new CommandException(
+          "%s stays on cell %s: %s"
+              .formatted(
+                  cluster, move.get("source").asString(), move.get("undone_because").asString()));
+    }
+    return move;
+  }
+
+  /** A target that is away deletes its copy when it is back; nobody needs to wait for that. */
+  private static boolean isOver(JsonNode move) {
+    return switch (move.get("state").asString()) {
+      case "none", "done", "undone" -> true;
+      case "discarding" -> move.hasNonNull("last_error");
+      default -> false;
+    };
+  }
+}

@@ -1,0 +1,323 @@
+package dev.queencell.state.http;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import dev.queencell.http.Numbers;
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.state.control.Ids;
+import dev.queencell.state.control.Refusal;
+import io.javalin.http.Context;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.YearMonth;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
+
+/**
+ * One named value of a request: the body, a field of it, a part of the path or of the query. Every
+ * read has a bound and answers either a clean value or a refusal that names the field and what it
+ * takes. An absent field reads as null unless it is required; JSON null counts as absent.
+ */
+record Field(String name, JsonNode value, boolean isRequired) {
+  private static final int NAME_CHARS_MAX = 200;
+  private static final int EMAIL_BYTES_MAX = 254;
+  private static final int SECRET_CHARS_MAX = 4096;
+  private static final int URL_CHARS_MAX = 300;
+  private static final int ECHOED_CHARS_MAX = 80;
+  static final long BODY_BYTES_MAX = 1024 * 1024;
+
+  private static final Pattern SLUG = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
+  private static final Pattern KEY_HASH = Pattern.compile("[0-9a-f]{64}");
+  private static final Pattern EMAIL = Pattern.compile("[^@\\s\\p{Cntrl}]+@[^@\\s\\p{Cntrl}]+");
+  private static final Pattern VISIBLE = Pattern.compile("[\\x21-\\x7e]+");
+  private static final Pattern KEY_TEXT = Pattern.compile("qk_[\\w-]+");
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+
+  /** Reads the body: 413 over the cap, 400 when it is not one JSON object. */
+  static Field body(Context ctx) {
+    return new Field("", object(HttpServer.body(ctx, BODY_BYTES_MAX)), true);
+  }
+
+  /** Reads a body, in the control plane's words. */
+  static ObjectNode object(byte[] bytes) {
+    try {
+      return Json.readObject(bytes);
+    } catch (HttpProblem e) {
+      throw Refusal.invalid(e.getMessage());
+    }
+  }
+
+  /** A part of the path, with the name that a refusal calls it by. */
+  static Field path(Context ctx, String part, String name) {
+    return new Field(name, StringNode.valueOf(ctx.pathParam(part)), true);
+  }
+
+  static Field query(Context ctx, String name) {
+    return Field.of(name, ctx.queryParam(name));
+  }
+
+  /** A text from anywhere, which may be null. */
+  static Field of(String name, String text) {
+    return new Field(name, Json.mapper().valueToTree(text), false);
+  }
+
+  Field required(String member) {
+    return member(member, true);
+  }
+
+  Field optional(String member) {
+    return member(member, false);
+  }
+
+  private Field member(String member, boolean required) {
+    return new Field(name.isEmpty() ? member : name + "." + member, value.path(member), required);
+  }
+
+  /** This field; where it is absent, a refusal that says in these words what it takes. */
+  Field require(String takes) {
+    if (isAbsent()) {
+      throw missing(takes);
+    }
+    return this;
+  }
+
+  /** This field, with the fallback where it is absent. */
+  Field or(Object fallback) {
+    return isAbsent() ? new Field(name, Json.mapper().valueToTree(fallback), isRequired) : this;
+  }
+
+  /** A slug, trimmed and lower-cased. */
+  String slug() {
+    return text("a DNS label of 1 to 63 characters").map(this::checkSlug).orElse(null);
+  }
+
+  /** A slug or an id. */
+  String reference() {
+    return text("a slug").map(text -> Ids.isUuid(text) ? text : checkSlug(text)).orElse(null);
+  }
+
+  private String checkSlug(String text) {
+    var slug = lowerCase(text);
+    if (!SLUG.matcher(slug).matches()) {
+      throw wrong("a DNS label: 1 to 63 of a-z, 0-9 and '-', no '-' at either end");
+    }
+    return slug;
+  }
+
+  /** A text for people, trimmed, without control characters. */
+  String label() {
+    var text = text("a text of 1 to %d characters".formatted(NAME_CHARS_MAX)).map(String::strip);
+    return checked(
+        text,
+        label ->
+            !label.isEmpty() && label.length() <= NAME_CHARS_MAX && !CONTROL.matcher(label).find(),
+        "is empty, longer than %d characters or holds a control character"
+            .formatted(NAME_CHARS_MAX));
+  }
+
+  /** An address, lower-cased. */
+  String email() {
+    return checked(
+        text("an address").map(Field::lowerCase),
+        email ->
+            email.getBytes(StandardCharsets.UTF_8).length <= EMAIL_BYTES_MAX
+                && EMAIL.matcher(email).matches(),
+        "is not an email address of at most %d bytes".formatted(EMAIL_BYTES_MAX));
+  }
+
+  /** Any text, such as a password, whose rule lives elsewhere. */
+  String anyText() {
+    var complaint = "is longer than %d characters".formatted(SECRET_CHARS_MAX);
+    return checked(text("a text"), text -> text.length() <= SECRET_CHARS_MAX, complaint);
+  }
+
+  /** A required text as it is, at most so many characters. */
+  String shortText(int charsMax) {
+    var takes = "a text of 1 to " + charsMax + " characters";
+    return text(takes)
+        .filter(text -> !text.isEmpty() && text.length() <= charsMax)
+        .orElseThrow(() -> missing(takes));
+  }
+
+  /** A secret that travels in a header. */
+  String headerSecret() {
+    var complaint = "takes visible ASCII characters without spaces";
+    return checked(Optional.ofNullable(anyText()), VISIBLE.asMatchPredicate(), complaint);
+  }
+
+  String keyHash() {
+    var takes = "64 lower-case hex digits: the SHA-256 of the key";
+    return checked(text(takes), KEY_HASH.asMatchPredicate(), "takes " + takes);
+  }
+
+  String choice(List<String> accepted) {
+    return parsed(
+        "one of " + String.join(", ", accepted), text -> accepted.contains(text) ? text : null);
+  }
+
+  UUID uuid() {
+    return parsed("a UUID", text -> Ids.isUuid(text) ? UUID.fromString(text) : null);
+  }
+
+  /** A broker's address: {@code http://host:port}, nothing behind it. */
+  String baseUrl() {
+    return parsed("an address like http://127.0.0.1:6632", Field::bareHttp);
+  }
+
+  private static String bareHttp(String text) {
+    try {
+      var url = new URI(text.strip());
+      boolean bare =
+          text.length() <= URL_CHARS_MAX
+              && "http".equalsIgnoreCase(url.getScheme())
+              && url.getHost() != null
+              && url.getRawQuery() == null
+              && url.getRawFragment() == null
+              && url.getRawUserInfo() == null
+              && (url.getRawPath().isEmpty() || url.getRawPath().equals("/"));
+      int port = url.getPort() < 0 ? 80 : url.getPort();
+      return bare ? "http://%s:%d".formatted(lowerCase(url.getHost()), port) : null;
+    } catch (URISyntaxException e) {
+      return null;
+    }
+  }
+
+  YearMonth month() {
+    var takes = "a calendar month like 2026-11";
+    try {
+      return text(takes).map(YearMonth::parse).orElse(null);
+    } catch (DateTimeException e) {
+      throw refusal("takes " + takes);
+    }
+  }
+
+  Long number(long min, long max) {
+    Predicate<JsonNode> whole = node -> node.isIntegralNumber() && node.canConvertToLong();
+    var fits = whole.and(node -> node.longValue() >= min && node.longValue() <= max);
+    return node(range(min, max), fits).map(JsonNode::longValue).orElse(null);
+  }
+
+  /** A count from 1 in a text of the query. */
+  int count(int fallback, int max) {
+    var number = Numbers.parse(or(fallback).value.asString(), 1, max);
+    return (int) number.orElseThrow(() -> refusal("takes " + range(1, max)));
+  }
+
+  private static String range(long min, long max) {
+    return "a whole number from " + min + " to " + max;
+  }
+
+  Boolean flag() {
+    return node("true or false", JsonNode::isBoolean).map(JsonNode::booleanValue).orElse(null);
+  }
+
+  /** A list of at most {@code max} texts, each read under its own name. */
+  <T> List<T> list(int max, String what, Function<Field, T> reader) {
+    return given("a list of at most %d %s".formatted(max, what))
+        .map(_ -> elements(max, "texts", JsonNode::isString, "is not a text", reader))
+        .orElse(null);
+  }
+
+  /** A required list of texts from a closed choice, at least one. */
+  List<String> choices(List<String> accepted) {
+    var takes = "at least one of " + String.join(", ", accepted);
+    var chosen = require(takes).list(accepted.size(), "texts", one -> one.choice(accepted));
+    if (chosen.isEmpty()) {
+      throw refusal("is empty; it takes " + takes);
+    }
+    return chosen.stream().distinct().toList();
+  }
+
+  /** A required list of at most {@code max} objects, each read under its own name. */
+  <T> List<T> objects(int max, Function<Field, T> reader) {
+    return elements(max, "objects", JsonNode::isObject, "is not an object", reader);
+  }
+
+  private <T> List<T> elements(
+      int max,
+      String kinds,
+      Predicate<JsonNode> fits,
+      String complaint,
+      Function<Field, T> reader) {
+    if (!value.isArray() || value.size() > max) {
+      throw refusal("takes a list of at most %d %s".formatted(max, kinds));
+    }
+    var list = new ArrayList<T>();
+    for (var node : value) {
+      var element = new Field(name + "[" + list.size() + "]", node, true);
+      if (!fits.test(node)) {
+        throw element.refusal(complaint);
+      }
+      list.add(reader.apply(element));
+    }
+    return list;
+  }
+
+  /** The value, if it is of the kind that the field takes. */
+  Optional<JsonNode> node(String takes, Predicate<JsonNode> fits) {
+    return Optional.ofNullable(checked(given(takes), fits, "takes " + takes));
+  }
+
+  private Optional<JsonNode> given(String takes) {
+    if (isAbsent() && isRequired) {
+      throw missing(takes);
+    }
+    return isAbsent() ? Optional.empty() : Optional.of(value);
+  }
+
+  private boolean isAbsent() {
+    return value.isMissingNode() || value.isNull();
+  }
+
+  /** A text that the database can hold. */
+  private Optional<String> text(String takes) {
+    var node = checked(given(takes), JsonNode::isString, "is not a text");
+    if (node != null && node.stringValue().contains("\0")) {
+      throw refusal("holds a NUL character");
+    }
+    return Optional.ofNullable(node).map(JsonNode::stringValue);
+  }
+
+  /** The parser answers null for a text that it refuses. */
+  private <T> T parsed(String takes, Function<String, T> parser) {
+    var text = text(takes);
+    return text.isEmpty() ? null : text.map(parser).orElseThrow(() -> wrong(takes));
+  }
+
+  private <T> T checked(Optional<T> given, Predicate<T> rule, String complaint) {
+    return given.isEmpty() ? null : given.filter(rule).orElseThrow(() -> refusal(complaint));
+  }
+
+  private HttpProblem missing(String takes) {
+    return refusal("is missing; it takes " + takes);
+  }
+
+  private HttpProblem wrong(String takes) {
+    return refusal("is '%s'; it takes %s".formatted(cut(value.stringValue()), takes));
+  }
+
+  HttpProblem refusal(String complaint) {
+    return Refusal.invalid(name + " " + complaint);
+  }
+
+  static String lowerCase(String text) {
+    return text.strip().toLowerCase(Locale.ROOT);
+  }
+
+  /** Echoed input stays one short line, and a key that went astray stays its owner's secret. */
+  static String cut(String text) {
+    var line = KEY_TEXT.matcher(CONTROL.matcher(text).replaceAll("?")).replaceAll("qk_…");
+    return line.length() <= ECHOED_CHARS_MAX ? line : line.substring(0, ECHOED_CHARS_MAX) + "…";
+  }
+}

@@ -1,0 +1,53 @@
+package dev.queencell.state.http;
+
+import dev.queencell.http.Json;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.usage.Metering;
+import io.javalin.http.Context;
+import java.time.YearMonth;
+import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The reads that the control plane and the console share: usage and the audit trail. */
+final class Reports {
+  private static final int HOURS_MAX = 168;
+  private static final int MINUTES_MAX = HOURS_MAX * 60 * Metering.OP_CLASSES.size();
+  private static final int AUDIT_ROWS_DEFAULT = 50;
+  private static final int AUDIT_ROWS_MAX = 200;
+
+  private Reports() {}
+
+  /** The minutes of the last {@code hours} in which a cluster had any use. */
+  static ObjectNode minutes(Ledger ledger, Context ctx, UUID clusterId, int hoursDefault) {
+    int hours = Field.query(ctx, "hours").count(hoursDefault, HOURS_MAX);
+    return Answers.of(
+        "rows", ledger.rows("usage/minutes_of_cluster", clusterId, hours, MINUTES_MAX));
+  }
+
+  /**
+   * A calendar month (UTC) of a cluster, for an invoice: its messages, and all counts by class and
+   * by day. One statement reads the days that are added up and the minutes of the others, so that a
+   * roll-up in between neither hides nor doubles anything.
+   */
+  static ObjectNode month(Ledger ledger, UUID clusterId, YearMonth month) {
+    var first = month.atDay(1).toString();
+    return Json.object()
+        .put("msgs", ledger.<Long>read(tx -> tx.number("usage/month_msgs", clusterId, first)))
+        .putPOJO("classes", ledger.rows("usage/month_by_class", clusterId, first))
+        .putPOJO("days", ledger.rows("usage/days_of_month", clusterId, first));
+  }
+
+  /**
+   * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} ask for:
+   * newest first, with names beside ids. Without a cluster the page covers all clusters and cells.
+   */
+  static ObjectNode audit(Ledger ledger, Context ctx, UUID clusterId) {
+    var tenantId = Field.query(ctx, "tenant_id").uuid();
+    var before = Field.query(ctx, "before").uuid();
+    int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, AUDIT_ROWS_MAX);
+    var found = ledger.rows("ledger/trail", tenantId, clusterId, before, rows + 1);
+    boolean more = found.size() > rows;
+    return Answers.of("operations", more ? found.subList(0, rows) : found)
+        .set("next_before", more ? found.get(rows - 1).get("id") : null);
+  }
+}
