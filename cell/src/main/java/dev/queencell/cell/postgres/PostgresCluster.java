@@ -46,9 +46,10 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
    *
    * @param superuser name of the one role, which may do everything
    * @param databases to create, so that a directory that is there has them
-   * @param sync false leaves the flush to disk out, for data that need not survive the machine
+   * @param initdbOptions beside the fixed ones
    */
-  public void initialise(String superuser, String password, List<String> databases, boolean sync) {
+  public void initialise(
+      String superuser, String password, List<String> databases, String... initdbOptions) {
     requireName("user", superuser);
     databases.forEach(database -> requireName("database", database));
     var place = data.toAbsolutePath();
@@ -68,9 +69,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
           binaries.major() >= FIRST_WITH_BUILTIN_LOCALE
               ? List.of("--locale=C", "--locale-provider=builtin", "--builtin-locale=C.UTF-8")
               : List.of("--locale=C.UTF-8"));
-      if (!sync) {
-        initdb.add("--no-sync");
-      }
+      initdb.addAll(List.of(initdbOptions));
       Command.run(initdb, "", INITDB_DEADLINE);
       Files.writeString(
           unfinished.resolve("postgresql.conf"),

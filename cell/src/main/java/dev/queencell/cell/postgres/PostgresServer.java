@@ -84,7 +84,9 @@ public final class PostgresServer implements AutoCloseable {
     this.guard = OrphanGuard.start(user, cleanUp, List.of(folder.toString()));
     try {
       if (primary == null) {
-        cluster.initialise(USER, password, List.of(), sync);
+        // Tests log in thousands of times, and a random password needs no slow hash.
+        var flush = sync ? "--sync-method=fsync" : "--no-sync";
+        cluster.initialise(USER, password, List.of(), flush, "--set=scram_iterations=1");
       } else {
         var copy = List.of("cp", "-a", primary.cluster.data().toString(), folder.toString());
         Command.run(user.wrap(copy), "", START_DEADLINE);

@@ -54,8 +54,7 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
         cluster.initialise(
             home.get(key + "_USER"),
             PasswordFile.read(Path.of(home.get(key + "_PASSWORD_FILE"))),
-            List.of(url.substring(url.lastIndexOf('/') + 1)),
-            true);
+            List.of(url.substring(url.lastIndexOf('/') + 1)));
       } else {
         requireRelease(cluster);
       }
