@@ -44,16 +44,6 @@ public final class Settings {
     return shown(name, value == null ? fallback : value, value == null);
   }
 
-  /** A text that has no usable default. */
-  public String required(String name, String accepts) {
-    var value = raw(name);
-    if (value == null) {
-      problems.add(name + " is not set; it takes " + accepts);
-      return "";
-    }
-    return shown(name, value, false);
-  }
-
   public int integer(String name, int fallback, int min, int max) {
     return (int) number(name, fallback, min, max);
   }

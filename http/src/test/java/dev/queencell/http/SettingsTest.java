@@ -21,7 +21,7 @@ class SettingsTest {
     assertTrue(settings.flag("ENFORCE", true));
     assertEquals("slow", settings.choice("MODE", "slow", "slow", "steady"));
     assertEquals(5, settings.number("SIZE", 5, 0, 10));
-    settings.required("TOKEN", "the admin token");
+    settings.problem("TOKEN is not set; it takes the admin token");
     var refusal = assertThrows(IllegalStateException.class, settings::conclude);
     assertEquals(
         """

@@ -1,6 +1,8 @@
 package dev.queencell.http.process;
 
+import dev.queencell.http.Resources;
 import java.io.IOException;
+import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -21,10 +23,8 @@ public record BuildIdentity(
   /** Reads the identity of the running process. */
   public static BuildIdentity read() {
     var properties = new Properties();
-    try (var in = BuildIdentity.class.getResourceAsStream("/dev/queencell/build.properties")) {
-      if (in != null) {
-        properties.load(in);
-      }
+    try {
+      properties.load(new StringReader(Resources.text("/dev/queencell/build.properties")));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

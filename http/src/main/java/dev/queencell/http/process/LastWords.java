@@ -12,13 +12,7 @@ public final class LastWords {
   private static final int STATUS = 70;
   private static final String MAIN = "main";
 
-  private final String service;
-  private final PrintStream out;
-
-  private LastWords(String service, PrintStream out) {
-    this.service = service;
-    this.out = out;
-  }
+  private LastWords() {}
 
   /**
    * Watches over all threads from here on.
@@ -27,11 +21,11 @@ public final class LastWords {
    */
   @SuppressWarnings("SystemOut")
   public static void of(String service) {
-    var words = new LastWords(service, System.err);
-    Thread.setDefaultUncaughtExceptionHandler(words::died);
+    var out = System.err;
+    Thread.setDefaultUncaughtExceptionHandler((thread, cause) -> died(service, out, thread, cause));
   }
 
-  private void died(Thread thread, Throwable cause) {
+  private static void died(String service, PrintStream out, Thread thread, Throwable cause) {
     boolean ends = !thread.isVirtual() && (cause instanceof Error || thread.getName().equals(MAIN));
     try {
       var what = ends ? "ends, since its thread" : "goes on, though its thread";

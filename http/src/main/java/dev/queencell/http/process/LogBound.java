@@ -1,15 +1,16 @@
 package dev.queencell.http.process;
 
+import dev.queencell.http.Housekeeping;
 import dev.queencell.http.Settings;
 import java.io.IOException;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Keeps log files within a bound while their writers run: of this process, and of others that can't
@@ -21,7 +22,7 @@ import java.util.concurrent.locks.LockSupport;
  * @param bytesMax of a file and of its neighbour each; what comes within one interval may exceed it
  */
 public record LogBound(List<Path> files, long bytesMax) {
-  private static final Duration INTERVAL = Duration.ofSeconds(5);
+  private static final long INTERVAL_MS = 5_000;
   private static final long MIB = 1L << 20;
   private static final long BYTES_MAX = 32 * MIB;
 
@@ -33,14 +34,7 @@ public record LogBound(List<Path> files, long bytesMax) {
             Arrays.stream(files.split(":")).filter(file -> !file.isBlank()).map(Path::of).toList(),
             settings.number("QUEENCELL_LOG_BYTES", BYTES_MAX, MIB, Long.MAX_VALUE));
     if (!bound.files.isEmpty()) {
-      Thread.ofPlatform().name("log-bound").daemon().start(bound::watch);
-    }
-  }
-
-  private void watch() {
-    while (true) {
-      apply();
-      LockSupport.parkNanos(INTERVAL.toNanos());
+      new Housekeeping("log-bound").every("bound the logs", 0, INTERVAL_MS, bound::apply);
     }
   }
 
@@ -59,12 +53,8 @@ public record LogBound(List<Path> files, long bytesMax) {
 
   private void turnOver(Path file) throws IOException {
     try (var log = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      try (var older =
-          FileChannel.open(
-              file.resolveSibling(file.getFileName() + ".1"),
-              StandardOpenOption.CREATE,
-              StandardOpenOption.WRITE,
-              StandardOpenOption.TRUNCATE_EXISTING)) {
+      var neighbour = file.resolveSibling(file.getFileName() + ".1");
+      try (var older = Channels.newChannel(Files.newOutputStream(neighbour))) {
         copyEnd(log, older);
       } finally {
         // Also where nothing could be copied: a full disk helps nobody.
@@ -73,7 +63,7 @@ public record LogBound(List<Path> files, long bytesMax) {
     }
   }
 
-  private void copyEnd(FileChannel log, FileChannel older) throws IOException {
+  private void copyEnd(FileChannel log, WritableByteChannel older) throws IOException {
     long from = Math.max(0, log.size() - bytesMax);
     for (long copied = 1; copied > 0; from += copied) {
       copied = log.transferTo(from, Long.MAX_VALUE, older);

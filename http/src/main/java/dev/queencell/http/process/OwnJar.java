@@ -1,13 +1,14 @@
 package dev.queencell.http.process;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import dev.queencell.http.token.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.security.DigestInputStream;
 import java.util.HexFormat;
 
 /**
@@ -43,14 +44,10 @@ public final class OwnJar {
   @JsonValue
   public synchronized String sha256() {
     if (jar != null) {
-      try (var in = jar) {
-        var digest = MessageDigest.getInstance("SHA-256");
-        var chunk = new byte[64 * 1024];
-        for (int read; (read = in.read(chunk)) >= 0; ) {
-          digest.update(chunk, 0, read);
-        }
-        sha256 = HexFormat.of().formatHex(digest.digest());
-      } catch (IOException | NoSuchAlgorithmException e) {
+      try (var in = new DigestInputStream(jar, Sha256.empty())) {
+        in.transferTo(OutputStream.nullOutputStream());
+        sha256 = HexFormat.of().formatHex(in.getMessageDigest().digest());
+      } catch (IOException e) {
         sha256 = "";
       }
       jar = null;

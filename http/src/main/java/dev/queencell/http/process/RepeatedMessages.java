@@ -32,11 +32,7 @@ public final class RepeatedMessages extends TurboFilter {
 
   private record Text(String logger, String format) {}
 
-  private static final class Repeats {
-    private long shownNanos;
-    private long pauseNanos;
-    private long leftOut;
-  }
+  private record Repeats(long shownNanos, long pauseNanos, long leftOut) {}
 
   /** As logback makes it. */
   public RepeatedMessages() {
@@ -73,20 +69,14 @@ public final class RepeatedMessages extends TurboFilter {
       if (texts.size() >= TEXTS_MAX) {
         texts.clear();
       }
-      repeats = new Repeats();
-      repeats.shownNanos = now;
-      repeats.pauseNanos = PAUSE_NANOS_MIN;
-      texts.put(text, repeats);
+      texts.put(text, new Repeats(now, PAUSE_NANOS_MIN, 0));
       return 0;
     }
     if (now - repeats.shownNanos < repeats.pauseNanos) {
-      repeats.leftOut++;
+      texts.put(text, new Repeats(repeats.shownNanos, repeats.pauseNanos, repeats.leftOut + 1));
       return -1;
     }
-    long leftOut = repeats.leftOut;
-    repeats.leftOut = 0;
-    repeats.shownNanos = now;
-    repeats.pauseNanos = Math.min(2 * repeats.pauseNanos, PAUSE_NANOS_MAX);
-    return leftOut;
+    texts.put(text, new Repeats(now, Math.min(2 * repeats.pauseNanos, PAUSE_NANOS_MAX), 0));
+    return repeats.leftOut;
   }
 }

@@ -58,11 +58,8 @@ record Identity(long identifier, long timeline) {
   void write(Path file) throws IOException {
     var next = file.resolveSibling(file.getFileName() + ".next");
     Files.deleteIfExists(next);
-    Files.writeString(
-        next,
-        identifier + " " + timeline + "\n",
-        StandardOpenOption.CREATE_NEW,
-        StandardOpenOption.SYNC);
+    var text = identifier + " " + timeline + "\n";
+    Files.writeString(next, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 }

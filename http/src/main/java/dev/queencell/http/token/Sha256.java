@@ -25,7 +25,8 @@ public final class Sha256 {
     return HexFormat.of().formatHex(of(text));
   }
 
-  private static MessageDigest empty() {
+  /** A digest for bytes that come in pieces. */
+  public static MessageDigest empty() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
