@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.Json;
 import dev.queencell.http.token.Sha256;
 import dev.queencell.state.control.KeyTextTest;
 import dev.queencell.testsupport.Await;
@@ -41,6 +42,19 @@ class TenantLifeIT {
   @AfterEach
   void stop() {
     state.close();
+  }
+
+  @Test
+  void keysOfTheSameSecondAreListedOldestFirst() {
+    var cluster = state.tenant("many-keys");
+    var names = List.of("default", "a", "b", "c", "d", "e", "f");
+    var key = Json.object().put("cluster_id", cluster);
+    key.putArray("scopes").add("read");
+    for (var name : names.subList(1, names.size())) {
+      client.post("/api/cp/keys", key.put("name", name).toString());
+    }
+    var listed = client.get("/api/cp/clusters/many-keys/keys").body();
+    assertEquals(names, listed.findValuesAsString("name"));
   }
 
   @Test

@@ -80,5 +80,5 @@ SELECT id, name,
        replaced_by, scopes
 FROM queen_proxy.api_keys
 WHERE cluster_id = ?
-ORDER BY created_at, id
+ORDER BY api_keys.created_at, id
 LIMIT ?;
