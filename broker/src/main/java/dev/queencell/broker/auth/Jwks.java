@@ -3,7 +3,6 @@ package dev.queencell.broker.auth;
 import dev.queencell.http.Json;
 import dev.queencell.http.token.Jwk;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -12,8 +11,11 @@ import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -119,27 +121,20 @@ final class Jwks implements AutoCloseable {
   private List<Key> read() throws IOException, InterruptedException {
     var request = HttpRequest.newBuilder(url).timeout(timeout).GET().build();
     // The timeout of a request covers its head; the body may trickle, so all of it runs against it.
-    var response = client.sendAsync(request, BodyHandlers.ofInputStream());
-    try (var body =
-        response.get(timeout.toMillis(), java.util.concurrent.TimeUnit.MILLISECONDS).body()) {
-      if (response.join().statusCode() != 200) {
-        throw new IOException("status " + response.join().statusCode());
+    var whole = BodyHandlers.limiting(BodyHandlers.ofByteArray(), DOCUMENT_BYTES_MAX);
+    var response = client.sendAsync(request, whole);
+    try {
+      var answer = response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      if (answer.statusCode() != 200) {
+        throw new IOException("status " + answer.statusCode());
       }
-      return keys(bounded(body));
-    } catch (java.util.concurrent.ExecutionException e) {
+      return keys(answer.body());
+    } catch (ExecutionException e) {
       throw new IOException(e.getCause());
-    } catch (java.util.concurrent.TimeoutException e) {
+    } catch (TimeoutException e) {
       response.cancel(true);
       throw new IOException("no answer within " + timeout);
     }
-  }
-
-  private static byte[] bounded(InputStream body) throws IOException {
-    var bytes = body.readNBytes(DOCUMENT_BYTES_MAX + 1);
-    if (bytes.length > DOCUMENT_BYTES_MAX) {
-      throw new IOException("more than " + DOCUMENT_BYTES_MAX + " bytes");
-    }
-    return bytes;
   }
 
   private static List<Key> keys(byte[] document) throws IOException {
@@ -147,35 +142,26 @@ final class Jwks implements AutoCloseable {
     if (array == null || !array.isArray()) {
       throw new IOException("the document has no array named keys");
     }
-    var keys = new ArrayList<Key>();
-    for (var node : array) {
-      var key = key(node);
-      if (key != null && keys.size() < KEYS_MAX) {
-        keys.add(key);
-      }
-    }
-    return List.copyOf(keys);
+    return array.valueStream().map(Jwks::key).filter(Objects::nonNull).limit(KEYS_MAX).toList();
   }
 
   /** A key that can verify, or null: sets hold keys of other kinds and for other purposes too. */
   private static Key key(JsonNode node) {
-    var use = text(node, "use");
+    var use = node.path("use").stringValue(null);
     if (use != null && !use.equals("sig")) {
       return null;
     }
     try {
       return Jwk.read(node)
-          .map(key -> new Key(text(node, "kid"), text(node, "alg"), key))
+          .map(
+              key ->
+                  new Key(
+                      node.path("kid").stringValue(null), node.path("alg").stringValue(null), key))
           .orElse(null);
     } catch (GeneralSecurityException e) {
       LOG.warn("a published key is left out: {}", e.getMessage());
       return null;
     }
-  }
-
-  private static String text(JsonNode node, String name) {
-    var value = node.get(name);
-    return value != null && value.isString() ? value.stringValue() : null;
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Published keys: when they are fetched, and when not. */
@@ -155,6 +156,22 @@ class JwksTest {
               dev.queencell.http.HttpProblem.class,
               () -> access.admit("GET", "/api/v1/pop", "Bearer " + unknown));
       assertEquals("401 Unknown key ID", problem.status() + " " + problem.getMessage());
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void aPublisherThatStopsInsideItsAnswerIsGivenUp() {
+    publisher.createContext(
+        "/stalls",
+        exchange -> {
+          exchange.sendResponseHeaders(200, document.length);
+          exchange.getResponseBody().write(document, 0, 1);
+          exchange.getResponseBody().flush();
+        });
+    var url = "http://127.0.0.1:" + publisher.getAddress().getPort() + "/stalls";
+    try (var stalled = new Jwks(url, Duration.ofMillis(500), Duration.ofHours(1), nanoTime::get)) {
+      assertNull(stalled.find("r", "RS256"));
     }
   }
 }
