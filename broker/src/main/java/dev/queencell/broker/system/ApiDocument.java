@@ -1,10 +1,11 @@
 package dev.queencell.broker.system;
 
+import dev.queencell.http.Resources;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 
 /**
  * What this API is, for programs ({@code /openapi.json}, OpenAPI 3.1) and for people ({@code
@@ -33,13 +34,6 @@ public final class ApiDocument {
   }
 
   private static byte[] read(String name) {
-    try (var in = ApiDocument.class.getResourceAsStream(name)) {
-      if (in == null) {
-        throw new IllegalStateException("no such resource: " + name);
-      }
-      return in.readAllBytes();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Resources.text("/dev/queencell/broker/system/" + name).getBytes(StandardCharsets.UTF_8);
   }
 }

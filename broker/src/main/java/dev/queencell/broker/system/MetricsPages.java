@@ -14,9 +14,9 @@ import dev.queencell.broker.spool.Pushes;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.JvmAllocation;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -28,9 +28,12 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
@@ -43,13 +46,15 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class MetricsPages {
   private static final double NANOS_PER_SECOND = 1e9;
+  private static final String OF_CELL = "What all brokers of the cell did";
 
   private final Engine engine;
   private final BuildIdentity build;
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
-  private final QueueSeries series;
+  private final Meters meters = new Meters(registry);
+  private final QueueSeries series = new QueueSeries(meters);
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
 
   /** As of the last page: a broker that can't tell now repeats itself, counters never go back. */
@@ -70,20 +75,22 @@ public final class MetricsPages {
     new ClassLoaderMetrics().bindTo(registry);
     new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
-    beforeScrape.add(new PrimaryMeters(engine, registry)::refresh);
+    primaryMeters();
     contractMeters();
     clusterMeters();
     engineMeters();
     gateMeters(pushes, maintenance);
     workMeters();
-    series = new QueueSeries(registry);
-    counter("queencell.jvm.allocated.bytes", "Heap bytes allocated", JvmAllocation::totalBytes);
-    counter("queencell.http.request.body.bytes", "Request bytes read", bodies::bytesRead);
-    counter("queencell.http.pop.answer.bytes", "Bytes of pop answers", http.popAnswerBytes::sum);
-    counter("queencell.http.pops.abandoned", "Pops whose client left", http.popsAbandoned::sum);
-    counter("queencell.http.redirects", "Requests sent to the owner", http.redirects::sum);
-    counter("queencell.http.unavailable", "Requests refused for now", http.unavailable::sum);
-    gauge("queencell.http.body.budget.free.bytes", "Free request budget", bodies::freeBytes);
+    meters.counter(
+        "queencell.jvm.allocated.bytes", "Heap bytes allocated", JvmAllocation::totalBytes);
+    meters.counter("queencell.http.request.body.bytes", "Request bytes read", bodies::bytesRead);
+    meters.counter(
+        "queencell.http.pop.answer.bytes", "Bytes of pop answers", http.popAnswerBytes::sum);
+    meters.counter(
+        "queencell.http.pops.abandoned", "Pops whose client left", http.popsAbandoned::sum);
+    meters.counter("queencell.http.redirects", "Requests sent to the owner", http.redirects::sum);
+    meters.counter("queencell.http.unavailable", "Requests refused for now", http.unavailable::sum);
+    meters.gauge("queencell.http.body.budget.free.bytes", "Free request budget", bodies::freeBytes);
   }
 
   /** Adds the meters of a subject that counts for itself. */
@@ -164,8 +171,10 @@ public final class MetricsPages {
     counter("queen.process.pop.messages", "Messages popped", EngineStats::popMessages);
     counter("queen.process.ack.requests", "Acknowledge requests", EngineStats::ackRequests);
     counter("queen.process.ack.messages", "Messages acknowledged", EngineStats::ackMessages);
-    gauge("queen.uptime.seconds", "Seconds since the start", () -> ProcessUse.uptimeMs() / 1000.0);
-    gauge("queen.process.resident.memory.bytes", "Resident memory", ProcessUse::residentBytes);
+    meters.gauge(
+        "queen.uptime.seconds", "Seconds since the start", () -> ProcessUse.uptimeMs() / 1000.0);
+    meters.gauge(
+        "queen.process.resident.memory.bytes", "Resident memory", ProcessUse::residentBytes);
     gauge("queen.parked.long.polls", "Pops that wait now", EngineStats::parkedConsumers);
   }
 
@@ -176,56 +185,72 @@ public final class MetricsPages {
     cluster("queen.cluster.pop.requests", EngineStats::popRequests);
     cluster("queen.cluster.pop.messages", EngineStats::popMessages);
     cluster("queen.cluster.pop.empty", EngineStats::popEmpty);
-    ofTenants("queen.cluster.ack", TenantCounts::acksSucceeded, "result", "success");
-    ofTenants("queen.cluster.ack", TenantCounts::acksFailed, "result", "failed");
-    ofTenants("queen.cluster.dlq", TenantCounts::deadLetters);
+    acks("success", TenantCounts::acksSucceeded);
+    acks("failed", TenantCounts::acksFailed);
+    DoubleSupplier dead = () -> series.sum(TenantCounts::deadLetters);
+    meters.counter("queen.cluster.dlq", OF_CELL, dead, "scope", "cluster");
   }
 
   private void cluster(String name, ToLongFunction<EngineStats> value) {
-    scoped(name, pages -> value.applyAsLong(pages.stats));
+    meters.counter(name, OF_CELL, () -> value.applyAsLong(stats), "scope", "cluster");
   }
 
-  private void ofTenants(String name, ToLongFunction<TenantCounts> value, String... tags) {
-    scoped(name, pages -> pages.series.sum(value), tags);
+  private void acks(String result, ToLongFunction<TenantCounts> value) {
+    DoubleSupplier sum = () -> series.sum(value);
+    meters.counter("queen.cluster.ack", OF_CELL, sum, "scope", "cluster", "result", result);
   }
 
-  private void scoped(String name, ToDoubleFunction<MetricsPages> value, String... tags) {
-    FunctionCounter.builder(name, this, value)
-        .description("What all brokers of the cell did")
-        .tag("scope", "cluster")
-        .tags(tags)
-        .register(registry);
+  private void primaryMeters() {
+    meters.gauge(
+        "queencell.db.timeline", "The primary's timeline", () -> engine.primary().timeline());
+    meters.gauge(
+        "queencell.db.replicas", "Replicas of the primary", () -> engine.primary().replicas());
+    flag(
+        "queencell.db.synchronous",
+        "1 while commits wait for a standby",
+        () -> engine.primary().synchronous());
+    meters.gauge(
+        "queencell.db.last.switch.timestamp.seconds",
+        "When a promotion was last followed",
+        () ->
+            Objects.requireNonNullElse(engine.primary().lastSwitchAt(), Instant.EPOCH)
+                .getEpochSecond());
+    meters.counter(
+        "queencell.db.switches", "Promotions followed", () -> engine.primary().switches());
+    var primary = meters.series("queencell.db.primary", "1 for the primary's address");
+    beforeScrape.add(
+        () -> {
+          var address = engine.primary().address();
+          if (address != null) {
+            primary.register(List.of(MultiGauge.Row.of(Tags.of("address", address), 1)));
+          }
+        });
   }
 
   private void gateMeters(Pushes pushes, Maintenance maintenance) {
     var metering = engine.metering();
-    gauge("queen.db.pool.size", "Sessions open", () -> metering.sessions().open());
-    gauge("queen.db.pool.idle", "Sessions idle", () -> metering.sessions().idle());
-    gauge(
+    meters.gauge("queen.db.pool.size", "Sessions open", () -> metering.sessions().open());
+    meters.gauge("queen.db.pool.idle", "Sessions idle", () -> metering.sessions().idle());
+    meters.gauge(
         "queen.db.pool.active",
         "Sessions in use",
         () -> metering.sessions().open() - metering.sessions().idle());
-    pushes
-        .spoolDirectory()
-        .map(Path::toFile)
-        .ifPresent(
-            disk -> {
-              gauge("queencell.disk.free.bytes", "Free on the spool's disk", disk::getUsableSpace);
-              gauge("queencell.disk.size.bytes", "Size of the spool's disk", disk::getTotalSpace);
-            });
-    gauge("queen.file.buffer.pending", "Pushes spooled", () -> pushes.status().pendingRecords());
-    gauge(
+    var disk = pushes.spoolDirectory().map(Path::toFile).orElse(null);
+    if (disk != null) {
+      meters.gauge("queencell.disk.free.bytes", "Free on the spool's disk", disk::getUsableSpace);
+      meters.gauge("queencell.disk.size.bytes", "Size of the spool's disk", disk::getTotalSpace);
+    }
+    meters.gauge(
+        "queen.file.buffer.pending", "Pushes spooled", () -> pushes.status().pendingRecords());
+    meters.gauge(
         "queen.file.buffer.failed",
         "Files of pushes set aside",
         () -> pushes.status().failedFiles());
-    gauge(
+    flag(
         "queen.file.buffer.db.healthy",
         "1 while pushes reach the database",
-        () -> pushes.status().healthy() ? 1 : 0);
-    gauge(
-        "queen.maintenance.mode.enabled",
-        "1 while pushes are paused",
-        () -> maintenance.pushSwitch() ? 1 : 0);
+        () -> pushes.status().healthy());
+    flag("queen.maintenance.mode.enabled", "1 while pushes are paused", maintenance::pushSwitch);
   }
 
   /** What waits for the writer, and how works share commits; what autopilot chooses. */
@@ -233,10 +258,9 @@ public final class MetricsPages {
     var metering = engine.metering();
     for (var kind : WorkKind.values()) {
       var name = kind.name().toLowerCase(Locale.ROOT);
-      Gauge.builder("queen.admission.waiting", metering, m -> m.works(kind).waiting())
-          .description("Works that wait for the writer")
-          .tag("lane", name)
-          .register(registry);
+      DoubleSupplier waiting = () -> metering.works(kind).waiting();
+      meters.gauge(
+          "queen.admission.waiting", "Works that wait for the writer", waiting, "lane", name);
       of(name, "queen.admission.admitted", "lane", m -> m.works(kind).admitted());
       of(
           name,
@@ -256,10 +280,8 @@ public final class MetricsPages {
   }
 
   private void of(String value, String name, String label, ToDoubleFunction<Metering> read) {
-    FunctionCounter.builder(name, engine.metering(), read)
-        .description("Since the start of the process")
-        .tag(label, value)
-        .register(registry);
+    DoubleSupplier count = () -> read.applyAsDouble(engine.metering());
+    meters.counter(name, "Since the start of the process", count, label, value);
   }
 
   private void engineMeters() {
@@ -269,7 +291,7 @@ public final class MetricsPages {
     counter("queencell.redeliveries", "Messages delivered again", EngineStats::redeliveries);
     counter("queencell.commits", "Transactions of the journal", EngineStats::commits);
     counter("queencell.commit.messages", "Messages those appended", EngineStats::commitMessages);
-    counter(
+    meters.counter(
         "queencell.commit.seconds",
         "Time spent waiting for them",
         () -> stats.commitNanos() / NANOS_PER_SECOND);
@@ -279,29 +301,21 @@ public final class MetricsPages {
     gauge("queencell.partitions", "Partitions in memory", EngineStats::partitions);
     gauge("queencell.tail.cache.bytes", "Segments in memory", EngineStats::tailCacheBytes);
     gauge("queencell.inbox.bytes", "Work not yet committed", EngineStats::inboxBytes);
-    Gauge.builder("queencell.owner", engine, e -> e.role() == Engine.Role.OWNER ? 1 : 0)
-        .description("1 while this broker owns its database")
-        .register(registry);
+    flag(
+        "queencell.owner",
+        "1 while this broker owns its database",
+        () -> engine.role() == Engine.Role.OWNER);
   }
 
   private void counter(String name, String text, ToLongFunction<EngineStats> value) {
-    counter(name, text, () -> value.applyAsLong(stats));
-  }
-
-  private void counter(String name, String text, DoubleSupplier value) {
-    // The registry holds its meters' objects weakly; a supplier made here would vanish.
-    FunctionCounter.builder(name, this, ignored -> value.getAsDouble())
-        .description(text)
-        .register(registry);
+    meters.counter(name, text, () -> value.applyAsLong(stats));
   }
 
   private void gauge(String name, String text, ToLongFunction<EngineStats> value) {
-    gauge(name, text, () -> value.applyAsLong(stats));
+    meters.gauge(name, text, () -> value.applyAsLong(stats));
   }
 
-  private void gauge(String name, String text, DoubleSupplier value) {
-    ToDoubleFunction<DoubleSupplier> read = DoubleSupplier::getAsDouble;
-    // The registry holds its meters' objects weakly; a supplier made here would vanish.
-    Gauge.builder(name, value, read).description(text).strongReference(true).register(registry);
+  private void flag(String name, String text, BooleanSupplier holds) {
+    meters.gauge(name, text, () -> holds.getAsBoolean() ? 1 : 0);
   }
 }

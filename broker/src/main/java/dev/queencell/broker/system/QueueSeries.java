@@ -6,9 +6,6 @@ import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
@@ -17,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.DoubleSupplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -34,7 +32,7 @@ public final class QueueSeries {
   /** From then on a minute says nothing of now: nothing has happened since. */
   private static final long AGE_SECONDS_MAX = 120;
 
-  private final MeterRegistry registry;
+  private final Meters meters;
   private final Map<String, TenantCounts> tenants = new ConcurrentHashMap<>();
   private final Map<QueueCount, MultiGauge> gauges = new EnumMap<>(QueueCount.class);
   private final MultiGauge lag;
@@ -42,8 +40,8 @@ public final class QueueSeries {
   private volatile long depth;
   private volatile long ageSeconds = -1;
 
-  QueueSeries(MeterRegistry registry) {
-    this.registry = registry;
+  QueueSeries(Meters meters) {
+    this.meters = meters;
     gauge(QueueCount.PUSH_REQUESTS, "queen.queue.push.requests.per.minute");
     gauge(QueueCount.PUSH_MESSAGES, "queen.queue.push.messages.per.minute");
     gauge(QueueCount.POP_MESSAGES, "queen.queue.pop.messages.per.minute");
@@ -53,25 +51,18 @@ public final class QueueSeries {
     gauge(QueueCount.CONFLATED, "queen.queue.conflated.per.minute");
     gauge(QueueCount.PARKED, "queen.queue.parked.consumers");
     lag =
-        MultiGauge.builder("queen.queue.pop.lag.milliseconds")
-            .description("Age of the oldest message that pops got")
-            .register(registry);
-    deadLetters =
-        MultiGauge.builder("queen.dlq.depth.by.queue")
-            .description("Dead letters of a queue")
-            .register(registry);
-    Gauge.builder("queen.dlq.depth", this, series -> series.depth)
-        .description("Dead letters of all queues")
-        .tag("scope", "cluster")
-        .register(registry);
-    Gauge.builder("queen.queue.metrics.age.seconds", this, series -> series.ageSeconds)
-        .description("Since the end of the minute that the queues' series are of; -1: none yet")
-        .register(registry);
+        meters.series(
+            "queen.queue.pop.lag.milliseconds", "Age of the oldest message that pops got");
+    deadLetters = meters.series("queen.dlq.depth.by.queue", "Dead letters of a queue");
+    meters.gauge("queen.dlq.depth", "Dead letters of all queues", () -> depth, "scope", "cluster");
+    meters.gauge(
+        "queen.queue.metrics.age.seconds",
+        "Since the end of the minute that the queues' series are of; -1: none yet",
+        () -> ageSeconds);
   }
 
   private void gauge(QueueCount count, String name) {
-    gauges.put(
-        count, MultiGauge.builder(name).description("In the newest minute").register(registry));
+    gauges.put(count, meters.series(name, "In the newest minute"));
   }
 
   /** Takes over what the writer has published; the next page shows it. */
@@ -109,17 +100,12 @@ public final class QueueSeries {
   private void show(List<QueueDepth> depths) {
     depth = depths.stream().mapToLong(QueueDepth::deadLetters).sum();
     var rows = new ArrayList<MultiGauge.Row<?>>();
-    long others = 0;
-    for (var queue :
-        depths.stream()
-            .sorted(Comparator.comparingLong(QueueDepth::deadLetters).reversed())
-            .toList()) {
-      if (rows.size() < QUEUES_MAX) {
-        var tags = tags(queue.tenant().toString(), queue.queue());
-        rows.add(MultiGauge.Row.of(tags, queue.deadLetters()));
-      } else {
-        others += queue.deadLetters();
-      }
+    long others = depth;
+    var deepestFirst = Comparator.comparingLong(QueueDepth::deadLetters).reversed();
+    for (var queue : depths.stream().sorted(deepestFirst).limit(QUEUES_MAX).toList()) {
+      var tags = tags(queue.tenant().toString(), queue.queue());
+      rows.add(MultiGauge.Row.of(tags, queue.deadLetters()));
+      others -= queue.deadLetters();
     }
     if (others > 0) {
       rows.add(MultiGauge.Row.of(tags(OTHER, OTHER), others));
@@ -138,16 +124,15 @@ public final class QueueSeries {
     var busiest =
         queues.stream().sorted(Comparator.comparingLong(QueueSeries::messages).reversed()).toList();
     var series = new ArrayList<Labelled>();
-    QueueCounts others = null;
+    var others = new QueueCounts();
     for (var queue : busiest) {
       if (series.size() < QUEUES_MAX) {
         series.add(new Labelled(tags(queue.tenant().toString(), queue.queue()), queue.counts()));
       } else {
-        others = others == null ? new QueueCounts() : others;
         others.fold(queue.counts());
       }
     }
-    if (others != null) {
+    if (busiest.size() > QUEUES_MAX) {
       series.add(new Labelled(tags(OTHER, OTHER), others));
     }
     return series;
@@ -174,9 +159,7 @@ public final class QueueSeries {
   }
 
   private void counter(String tenant, String name, ToLongFunction<TenantCounts> value) {
-    FunctionCounter.builder(name, tenants, known -> value.applyAsLong(known.get(tenant)))
-        .description("What a tenant did")
-        .tag("tenant", tenant)
-        .register(registry);
+    DoubleSupplier count = () -> value.applyAsLong(tenants.get(tenant));
+    meters.counter(name, "What a tenant did", count, "tenant", tenant);
   }
 }

@@ -1,0 +1,26 @@
+package dev.queencell.broker.system;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import java.util.function.DoubleSupplier;
+
+/** Registers meters that read their value at a scrape. Tags are names and values in turn. */
+record Meters(MeterRegistry registry) {
+  void counter(String name, String text, DoubleSupplier value, String... tags) {
+    // The registry holds its meters' objects weakly; a supplier in that place would vanish.
+    FunctionCounter.builder(name, registry, _ -> value.getAsDouble())
+        .description(text)
+        .tags(tags)
+        .register(registry);
+  }
+
+  void gauge(String name, String text, DoubleSupplier value, String... tags) {
+    Gauge.builder(name, value::getAsDouble).description(text).tags(tags).register(registry);
+  }
+
+  MultiGauge series(String name, String text) {
+    return MultiGauge.builder(name).description(text).register(registry);
+  }
+}
