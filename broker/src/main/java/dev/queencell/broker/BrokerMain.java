@@ -8,6 +8,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Settings;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
@@ -15,6 +16,7 @@ import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.http.warmup.WarmUp;
+import java.time.Duration;
 import java.util.ArrayDeque;
 
 /**
@@ -67,11 +69,8 @@ public final class BrokerMain implements AutoCloseable {
    * Whatever is cut off was not answered; what was answered is durable already.
    */
   private void stop() {
-    try {
-      Thread.ofPlatform().daemon().start(this::close).join(STOP_MS_MAX);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    var closing = Thread.ofPlatform().daemon().start(this::close);
+    Interrupts.await(() -> closing.join(Duration.ofMillis(STOP_MS_MAX)));
   }
 
   static BrokerMain start(BrokerConfig config) {

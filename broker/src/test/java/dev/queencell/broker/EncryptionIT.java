@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
@@ -69,7 +68,7 @@ class EncryptionIT {
     api =
         new ApiFixture(
             engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), AuthConfig.OPEN, cipher));
+            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
     ann = new WireClient(api, ANN);
   }
 

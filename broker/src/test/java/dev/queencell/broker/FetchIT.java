@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -52,7 +51,7 @@ class FetchIT {
     api =
         new ApiFixture(
             engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), AuthConfig.OPEN, cipher));
+            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
   }
 
   @AfterAll

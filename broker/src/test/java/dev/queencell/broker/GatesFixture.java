@@ -10,13 +10,18 @@ import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
 import dev.queencell.broker.spool.SpoolConfig;
+import dev.queencell.http.Settings;
 import dev.queencell.testsupport.Await;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /** Gates of an API under test: open, without a spool and without a key unless told otherwise. */
 public final class GatesFixture implements AutoCloseable {
+  /** Everything is open, as in a broker without settings. */
+  public static final AuthConfig OPEN = AuthSettings.read(new Settings(Map.of()));
+
   final Gates gates;
   private final Maintenance maintenance;
   private final Pushes pushes;
@@ -24,20 +29,20 @@ public final class GatesFixture implements AutoCloseable {
   private final OwnerClient owner = new OwnerClient(null);
 
   GatesFixture(Engine engine) {
-    this(engine, null, switches(), AuthConfig.OPEN, PayloadCipher.NONE);
+    this(engine, null, switches(), OPEN, PayloadCipher.NONE);
   }
 
   public GatesFixture(Engine engine, Path spool) {
-    this(engine, spool, switches(), AuthConfig.OPEN, PayloadCipher.NONE);
+    this(engine, spool, switches(), OPEN, PayloadCipher.NONE);
   }
 
   public GatesFixture(Engine engine, SpoolConfig spool) {
-    this(spool, engine, switches(), AuthConfig.OPEN, PayloadCipher.NONE);
+    this(spool, engine, switches(), OPEN, PayloadCipher.NONE);
   }
 
   public GatesFixture(
       Engine engine, Path spool, Switches switches, AuthConfig auth, PayloadCipher cipher) {
-    this(spool == null ? null : SpoolConfig.in(spool), engine, switches, auth, cipher);
+    this(spool == null ? null : spoolIn(spool), engine, switches, auth, cipher);
   }
 
   private GatesFixture(
@@ -53,6 +58,15 @@ public final class GatesFixture implements AutoCloseable {
             owner,
             10);
     gates = new Gates(access, maintenance, pushes, cipher, owner);
+  }
+
+  private static SpoolConfig spoolIn(Path directory) {
+    return new SpoolConfig(
+        directory,
+        SpoolConfig.BYTES_MAX_DEFAULT,
+        SpoolConfig.RECORDS_PER_FILE_DEFAULT,
+        SpoolConfig.BATCH_MAX_DEFAULT,
+        SpoolConfig.RETRY_MS_DEFAULT);
   }
 
   /** Switches of one broker that outlive nothing. */

@@ -2,7 +2,6 @@ package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.journal.LostSession;
@@ -51,7 +50,7 @@ final class StateFixture implements AutoCloseable {
     api =
         new ApiFixture(
             engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), AuthConfig.OPEN, CIPHER));
+            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, CIPHER));
     neighbour = new DocumentedClient(api);
     neighbour.post("kv", "[" + put("k", "'theirs'", "") + "]");
     neighbour.post("timers", "[" + schedule("t", 3_600_000, "theirs") + "]");

@@ -33,23 +33,4 @@ public record AuthConfig(
     List<String> skipPaths,
     String roleClaim,
     String rolesClaim,
-    Map<String, Role> roles) {
-
-  /** Everything is open. */
-  public static final AuthConfig OPEN =
-      new AuthConfig(
-          false,
-          "HS256",
-          null,
-          null,
-          null,
-          Duration.ofHours(1),
-          Duration.ofSeconds(5),
-          null,
-          null,
-          Duration.ofSeconds(30),
-          List.of(),
-          "role",
-          "roles",
-          Map.of());
-}
+    Map<String, Role> roles) {}

@@ -3,8 +3,10 @@ package dev.queencell.broker.auth;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.token.SignedToken;
 import java.time.InstantSource;
-import java.util.EnumSet;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -48,7 +50,7 @@ final class TokenVerifier {
             .orElseThrow(() -> refused("Invalid token signature"));
     checkTimes(claims);
     checkParties(claims);
-    return new Bearer(text(claims, "sub"), roles(claims));
+    return new Bearer(claims.path("sub").stringValue(null), roles(claims));
   }
 
   private void checkTimes(ObjectNode claims) {
@@ -71,49 +73,28 @@ final class TokenVerifier {
   }
 
   private void checkParties(ObjectNode claims) {
-    if (config.issuer() != null && !config.issuer().equals(text(claims, "iss"))) {
+    if (config.issuer() != null && !config.issuer().equals(claims.path("iss").stringValue(null))) {
       throw refused("Invalid token issuer");
     }
-    if (config.audience() != null && !names(claims.get("aud"), config.audience())) {
+    if (config.audience() != null && !names(claims.path("aud"), config.audience())) {
       throw refused("Invalid token audience");
     }
   }
 
   private static boolean names(JsonNode claim, String wanted) {
-    if (claim == null) {
-      return false;
-    }
-    if (claim.isString()) {
-      return claim.stringValue().equals(wanted);
-    }
-    for (var element : claim) {
-      if (claim.isArray() && element.isString() && element.stringValue().equals(wanted)) {
-        return true;
-      }
-    }
-    return false;
+    var named = claim.isArray() ? claim.valueStream() : Stream.of(claim);
+    return named.anyMatch(one -> wanted.equals(one.stringValue(null)));
   }
 
   private Set<Role> roles(ObjectNode claims) {
-    var roles = EnumSet.noneOf(Role.class);
-    add(roles, claims.get(config.roleClaim()));
-    var several = claims.get(config.rolesClaim());
-    if (several != null && several.isArray()) {
-      several.forEach(element -> add(roles, element));
-    }
-    return roles;
-  }
-
-  private void add(Set<Role> roles, JsonNode claim) {
-    var role = claim != null && claim.isString() ? config.roles().get(claim.stringValue()) : null;
-    if (role != null) {
-      roles.add(role);
-    }
-  }
-
-  private static String text(ObjectNode node, String name) {
-    var value = node.get(name);
-    return value != null && value.isString() ? value.stringValue() : null;
+    var one = Stream.of(claims.path(config.roleClaim()));
+    var several = claims.path(config.rolesClaim());
+    var named = several.isArray() ? Stream.concat(one, several.valueStream()) : one;
+    return named
+        .filter(JsonNode::isString)
+        .map(name -> config.roles().get(name.stringValue()))
+        .filter(Objects::nonNull)
+        .collect(Collectors.toSet());
   }
 
   private static HttpProblem refused(String text) {

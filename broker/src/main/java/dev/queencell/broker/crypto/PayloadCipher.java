@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
@@ -152,14 +153,15 @@ public final class PayloadCipher {
   private static Parts parsed(byte[] array, int offset, int length) {
     try {
       var envelope = Json.mapper().readTree(array, offset, length);
-      if (envelope == null || envelope.size() != 3) {
-        return null;
-      }
-      var body = bytes(envelope, "encrypted");
-      var iv = bytes(envelope, "iv");
-      var tag = bytes(envelope, "authTag");
-      return body == null || iv == null || tag == null ? null : new Parts(body, iv, tag);
-    } catch (JacksonException e) {
+      var parts =
+          Stream.of("encrypted", "iv", "authTag")
+              .map(envelope::path)
+              .filter(JsonNode::isString)
+              .map(text -> Base64.getDecoder().decode(text.stringValue()))
+              .toList();
+      boolean whole = envelope.size() == 3 && parts.size() == 3;
+      return whole ? new Parts(parts.get(0), parts.get(1), parts.get(2)) : null;
+    } catch (JacksonException | IllegalArgumentException e) {
       return null;
     }
   }
@@ -238,18 +240,6 @@ public final class PayloadCipher {
       }
     }
     return false;
-  }
-
-  private static byte[] bytes(JsonNode envelope, String name) {
-    var value = envelope.get(name);
-    if (value == null || !value.isString()) {
-      return null;
-    }
-    try {
-      return Base64.getDecoder().decode(value.stringValue());
-    } catch (IllegalArgumentException e) {
-      return null;
-    }
   }
 
   private static byte[] ascii(String text) {

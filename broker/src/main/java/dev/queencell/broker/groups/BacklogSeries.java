@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Interrupts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import java.time.Duration;
@@ -63,11 +64,8 @@ public final class BacklogSeries {
     if (term == null) {
       samples = List.of();
     } else if (System.nanoTime() - nextNanos >= 0 && measuring.compareAndSet(false, true)) {
-      try {
-        var _ = Thread.ofVirtual().name("backlogs").start(() -> measure(term)).join(WAIT);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+      var thread = Thread.ofVirtual().name("backlogs").start(() -> measure(term));
+      Interrupts.await(() -> thread.join(WAIT));
     }
     var all = samples;
     var groups = all.stream().filter(sample -> sample.group() != null).toList();

@@ -3,6 +3,7 @@ package dev.queencell.broker.http;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -160,17 +161,10 @@ public final class BodyBudget {
       // Even nothing would have to queue here: the semaphore is fair.
       return 0;
     }
-    boolean taken;
-    try {
-      if (free.availablePermits() < needed || free.hasQueuedThreads()) {
-        uploads.awaited();
-      }
-      taken = free.tryAcquire(needed, WAIT_MS_MAX, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      taken = false;
+    if (free.availablePermits() < needed || free.hasQueuedThreads()) {
+      uploads.awaited();
     }
-    if (!taken) {
+    if (!Interrupts.await(() -> free.tryAcquire(needed, WAIT_MS_MAX, TimeUnit.MILLISECONDS))) {
       throw HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO);
     }
     return needed;

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.http.selector.ClientWatch;
 import io.javalin.http.Context;
@@ -118,7 +119,9 @@ public final class OwnerForward {
         if (call.isGone) {
           return;
         }
-        pause();
+        if (!Interrupts.sleep(PAUSE_MS)) {
+          throw HttpProblem.unavailable("this broker is stopping", "stopping", Done.NO);
+        }
       }
     }
   }
@@ -132,15 +135,6 @@ public final class OwnerForward {
     // Closed in the middle, it tells the owner that nobody got the rest.
     try (var in = answer.body()) {
       in.transferTo(response.getOutputStream());
-    }
-  }
-
-  private static void pause() {
-    try {
-      Thread.sleep(PAUSE_MS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw HttpProblem.unavailable("this broker is stopping", "stopping", Done.NO);
     }
   }
 

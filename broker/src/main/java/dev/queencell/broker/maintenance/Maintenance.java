@@ -2,7 +2,9 @@ package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.maintenance.Switches.Kind;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Interrupts;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -137,11 +139,7 @@ public final class Maintenance implements AutoCloseable {
   @Override
   public void close() {
     closing.countDown();
-    try {
-      reader.join(CLOSE_MS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Interrupts.await(() -> reader.join(Duration.ofMillis(CLOSE_MS)));
     switches.close();
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.GatesFixture;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.security.KeyPair;
@@ -233,7 +234,7 @@ class TokenVerifierTest {
 
   @Test
   void claimsAndRolesCanHaveOtherNames() {
-    var open = AuthConfig.OPEN;
+    var open = GatesFixture.OPEN;
     var config =
         new AuthConfig(
             true,

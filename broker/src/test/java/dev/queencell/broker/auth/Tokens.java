@@ -1,5 +1,6 @@
 package dev.queencell.broker.auth;
 
+import dev.queencell.broker.GatesFixture;
 import dev.queencell.http.Json;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -104,7 +105,7 @@ public final class Tokens {
 
   /** Tokens are asked for, with everything else by default. */
   public static AuthConfig config(String algorithm, String secret, String pem, String jwksUrl) {
-    var open = AuthConfig.OPEN;
+    var open = GatesFixture.OPEN;
     return new AuthConfig(
         true,
         algorithm,

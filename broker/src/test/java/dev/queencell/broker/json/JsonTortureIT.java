@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireNeighbour;
-import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
@@ -87,7 +86,7 @@ class JsonTortureIT {
     api =
         new ApiFixture(
             engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), AuthConfig.OPEN, cipher));
+            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
     client = HttpClient.newHttpClient();
     var sealed = "{\"queue\":\"sealed\",\"options\":{\"encryptionEnabled\":true}}";
     assertEquals(200, api.post("/api/v1/configure", sealed).status());

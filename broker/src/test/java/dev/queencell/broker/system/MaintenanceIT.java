@@ -8,7 +8,6 @@ import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
-import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.maintenance.DatabaseSwitches;
@@ -58,7 +57,7 @@ class MaintenanceIT {
     api =
         new ApiFixture(
             engine,
-            new GatesFixture(engine, directory, switches(), AuthConfig.OPEN, PayloadCipher.NONE));
+            new GatesFixture(engine, directory, switches(), GatesFixture.OPEN, PayloadCipher.NONE));
     ann = new WireClient(api, ANN);
     bob = new WireClient(api, BOB);
     neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
