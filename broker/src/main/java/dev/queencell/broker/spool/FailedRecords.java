@@ -2,11 +2,9 @@ package dev.queencell.broker.spool;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -36,14 +34,8 @@ final class FailedRecords {
   void keep(String name, byte[] content) throws IOException {
     var path = directory.resolve(name);
     boolean fresh = !Files.exists(path);
-    try (var channel =
-        FileChannel.open(
-            path,
-            Set.of(
-                StandardOpenOption.CREATE,
-                StandardOpenOption.WRITE,
-                StandardOpenOption.TRUNCATE_EXISTING),
-            Permissions.FILE)) {
+    try (var channel = Permissions.open(path, StandardOpenOption.CREATE)) {
+      channel.truncate(0);
       var buffer = ByteBuffer.wrap(content);
       while (buffer.hasRemaining()) {
         channel.write(buffer);

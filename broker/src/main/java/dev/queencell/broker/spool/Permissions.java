@@ -7,10 +7,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 
 /** Spooled messages are nobody's business but the broker's. */
 final class Permissions {
-  static final FileAttribute<?> FILE =
+  private static final FileAttribute<?> FILE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
   private static final FileAttribute<?> DIRECTORY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
@@ -19,6 +20,12 @@ final class Permissions {
 
   static void makeDirectories(Path directory) throws IOException {
     Files.createDirectories(directory, DIRECTORY);
+  }
+
+  /** Opens a file to read and write; {@code creation} says whether it may be there already. */
+  static FileChannel open(Path file, StandardOpenOption creation) throws IOException {
+    return FileChannel.open(
+        file, Set.of(creation, StandardOpenOption.READ, StandardOpenOption.WRITE), FILE);
   }
 
   /** Makes the names in a directory durable. */

@@ -7,18 +7,21 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Interrupts;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
  * Where pushes come in: to the engine when it can store them, to the spool when the database is
@@ -41,6 +44,9 @@ public final class Pushes implements AutoCloseable {
   private static final long CLOSE_MS = 3_000;
 
   private static final String SPOOL_REFUSES = "the spool is full or can't be written";
+
+  private static final Executor OWN_THREAD =
+      work -> Thread.ofVirtual().name("spooling").start(work);
 
   private final Engine engine;
   private final Spool spool;
@@ -85,7 +91,7 @@ public final class Pushes implements AutoCloseable {
    * @throws EngineUnavailableException when it can do neither, see there
    */
   private Result push(UUID tenant, List<PushItem> items) {
-    if (spool == null || stopping) {
+    if (stopping) {
       return direct(engine.push(tenant, items));
     }
     if (engine.role() == Engine.Role.STANDBY) {
@@ -94,11 +100,7 @@ public final class Pushes implements AutoCloseable {
     }
     if (paused.getAsBoolean()) {
       var outcomes = spoolAll(tenant, items);
-      return new Result(
-          outcomes, outcomes.stream().anyMatch(outcome -> outcome.status() == Status.FAILED));
-    }
-    if (spool.isEmpty()) {
-      return direct(pushDirectly(tenant, items));
+      return new Result(outcomes, anyFailed(outcomes));
     }
     return direct(pushSome(tenant, items, behindWhatIsSpooled(tenant, items)));
   }
@@ -112,9 +114,7 @@ public final class Pushes implements AutoCloseable {
       return started(tenant, items).thenApply(Pushes::direct);
     }
     if (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER) {
-      var result = new CompletableFuture<Result>();
-      onOwnThread(() -> push(tenant, items), result);
-      return result;
+      return CompletableFuture.supplyAsync(() -> push(tenant, items), OWN_THREAD);
     }
     var result = new CompletableFuture<Result>();
     var _ =
@@ -124,23 +124,12 @@ public final class Pushes implements AutoCloseable {
                   if (refusal == null && !anyFailed(outcomes)) {
                     result.complete(direct(outcomes));
                   } else {
-                    onOwnThread(() -> direct(settled(tenant, items, outcomes, refusal)), result);
+                    var _ =
+                        result.completeAsync(
+                            () -> direct(settled(tenant, items, outcomes, refusal)), OWN_THREAD);
                   }
                 });
     return result;
-  }
-
-  private static void onOwnThread(Supplier<Result> call, CompletableFuture<Result> result) {
-    Thread.ofVirtual()
-        .name("spooling")
-        .start(
-            () -> {
-              try {
-                result.complete(call.get());
-              } catch (RuntimeException e) {
-                result.completeExceptionally(e);
-              }
-            });
   }
 
   private static boolean anyFailed(List<PushOutcome> outcomes) {
@@ -165,20 +154,16 @@ public final class Pushes implements AutoCloseable {
   }
 
   /** Waits a moment for the replay; tells of each item whether something is still before it. */
-  private boolean[] behindWhatIsSpooled(UUID tenant, List<PushItem> items) {
-    var places =
-        items.stream()
-            .mapToInt(item -> PendingPartitions.of(tenant, item.queue(), item.partition()))
-            .toArray();
-    boolean replaying = engine.role() != Engine.Role.LOADING;
-    return spool.awaitReplayed(places, replaying ? REPLAY_WAIT_MS : 0);
+  private BitSet behindWhatIsSpooled(UUID tenant, List<PushItem> items) {
+    long waitMs = engine.role() == Engine.Role.LOADING ? 0 : REPLAY_WAIT_MS;
+    return spool.pending.awaitReplayed(PendingPartitions.of(tenant, items), waitMs);
   }
 
-  private List<PushOutcome> pushSome(UUID tenant, List<PushItem> items, boolean[] behind) {
+  private List<PushOutcome> pushSome(UUID tenant, List<PushItem> items, BitSet behind) {
     var direct = new ArrayList<PushItem>();
     var later = new ArrayList<PushItem>();
-    for (int i = 0; i < behind.length; i++) {
-      (behind[i] ? later : direct).add(items.get(i));
+    for (int i = 0; i < items.size(); i++) {
+      (behind.get(i) ? later : direct).add(items.get(i));
     }
     if (later.isEmpty()) {
       return pushDirectly(tenant, items);
@@ -186,13 +171,11 @@ public final class Pushes implements AutoCloseable {
     if (direct.isEmpty()) {
       return spoolAll(tenant, items);
     }
-    var stored = pushDirectly(tenant, direct);
-    var spooled = spoolAll(tenant, later);
+    var stored = pushDirectly(tenant, direct).iterator();
+    var spooled = spoolAll(tenant, later).iterator();
     var outcomes = new ArrayList<PushOutcome>();
-    var fromStored = stored.iterator();
-    var fromSpooled = spooled.iterator();
-    for (boolean isLater : behind) {
-      outcomes.add(isLater ? fromSpooled.next() : fromStored.next());
+    for (int i = 0; i < items.size(); i++) {
+      outcomes.add(behind.get(i) ? spooled.next() : stored.next());
     }
     return outcomes;
   }
@@ -312,11 +295,7 @@ public final class Pushes implements AutoCloseable {
     }
     replay.close();
     spool.stop();
-    try {
-      replayThread.join(CLOSE_MS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Interrupts.await(() -> replayThread.join(Duration.ofMillis(CLOSE_MS)));
     spool.close();
   }
 }

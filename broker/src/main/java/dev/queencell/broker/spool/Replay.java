@@ -6,6 +6,8 @@ import dev.queencell.broker.engine.PushOutcome;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +29,7 @@ final class Replay implements Runnable {
   private final Spool spool;
   private final Destination destination;
   private final long retryMs;
-  private volatile boolean closing;
+  private final CountDownLatch running = new CountDownLatch(1);
   private int failuresInRow;
 
   /** Where spooled messages go. */
@@ -52,12 +54,12 @@ final class Replay implements Runnable {
   @Override
   public void run() {
     try {
-      while (!closing) {
+      while (running.getCount() > 0) {
         try {
           step();
         } catch (IOException | RuntimeException e) {
           LOG.error("the spool can't be replayed now: {}", e.toString());
-          spool.rest(REST_MS);
+          rest(REST_MS);
         }
       }
     } catch (InterruptedException e) {
@@ -67,26 +69,31 @@ final class Replay implements Runnable {
 
   /** Ends the thread after the push that it is at. */
   void close() {
-    closing = true;
+    running.countDown();
+  }
+
+  /** Rests, but not beyond the close. */
+  private void rest(long restMs) throws InterruptedException {
+    var _ = running.await(restMs, TimeUnit.MILLISECONDS);
   }
 
   private void step() throws IOException, InterruptedException {
     if (spool.isEmpty()) {
-      spool.awaitRecords();
+      spool.pending.awaitRecords();
       return;
     }
-    var batch = destination.open() ? spool.next() : null;
+    var batch = destination.open() ? Batch.oldest(spool) : null;
     if (batch == null) {
-      spool.rest(retryMs);
+      rest(retryMs);
       return;
     }
-    while (!closing && !batch.settled()) {
+    while (running.getCount() > 0 && !batch.settled()) {
       if (!destination.open() || !round(batch)) {
-        spool.rest(failuresInRow >= FAILURES_BEFORE_REST ? REST_MS : retryMs);
+        rest(failuresInRow >= FAILURES_BEFORE_REST ? REST_MS : retryMs);
       }
     }
     if (batch.settled()) {
-      spool.replayed(batch);
+      batch.finish();
     }
   }
 
@@ -98,7 +105,7 @@ final class Replay implements Runnable {
     for (var entry : batch.entries) {
       if (!entry.settled && (entry.record == null || entry.attempts >= ATTEMPTS_MAX)) {
         LOG.error("a spooled message can't be stored and is kept as failed/{}", entry.name);
-        spool.fail(entry);
+        spool.directory.failed.keep(entry.name, entry.body);
         entry.settled = true;
       }
     }

@@ -17,14 +17,4 @@ public record SpoolConfig(
   public static final int RECORDS_PER_FILE_DEFAULT = 10_000;
   public static final int BATCH_MAX_DEFAULT = 1_000;
   public static final long RETRY_MS_DEFAULT = 100;
-
-  /** Everything but the directory by default. */
-  public static SpoolConfig in(Path directory) {
-    return new SpoolConfig(
-        directory,
-        BYTES_MAX_DEFAULT,
-        RECORDS_PER_FILE_DEFAULT,
-        BATCH_MAX_DEFAULT,
-        RETRY_MS_DEFAULT);
-  }
 }

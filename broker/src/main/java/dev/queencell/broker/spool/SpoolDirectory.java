@@ -4,65 +4,146 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The directory of one broker's spool, claimed by a lock on a file in it until it is closed. */
+/**
+ * The files of a spool, appended to at the one end and replayed from the other. A file whose write
+ * failed is cut back and left; the next append begins another. At the start what a crash tore off
+ * at the end of the last file is cut: nobody was told that it was kept.
+ *
+ * <p>The directory belongs to one broker at a time, by a lock on a file in it. One thread at a time
+ * changes the files.
+ */
 final class SpoolDirectory implements AutoCloseable {
-  private final Path path;
+  private static final Logger LOG = LoggerFactory.getLogger(SpoolDirectory.class);
+  private static final String SUFFIX = ".spool";
+
+  final FailedRecords failed;
+
+  /** The size of all files. {@link Spool} adds records when it admits them, before their append. */
+  final AtomicLong bytes = new AtomicLong();
+
+  private final SpoolConfig config;
   private final FileChannel lock;
+  private final Deque<SpoolFile> files = new ConcurrentLinkedDeque<>();
+  private SpoolFile active;
+  private int activeRecords;
+  private long nextNumber;
 
-  private SpoolDirectory(Path path, FileChannel lock) {
-    this.path = path;
-    this.lock = lock;
-  }
-
-  /**
-   * Makes it where it is missing, and claims it.
-   *
-   * @throws IllegalStateException when another broker has it
-   */
-  static SpoolDirectory claim(Path path) throws IOException {
+  /** Makes the directory where it is missing, claims it, and counts what is left in it. */
+  SpoolDirectory(SpoolConfig config, PendingPartitions pending) throws IOException {
+    this.config = config;
+    var path = config.directory();
     Permissions.makeDirectories(path);
-    var channel =
+    lock =
         FileChannel.open(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    try {
-      if (channel.tryLock() != null) {
-        return new SpoolDirectory(path, channel);
+    try (var all = Files.list(path)) {
+      if (!claim()) {
+        throw new IllegalStateException(
+            "FILE_BUFFER_DIR %s is in use by another broker".formatted(path));
       }
-    } catch (OverlappingFileLockException e) {
-      // Another one of this very process; refused as any other.
-    } catch (IOException e) {
-      channel.close();
+      failed = new FailedRecords(path);
+      var left = all.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
+      for (var file : left) {
+        recover(SpoolFile.open(file, pending), file.equals(left.getLast()));
+      }
+    } catch (IOException | RuntimeException e) {
+      close();
       throw e;
     }
-    channel.close();
-    throw new IllegalStateException(
-        "FILE_BUFFER_DIR %s is in use by another broker".formatted(path));
   }
 
-  /** The files of records, oldest first. */
-  List<Path> files() throws IOException {
-    try (var all = Files.list(path)) {
-      return all.filter(file -> file.getFileName().toString().endsWith(SpoolFile.SUFFIX))
-          .sorted(Comparator.comparing(file -> file.getFileName().toString()))
-          .toList();
+  private boolean claim() throws IOException {
+    try {
+      return lock.tryLock() != null;
+    } catch (OverlappingFileLockException e) {
+      // Another broker of this very process; refused as any other.
+      return false;
     }
   }
 
-  static long number(Path file) {
-    var name = file.getFileName().toString();
-    return Long.parseLong(name.substring(0, name.length() - SpoolFile.SUFFIX.length()));
+  private void recover(SpoolFile file, boolean last) throws IOException {
+    var name = file.path.getFileName().toString();
+    nextNumber = Long.parseLong(name.replace(SUFFIX, "")) + 1;
+    add(file);
+    if (file.tornBytes() > 0) {
+      if (last) {
+        LOG.warn("cuts {} torn bytes off {}", file.tornBytes(), file.path);
+      } else {
+        LOG.error("{} is spoiled in its last {} bytes: kept aside", file.path, file.tornBytes());
+        failed.keep(name + ".torn", file.torn());
+      }
+      file.cutTorn();
+    }
+    if (file.isReplayed()) {
+      remove(file);
+    }
   }
 
-  Path file(long number) {
-    return path.resolve("%016d%s".formatted(number, SpoolFile.SUFFIX));
+  /** Appends records durably; false when the disk refuses. */
+  boolean append(List<byte[]> records) {
+    try {
+      if (active == null || activeRecords >= config.recordsPerFile()) {
+        var name = "%016d%s".formatted(nextNumber++, SUFFIX);
+        active = SpoolFile.create(config.directory().resolve(name));
+        activeRecords = 0;
+        add(active);
+      }
+      active.append(records);
+      activeRecords += records.size();
+      return true;
+    } catch (IOException | RuntimeException e) {
+      LOG.error("can't write to the spool: {}", e.toString());
+      // Replayed as far as it goes; what a failed flush left on the disk, nobody knows.
+      active = null;
+      return false;
+    }
+  }
+
+  SpoolFile oldest() throws IOException {
+    while (!files.isEmpty() && files.peek().isReplayed()) {
+      remove(files.peek());
+    }
+    return files.peek();
+  }
+
+  void setAside(SpoolFile file) throws IOException {
+    failed.keep(file.path.getFileName() + ".spoiled", Files.readAllBytes(file.path));
+    remove(file);
+  }
+
+  PendingPartitions count() throws IOException {
+    var counted = new PendingPartitions();
+    for (var file : files) {
+      file.count(counted);
+    }
+    return counted;
+  }
+
+  private void add(SpoolFile file) {
+    files.add(file);
+    bytes.addAndGet(file.durableBytes());
+  }
+
+  private void remove(SpoolFile file) throws IOException {
+    active = file == active ? null : active;
+    files.remove(file);
+    bytes.addAndGet(-file.durableBytes());
+    file.delete();
   }
 
   @Override
   public void close() throws IOException {
-    lock.close();
+    try (lock) {
+      for (var file : files) {
+        file.close();
+      }
+    }
   }
 }

@@ -1,7 +1,6 @@
 package dev.queencell.broker.spool;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -9,8 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * One file of records, and beside it how far it has been replayed. Written by one thread and read
@@ -20,7 +17,6 @@ import java.util.function.Consumer;
  * can't be read means the beginning; what is replayed once more then is deduplicated.
  */
 final class SpoolFile {
-  static final String SUFFIX = ".spool";
   private static final String MARK_SUFFIX = ".mark";
   private static final byte[] MAGIC = {'Q', 'C', 'S', 'P', 'O', 'O', 'L', '1'};
   private static final int MARK_BYTES = 12;
@@ -31,7 +27,6 @@ final class SpoolFile {
   private FileChannel markChannel;
   private volatile long durableBytes;
   private long replayedBytes;
-  private int records;
 
   private SpoolFile(Path path, FileChannel channel, long durableBytes) {
     this.path = path;
@@ -43,12 +38,7 @@ final class SpoolFile {
 
   /** Makes an empty file, durably. */
   static SpoolFile create(Path path) throws IOException {
-    var channel =
-        FileChannel.open(
-            path,
-            Set.of(
-                StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
-            Permissions.FILE);
+    var channel = Permissions.open(path, StandardOpenOption.CREATE_NEW);
     try {
       channel.write(ByteBuffer.wrap(MAGIC));
       channel.force(true);
@@ -60,12 +50,8 @@ final class SpoolFile {
     }
   }
 
-  /**
-   * Opens a file that is there and walks over what of it has not been replayed.
-   *
-   * @param each is given the body of each record
-   */
-  static SpoolFile open(Path path, Consumer<byte[]> each) throws IOException {
+  /** Opens a file that is there, and counts the records that have not been replayed. */
+  static SpoolFile open(Path path, PendingPartitions into) throws IOException {
     var channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     var magic = ByteBuffer.allocate(MAGIC.length);
     var file = new SpoolFile(path, channel, channel.size());
@@ -74,18 +60,18 @@ final class SpoolFile {
       throw new IOException(path + " is no spool file of this version");
     }
     file.replayedBytes = Math.max(MAGIC.length, file.readMark());
-    long at = file.replayedBytes;
-    while (true) {
-      var body = at <= channel.size() ? file.body(at) : null;
-      if (body == null) {
-        break;
-      }
-      each.accept(body);
-      file.records++;
+    file.durableBytes = Math.min(file.count(into), channel.size());
+    return file;
+  }
+
+  /** Counts the records that have not been replayed; returns where the good ones end. */
+  long count(PendingPartitions into) throws IOException {
+    long at = replayedBytes;
+    for (var body = body(at); body != null && at < durableBytes; body = body(at)) {
+      into.add(SpoolRecord.placeOf(body));
       at += SpoolRecord.HEADER_BYTES + body.length;
     }
-    file.durableBytes = Math.min(at, channel.size());
-    return file;
+    return at;
   }
 
   /** Bytes behind the last good record: what a crash tore, or what a disk has spoiled. */
@@ -112,7 +98,7 @@ final class SpoolFile {
    * @throws IOException with nothing appended; the file must not be appended to any more then,
    *     since a failed flush says nothing about what is on the disk
    */
-  void append(List<byte[]> more, int moreRecords) throws IOException {
+  void append(List<byte[]> more) throws IOException {
     long at = durableBytes;
     try {
       for (var bytes : more) {
@@ -123,29 +109,25 @@ final class SpoolFile {
       }
       channel.force(false);
     } catch (IOException e) {
-      cutAfter(e);
+      try {
+        cutTorn();
+      } catch (IOException again) {
+        e.addSuppressed(again);
+      }
       throw e;
     }
     durableBytes = at;
-    records += moreRecords;
-  }
-
-  private void cutAfter(IOException cause) {
-    try {
-      cutTorn();
-    } catch (IOException e) {
-      cause.addSuppressed(e);
-    }
   }
 
   /** The body of the record at a position, or null when there is no good one. */
-  private byte[] body(long at) throws IOException {
+  byte[] body(long at) throws IOException {
     var header = ByteBuffer.allocate(SpoolRecord.HEADER_BYTES);
     if (!readFully(header, at)) {
       return null;
     }
     int length = header.getInt(0);
-    if (length < 0 || length > SpoolRecord.BODY_BYTES_MAX || at + length > channel.size()) {
+    // A crash may leave zeros, which read as an empty body with a good checksum.
+    if (length <= 0 || length > SpoolRecord.BODY_BYTES_MAX || at + length > channel.size()) {
       return null;
     }
     var body = ByteBuffer.allocate(length);
@@ -166,30 +148,10 @@ final class SpoolFile {
     return true;
   }
 
-  /**
-   * The next record to replay, from a position on.
-   *
-   * @return null at the durable end
-   */
-  byte[] read(long at) throws IOException {
-    if (at >= durableBytes) {
-      return null;
-    }
-    var body = body(at);
-    if (body == null) {
-      throw new IOException("%s is spoiled at byte %d".formatted(path, at));
-    }
-    return body;
-  }
-
   /** Notes, durably, that everything before a position has been replayed. */
   void mark(long position) throws IOException {
     if (markChannel == null) {
-      markChannel =
-          FileChannel.open(
-              markPath,
-              Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-              Permissions.FILE);
+      markChannel = Permissions.open(markPath, StandardOpenOption.CREATE);
     }
     var mark = ByteBuffer.allocate(MARK_BYTES).putLong(position);
     mark.putInt(SpoolRecord.checksum(mark.array(), 0, Long.BYTES)).flip();
@@ -219,19 +181,14 @@ final class SpoolFile {
     return replayedBytes;
   }
 
-  /** Records appended or found unreplayed. */
-  int records() {
-    return records;
+  boolean isReplayed() {
+    return replayedBytes >= durableBytes;
   }
 
-  void close() {
-    try {
-      channel.close();
-      if (markChannel != null) {
-        markChannel.close();
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  void close() throws IOException {
+    channel.close();
+    if (markChannel != null) {
+      markChannel.close();
     }
   }
 

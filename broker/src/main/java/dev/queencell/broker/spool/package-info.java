@@ -3,7 +3,8 @@
  * the database is back.
  *
  * <p>{@link dev.queencell.broker.spool.Pushes} is the door for pushes, {@link
- * dev.queencell.broker.spool.Spool} the files behind it. Decides nothing about messages: the engine
+ * dev.queencell.broker.spool.Spool} makes them durable, {@code SpoolDirectory} keeps the files, and
+ * {@code Replay} stores them a {@code Batch} at a time. Decides nothing about messages: the engine
  * deduplicates and appends them when they are replayed.
  */
 package dev.queencell.broker.spool;

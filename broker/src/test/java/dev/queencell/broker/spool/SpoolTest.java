@@ -18,6 +18,7 @@ import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -55,13 +56,13 @@ class SpoolTest {
   /** Takes everything out, in order. */
   private static List<String> drain(Spool spool) throws IOException {
     var texts = new ArrayList<String>();
-    for (var batch = spool.next(); batch != null; batch = spool.next()) {
+    for (var batch = Batch.oldest(spool); batch != null; batch = Batch.oldest(spool)) {
       assertTrue(batch.entries.size() <= 3);
       for (var entry : batch.entries) {
         assertEquals(TENANT, entry.record.tenant());
         texts.add(checked(entry.item()));
       }
-      spool.replayed(batch);
+      batch.finish();
     }
     return texts;
   }
@@ -109,8 +110,8 @@ class SpoolTest {
   void theReplayGoesOnWhereItStopped() throws IOException {
     try (var spool = open()) {
       append(spool, "a", "b", "c", "d", "e");
-      spool.replayed(spool.next());
-      spool.next();
+      Batch.oldest(spool).finish();
+      Batch.oldest(spool);
     }
     try (var spool = open()) {
       assertEquals(List.of("d", "e"), drain(spool));
@@ -170,6 +171,36 @@ class SpoolTest {
   }
 
   @Test
+  void zerosThatACrashLeftBehindTheLastRecordAreCut() throws IOException {
+    try (var spool = open()) {
+      append(spool, "a");
+    }
+    Files.write(files().getFirst(), new byte[64], StandardOpenOption.APPEND);
+    try (var spool = open()) {
+      assertEquals(List.of("a"), drain(spool));
+    }
+  }
+
+  @Test
+  void filesThatSpoilWhileTheSpoolIsOpenGoAsideAndTheRestStaysPending() throws IOException {
+    try (var spool = open(PayloadCipher.NONE, 1)) {
+      List.of("a", "b", "c").forEach(text -> append(spool, text));
+      for (var file : files().subList(0, 2)) {
+        var bytes = Files.readAllBytes(file);
+        bytes[bytes.length - 2] ^= 4;
+        Files.write(file, bytes);
+      }
+      for (int spoiled = 1; spoiled <= 2; spoiled++) {
+        assertEquals(List.of(), drain(spool));
+        assertEquals(spoiled, spool.status().failedFiles());
+        assertEquals(1, spool.status().pendingRecords());
+      }
+      assertEquals(List.of("c"), drain(spool));
+      assertTrue(spool.isEmpty());
+    }
+  }
+
+  @Test
   void aFileOfAnotherKindEndsTheStart() throws IOException {
     Files.writeString(directory.resolve("0000000000000001.spool"), "something else");
     var problem = assertThrows(IllegalStateException.class, this::open);
@@ -224,7 +255,7 @@ class SpoolTest {
     var disk = new String(Files.readAllBytes(files().getFirst()), StandardCharsets.ISO_8859_1);
     assertFalse(disk.contains("\"legible-payload\""));
     try (var spool = open()) {
-      var entry = spool.next().entries.getFirst();
+      var entry = Batch.oldest(spool).entries.getFirst();
       assertEquals(null, entry.record, "no key, no record");
     }
     try (var spool = open(CIPHER, 1000)) {
