@@ -2,7 +2,7 @@
 # Runs the load generator against the cell, outside of its cap. Where the cell is comes from its
 # home, so that nobody types a port twice.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk account jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
 usage() {
   cat <<'END'

@@ -3,7 +3,7 @@
 # retained rows, no offsets, no state in memory. Tenants, plans and keys stay, and so does whatever
 # else is in the broker's database.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd down
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
 usage() {
   cat <<'END'
@@ -30,8 +30,8 @@ empty_schema() {
   case $status in
     0) ;;
     # A jar that was built before these scripts came does not know the command.
-    2) die "cell.jar is older than this script; build it" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up --build --home "$QUEENCELL_HOME")" ;;
-    *) die "$out" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" psql --home "$QUEENCELL_HOME")" ;;
+    2) die "cell.jar is older than this script; build it" "$(cell_command up --build)" ;;
+    *) die "$out" "$(cell_command psql)" ;;
   esac
 }
 
@@ -49,9 +49,7 @@ began=$(now_ms)
 STARTED_UNITS=()
 need_running_cell "$OPT_HOME"
 lock_home
-refuse_other_users_cell
-set_backend
-use_cells_jdk
+adopt_cell
 refuse_during_point
 step "look at the rights in the broker's database" empty_schema --check
 stopped=()

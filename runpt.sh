@@ -3,7 +3,7 @@
 # what the cell uses, and joins both into one summary.
 # shellcheck disable=SC2317 # traps and wait_until call functions by name
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk account jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
 SAMPLER_READY_MS=$((30000 * PATIENCE))
 SAMPLER_STOP_MS=$((30000 * PATIENCE))
@@ -49,27 +49,18 @@ parse_options() {
   take_point_options '' "$@"
   if [[ ${QUEENCELL_FORCE_POINT:-0} != 0 ]]; then OPT_FORCE=1; fi
   if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
-  check_loader_options
-}
-
-# The record must lie where the samples lie, and the load must meet the cell that is sampled.
-check_loader_options() {
-  local option
-  for option in "${AFTER[@]}"; do
-    if [[ $option =~ ^--?(out|run-id|home)(=|$) ]]; then wrong_use "-${BASH_REMATCH[1]} is set by runpt.sh; leave it out of the loader's options"; fi
-  done
+  # The record must lie where the samples lie, and the load must meet the cell that is sampled.
+  refuse_loader_options 'out|run-id|home'
 }
 
 # prepare_folder: makes OUT absolute; a run never writes over another one's record.
 prepare_folder() {
-  local -a there
+  local file
   if [[ ! -e $OUT ]]; then MADE_OUT=true; fi
   make_out "$OUT"
-  shopt -s nullglob
-  there=("$OUT/$RUN_ID".*)
-  shopt -u nullglob
-  if [[ -e $OUT/$RUN_ID-interval.csv ]]; then there+=("$OUT/$RUN_ID-interval.csv"); fi
-  if ((${#there[@]} > 0)); then wrong_use "there is a record of '$RUN_ID' in $OUT already (${there[0]##*/}); take another RUN-ID"; fi
+  for file in "$OUT/$RUN_ID"{.*,-interval.csv}; do
+    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); take another RUN-ID"; fi
+  done
 }
 
 # take_point: one point at a time on a cell, and none while the cell is being changed. What a
@@ -113,19 +104,18 @@ start_sampler() {
   fi
 }
 
-sampler_settled() { [[ -e $WORK/ready ]] || ! kill -0 "$SAMPLER" 2>/dev/null; }
-sampler_ended() { ! kill -0 "$SAMPLER" 2>/dev/null; }
+sampler_settled() { [[ -e $WORK/ready ]] || ! is_alive "$SAMPLER"; }
+sampler_ended() { ! is_alive "$SAMPLER"; }
 
 stop_sampler() {
   local log=$OUT/$RUN_ID.sampler.log
-  if [[ -z $SAMPLER ]]; then return 0; fi
   if sampler_ended; then
     if [[ -e $WORK/ready ]]; then note "the sampler died during the run: $(tail -n 1 -- "$log")"; fi
   else
-    kill -TERM "$SAMPLER" 2>/dev/null || true
+    send_signal TERM "$SAMPLER"
     if ! wait_until "$SAMPLER_STOP_MS" sampler_ended; then
       note "the sampler does not end; it is killed"
-      kill -KILL "$SAMPLER" 2>/dev/null || true
+      send_signal KILL "$SAMPLER"
     fi
   fi
   wait "$SAMPLER" 2>/dev/null || true
@@ -147,7 +137,7 @@ run_loader() {
   # A loader that does not listen ends by the signal itself.
   if ((SIGNALS > 0 && STATUS > 128)); then STATUS=130; fi
   LOADER=''
-  while kill -0 "$copier" 2>/dev/null; do wait "$copier" || true; done
+  while is_alive "$copier"; do wait "$copier" || true; done
 }
 
 # pass_on: the first signals ask the loader to end with a partial record, the third makes it end.
@@ -158,7 +148,7 @@ pass_on() {
     if [[ -z $STATUS ]]; then exit 130; fi
     return 0
   fi
-  if ((SIGNALS < 3)); then kill -TERM -- "-$LOADER" 2>/dev/null || true; else kill -KILL -- "-$LOADER" 2>/dev/null || true; fi
+  if ((SIGNALS < 3)); then send_signal TERM "-$LOADER"; else send_signal KILL "-$LOADER"; fi
 }
 
 # never_began: whether the loader ended before it offered any load; it opens its interval file at the
@@ -173,8 +163,7 @@ never_began() {
 
 # leave_nothing: removes what this run wrote, each by its name; other points may lie beside it.
 leave_nothing() {
-  local one
-  for one in "${POINT_FILES[@]}"; do rm -f -- "$OUT/$RUN_ID$one"; done
+  rm -f -- "${POINT_FILES[@]/#/"$OUT/$RUN_ID"}"
   note "the point never began; nothing of '$RUN_ID' is left in $OUT"
 }
 
@@ -185,21 +174,20 @@ summarise() {
   fi
   measure_jar summary --out "$OUT" --run-id "$RUN_ID" || note "no summary; the files of the run are in $OUT"
   # A series writes one report, at its end.
-  if [[ ! -e $OUT/ladder.json && ! -e $OUT/compare.json && ! -e $OUT/bench.json ]]; then report_for_console; fi
+  if ! any exists "$OUT"/{ladder,compare,bench}.json; then report_for_console; fi
 }
 
 clean_up() {
   trap - EXIT
-  if [[ -n $LOADER ]]; then kill -KILL -- "-$LOADER" 2>/dev/null || true; fi
+  if [[ -n $LOADER ]]; then send_signal KILL "-$LOADER"; fi
   if [[ -n $SAMPLER ]]; then
-    kill -KILL "$SAMPLER" 2>/dev/null || true
+    send_signal KILL "$SAMPLER"
     wait "$SAMPLER" 2>/dev/null || true
   fi
   # Interrupted before there was a loader.
   if [[ -n $WORK && -z $STATUS ]]; then leave_nothing; fi
   if $MADE_OUT; then rmdir -- "$OUT" 2>/dev/null || true; fi
-  if [[ -n $POINT_LOCK ]]; then rm -f -- "$POINT_LOCK"; fi
-  if [[ -n $WORK ]]; then rm -rf -- "$WORK"; fi
+  rm -rf -- "$POINT_LOCK" "$WORK"
 }
 
 POINT_LOCK='' WORK='' SAMPLER='' LOADER='' STATUS='' SIGNALS=0 SIGNALLED=false MADE_OUT=false

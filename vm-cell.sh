@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Brings a cell up, changes it, shows it and takes it down. See -h; the parts are in tools/lib/.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd aot network restore up change down try upgrade
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
 usage() {
   cat <<'END'
@@ -79,7 +79,7 @@ parse_options() {
 
 cmd_status() {
   resolve_home "$OPT_HOME"
-  if ! load_cell_env || [[ ! -e $QUEENCELL_HOME/up ]]; then
+  if ! load_running_cell; then
     if [[ -n $OPT_JSON ]]; then printf '{"home": "%s", "up": false, "processes": []}\n' "$QUEENCELL_HOME"; else say "no cell is up in $QUEENCELL_HOME"; fi
     exit 4
   fi
@@ -88,7 +88,7 @@ cmd_status() {
 }
 
 cmd_logs() {
-  local name
+  local name log
   local -a files=()
   resolve_home "$OPT_HOME"
   # A first `up` that failed leaves no settings, but logs that say why.
@@ -97,41 +97,30 @@ cmd_logs() {
     QUEENCELL_PG_MODE=embedded
   fi
   if [[ -n ${WORDS[*]} ]]; then
-    unit_name "${WORDS[0]}"
-    files=("$(unit_log "$UNIT_NAME")")
-  else
-    # One that never started has none.
-    for name in $(cell_units); do if [[ -e $(unit_log "$name") ]]; then files+=("$(unit_log "$name")"); fi; done
-    if ((${#files[@]} == 0)); then die "there is no log yet in $QUEENCELL_HOME/log"; fi
+    name=${WORDS[0]#queencell-} log=$(unit_log "$name")
+    grep -qxF -- "$name" <<<"$(cell_units)" || die "no unit '${WORDS[0]}' in this cell; it takes one of $(cell_units | paste -sd ' ')"
+    if [[ ! -e $log ]]; then die "there is no log yet: $log"; fi
+    if [[ -n $OPT_FOLLOW ]]; then exec tail -n 20 -F -- "$log"; fi
+    if [[ -s $log.1 ]]; then exec cat -- "$log.1" "$log"; fi
+    exec cat -- "$log"
   fi
-  for name in "${files[@]}"; do
-    if [[ ! -e $name ]]; then die "there is no log yet: $name"; fi
-  done
-  if [[ -n $OPT_FOLLOW ]]; then exec tail -n 20 -F -- "${files[@]}"; fi
-  if [[ -n ${WORDS[*]} ]]; then
-    if [[ -s ${files[0]}.1 ]]; then files=("${files[0]}.1" "${files[0]}"); fi
-    exec cat -- "${files[@]}"
-  fi
-  exec tail -n 20 -- "${files[@]}"
+  # One that never started has none.
+  for name in $(cell_units); do if [[ -e $(unit_log "$name") ]]; then files+=("$(unit_log "$name")"); fi; done
+  if ((${#files[@]} == 0)); then die "there is no log yet in $QUEENCELL_HOME/log"; fi
+  exec tail -n 20 ${OPT_FOLLOW:+-F} -- "${files[@]}"
 }
 
 cmd_psql() {
-  local which=${WORDS[0]:-pg} prefix=QUEENCELL_PG url user password_file
-  case $which in
-    pg) ;;
-    statepg) prefix=QUEENCELL_STATEPG ;;
-    *) wrong_use "psql takes pg or statepg, not '$which'" ;;
-  esac
+  local which=${WORDS[0]:-pg} user password_file
+  if [[ $which != @(pg|statepg) ]]; then wrong_use "psql takes pg or statepg, not '$which'"; fi
   need_running_cell "$OPT_HOME"
-  url=${prefix}_JDBC_URL url=${!url#jdbc:}
-  user=${prefix}_USER user=${!user}
-  password_file=${prefix}_PASSWORD_FILE password_file=${!password_file}
+  user=$(pg_get "${which^^}" USER) password_file=$(pg_get "${which^^}" PASSWORD_FILE)
   if [[ ! -r $password_file ]]; then die "can't read $password_file; run this as the one who brought the cell up"; fi
   if command -v psql >/dev/null; then
     PGPASSWORD=$(secret_text "$password_file") PGUSER=$user exec psql "$(libpq_url "${which^^}")"
   fi
   find_jdk
-  exec "$JAVA" "${CELL_JVM[@]}" -jar "$(cell_jar_path)" sql --jdbc-url "jdbc:$url" --user "$user" --password-file "$password_file"
+  exec "$JAVA" "${CELL_JVM[@]}" -jar "$(cell_jar_path)" sql --jdbc-url "$(pg_get "${which^^}" JDBC_URL)" --user "$user" --password-file "$password_file"
 }
 
 parse_options "$@"

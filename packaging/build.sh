@@ -2,7 +2,7 @@
 # Packs the built jars. All formats hold one tree: the scripts as they lie in the repository, lib/ with the
 # jars, and runtime/, by which the scripts know that they are a package.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh" home jdk account jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
 PACKAGING=$QUEENCELL_ROOT/packaging
 for part in notices deb/pack image/pack; do
   # shellcheck source=/dev/null # each is checked on its own

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The time of the broker's commit with a synchronous standby, against that with an asynchronous one.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh" home jdk ports account secrets jars postgres faults pair
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
 
 WARM_UP_S=15
 TURN_S=2

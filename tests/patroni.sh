@@ -2,7 +2,7 @@
 # A loaded cell on three servers under Patroni, through a switch in order and a killed leader.
 # shellcheck disable=SC2317 # traps and wait_until call functions by name
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh" home jdk ports account secrets jars faults witnesses
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
 
 DEADLINE_MS=$((120000 * PATIENCE))
 SETTLE_S=20

@@ -2,7 +2,7 @@
 # Measures the standard shapes on a capped cell and prints what a message costs in each: the table
 # that two versions are compared by. The arithmetic is `measure.jar bench`'s.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk account jars shapes points
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 CASES_DEFAULT=s1:500,s1:2000,s2:2000,s3:20000,s4:20000
 ROUNDS_DEFAULT=3
@@ -29,7 +29,7 @@ latencies, memory, allocation. Leaves the points, bench.json and bench.csv.
   --rounds N          how often each is measured                        (default $ROUNDS_DEFAULT)
   --resume            go on with the bench in --out
 
-$POINT_USAGE
+$(point_usage)
   Without --cell-cpus and --cell-mem: 1 CPU and 4 GiB.
 
 Ends with 0, 3 when a shape has no point whose verdict is PASS, 130 when interrupted, 2 for a wrong
@@ -42,21 +42,16 @@ END
 parse_options() {
   series_options bench 'cases= rounds=' "$@"
   CASES=${OPT_CASES:-$CASES_DEFAULT} ROUNDS=${OPT_ROUNDS:-$ROUNDS_DEFAULT}
-  check_cases "$CASES"
+  check_list "$CASES" check_case
   check_whole --rounds "$ROUNDS" 1 100
   if [[ -z $OPT_CELL_CPUS ]]; then OPT_CELL_CPUS=1 UP_OPTIONS+=(--cell-cpus 1); fi
   if [[ -z $OPT_CELL_MEM ]]; then OPT_CELL_MEM=4 UP_OPTIONS+=(--cell-mem 4); fi
 }
 
-check_cases() {
-  local one
-  local -a cases
-  IFS=, read -r -a cases <<<"$1,"
-  for one in "${cases[@]}"; do
-    if [[ $one == s7 ]]; then continue; fi
-    if [[ ! $one =~ ^s[1-68]:([^:]+)$ ]]; then wrong_use "--cases has '$one'; it takes s1:RATE to s6:RATE, s7 and s8:RATE"; fi
-    check_decimal --cases "${BASH_REMATCH[1]}"
-  done
+check_case() {
+  if [[ $1 == s7 ]]; then return 0; fi
+  if [[ ! $1 =~ ^s[1-68]:([^:]+)$ ]]; then wrong_use "--cases has '$1'; it takes s1:RATE to s6:RATE, s7 and s8:RATE"; fi
+  check_decimal --cases "${BASH_REMATCH[1]}"
 }
 
 begin() { begin_series --cases "$CASES" --rounds "$ROUNDS"; }

@@ -3,7 +3,7 @@
 # ceiling is and what it is made of. Which rate comes next and what a point says is decided by
 # `measure.jar ladder`; this script runs the points.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk account jars shapes points
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 usage() {
   cat <<END
@@ -25,7 +25,7 @@ that passed. Leaves the points, ladder.json and ladder.csv, and prints a table a
   --refine N          rates tried between the last that passed and the next (default 2)
   --resume            go on with the ladder in --out: points that are there are kept
 
-$POINT_USAGE
+$(point_usage)
 
 Ends with 0 when a rate passed and the ladder is finished, 3 when no rate passed, 130 when
 interrupted (the finished points and the table stay), 2 for a wrong command line, 1 for the rest.
@@ -38,11 +38,11 @@ parse_options() {
   local one
   series_options ladder 'target= shape= rates= from= to= factor= step= p99-limit-ms= refine= --' "$@"
   if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
-  if [[ -n $OPT_RATES ]]; then check_rates --rates "$OPT_RATES"; fi
+  if [[ -n $OPT_RATES ]]; then check_list "$OPT_RATES" check_decimal --rates; fi
   PLAN_OPTIONS=()
-  for one in from to factor step p99-limit-ms; do add_given PLAN_OPTIONS "$one"; done
+  add_given PLAN_OPTIONS from to factor step p99-limit-ms
   for ((one = 0; one < ${#PLAN_OPTIONS[@]}; one += 2)); do check_decimal "${PLAN_OPTIONS[@]:one:2}"; done
-  for one in rates refine; do add_given PLAN_OPTIONS "$one"; done
+  add_given PLAN_OPTIONS rates refine
   choose_shape "$OPT_TARGET" "$OPT_SHAPE"
 }
 

@@ -2,7 +2,7 @@
 # Verified load while faults are brought on, one after the other; ends with the loader's verdict.
 # shellcheck disable=SC2153,SC2317 # parts set variables; traps and wait_until call functions by name
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd down faults pair witnesses
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 SLOT_S_DEFAULT=30
 HOLD_S_DEFAULT=5
@@ -56,7 +56,6 @@ MESSAGE
 }
 
 parse_options() {
-  local one
   take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= long= standby= recovery= cell-cpus= cell-mem= cap= port-base= no-build list' 0 "$@"
   if [[ -n $OPT_LIST ]]; then
     printf '%s\n' "${FAULTS[@]}"
@@ -64,7 +63,7 @@ parse_options() {
   fi
   : "${OPT_MODES:=cloud,order}" "${OPT_RATE:=50}" "${OPT_SLOT:=$SLOT_S_DEFAULT}" "${OPT_HOLD:=$HOLD_S_DEFAULT}" "${OPT_LONG:=$LONG_S_DEFAULT}" "${OPT_RECOVERY:=$RECOVERY_S_DEFAULT}"
   CELL_OPTIONS=()
-  for one in cell-cpus cell-mem cap port-base; do add_given CELL_OPTIONS "$one"; done
+  add_given CELL_OPTIONS cell-cpus cell-mem cap port-base
   OWN_CELL=${CELL_OPTIONS[*]}$OPT_STANDBY
   check_options
 }
@@ -139,16 +138,13 @@ bring_up_own_cell() {
   fi
   say "bringing up a cell in $QUEENCELL_HOME"
   "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --no-build "${CELL_OPTIONS[@]}" </dev/null >"$OUT/up.txt" 2>&1 ||
-    die_with_log 'the cell does not come up' "$OUT/up.txt" "$(quoted cat "$OUT/up.txt")"
+    die_with_log 'the cell does not come up' "$OUT/up.txt" cat
 }
 
 find_port_base() {
-  local port taken=1
-  while [[ -n $taken ]]; do
-    taken='' OPT_PORT_BASE=$((20000 + RANDOM % 10000))
-    for ((port = OPT_PORT_BASE; port <= OPT_PORT_BASE + RELAY_PORT_OFFSET + 1; port++)); do
-      if port_taken "$port"; then taken=1; fi
-    done
+  # shellcheck disable=SC2046 # a list of numbers
+  while [[ -z $OPT_PORT_BASE ]] || any port_taken $(seq "$OPT_PORT_BASE" $((OPT_PORT_BASE + RELAY_PORT_OFFSET + 1))); do
+    OPT_PORT_BASE=$((20000 + RANDOM % 10000))
   done
   CELL_OPTIONS+=(--port-base "$OPT_PORT_BASE")
 }
@@ -171,15 +167,7 @@ start_relay() {
   coproc CHAOS_RELAY { exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" relay --listen "$1" --to "$2" 2>"$OUT/relay.log"; }
   RELAY_PID=$CHAOS_RELAY_PID RELAY_OUT=${CHAOS_RELAY[0]} RELAY_IN=${CHAOS_RELAY[1]}
   IFS= read -r -t 60 -u "$RELAY_OUT" answer || true
-  if [[ $answer != 'ok pass' ]]; then die_with_log "the relay does not come up" "$OUT/relay.log" "$(quoted cat "$OUT/relay.log")"; fi
-}
-
-# take_cell: reads what the home says, as those who change a cell do.
-take_cell() {
-  need_running_cell "$QUEENCELL_HOME"
-  refuse_other_users_cell
-  set_backend
-  find_jdk
+  if [[ $answer != 'ok pass' ]]; then die_with_log "the relay does not come up" "$OUT/relay.log" cat; fi
 }
 
 # choose_faults: of the wanted ones those that can happen here; the others are named with the reason.
@@ -211,13 +199,12 @@ load_options() {
 
 # start_loads: the first under runpt.sh, which samples the cell; the others beside it.
 start_loads() {
-  local mode id i
+  local mode id
   LOADS=() LOAD_PIDS=()
   set -m
-  for i in "${!MODES[@]}"; do
-    mode=${MODES[i]}
+  for mode in "${MODES[@]}"; do
     load_options "$mode"
-    if ((i == 0)); then
+    if ((${#LOADS[@]} == 0)); then
       id=$RUN_ID
       "$QUEENCELL_ROOT/runpt.sh" --home "$QUEENCELL_HOME" --force "$OUT" "$id" -- "${LOAD[@]}" </dev/null >"$OUT/$id-run.txt" 2>&1 &
     else
@@ -227,33 +214,19 @@ start_loads() {
     LOADS+=("$id") LOAD_PIDS+=("$!")
   done
   set +m
-  LINES_BEFORE=("${MODES[@]/*/0}")
+  declare -gA LINES_BEFORE=()
   wait_until "$LOAD_BEGIN_MS" delivered_or_over || true
   for id in "${LOADS[@]}"; do
-    if ! delivers "$id" 0; then
-      die_with_log "the load $id did not begin" "$OUT/$id-run.txt" "$(quoted cat "$OUT/$id-run.txt")"
-    fi
+    delivers "$id" || die_with_log "the load $id did not begin" "$OUT/$id-run.txt" cat
   done
 }
 
-load_runs() {
-  local pid
-  for pid in "${LOAD_PIDS[@]}"; do
-    if ! kill -0 "$pid" 2>/dev/null; then return 1; fi
-  done
-}
+load_runs() { all is_alive "${LOAD_PIDS[@]}"; }
 
 lines_of() { if [[ -e $OUT/$1-interval.csv ]]; then wc -l <"$OUT/$1-interval.csv"; else printf 0; fi; }
 
-# delivers ID LINES: whether its consumers got messages in a second after so many lines of its intervals.
-delivers() { [[ -e $OUT/$1-interval.csv ]] && awk -F, -v after="$2" 'NR > after + 1 && $6 > 0 {found = 1} END {exit !found}' "$OUT/$1-interval.csv"; }
-
-all_deliver() {
-  local i
-  for i in "${!LOADS[@]}"; do
-    if ! delivers "${LOADS[i]}" "${LINES_BEFORE[i]}"; then return 1; fi
-  done
-}
+# delivers ID: whether its consumers got messages in a second after the LINES_BEFORE of its intervals.
+delivers() { [[ -e $OUT/$1-interval.csv ]] && awk -F, -v after="${LINES_BEFORE[$1]:-0}" 'NR > after + 1 && $6 > 0 {found = 1} END {exit !found}' "$OUT/$1-interval.csv"; }
 
 # hold_of FAULT USUAL-S: how long it lasts.
 hold_of() {
@@ -278,13 +251,11 @@ bring_on() {
     event "$fault" ended "$(($(now_ms) - from))" "held for $hold_s s"
     from=$(now_ms)
   fi
-  LINES_BEFORE=()
-  for id in "${LOADS[@]}"; do LINES_BEFORE+=("$(lines_of "$id")"); done
+  for id in "${LOADS[@]}"; do LINES_BEFORE[$id]=$(lines_of "$id"); done
   if [[ $fault == stop-pg ]]; then start_what_was_stopped; fi
   if ! wait_until $((OPT_RECOVERY * 1000)) fault_over; then
     NOT_RECOVERED+=("$fault")
     event "$fault" not-well "$(($(now_ms) - from))" "$(unwell)"
-    FAULT=''
     return 0
   fi
   well=$(($(now_ms) - from))
@@ -296,10 +267,9 @@ bring_on() {
   elif load_runs; then
     event "$fault" delivering "$(($(now_ms) - from))" "messages come through $(seconds_text $(($(now_ms) - from))) later"
   fi
-  FAULT=''
 }
 
-delivered_or_over() { all_deliver || ! load_runs; }
+delivered_or_over() { all delivers "${LOADS[@]}" || ! load_runs; }
 
 unwell() {
   local name list=''
@@ -312,7 +282,7 @@ unwell() {
 # A server that was told to stop, however rudely, is not started again by itself: somebody does it.
 start_what_was_stopped() {
   wait_until "$FAULT_GONE_MS" is_gone "$FAULT_PID" || true
-  if [[ $("${BACKEND}_state" pg) != @(running|restarting) ]]; then
+  if unit_stopped pg; then
     "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --no-build --force </dev/null >>"$OUT/up.txt" 2>&1 || true
     event stop-pg started '' 'it stays down after a stop; vm-cell.sh up started it'
   fi
@@ -367,15 +337,15 @@ finish_loads() {
 clean_up() {
   local pid
   trap - EXIT
-  if [[ -n $FAULT && -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
+  if [[ -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
   stop_witnesses
   for pid in "${LOAD_PIDS[@]}"; do
-    if kill -0 "$pid" 2>/dev/null; then kill -TERM -- "-$pid" 2>/dev/null || true; fi
+    if is_alive "$pid"; then send_signal TERM "-$pid"; fi
   done
   for pid in "${LOAD_PIDS[@]}"; do wait "$pid" 2>/dev/null || true; done
   if [[ -n $MADE_CELL ]]; then remove_own_cell; fi
   pair_down
-  if [[ -n $RELAY_PID ]]; then kill "$RELAY_PID" 2>/dev/null || true; fi
+  send_signal TERM "$RELAY_PID"
   # The same events for programs that read JSON.
   (IFS=, && printf '[%s]\n' "${EVENTS_JSON[*]}" >"$OUT/events.json")
 }
@@ -402,7 +372,8 @@ trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
 BEGAN_MS=$(now_ms)
 if [[ -n $OWN_CELL ]]; then bring_up_own_cell; fi
-take_cell
+need_running_cell "$QUEENCELL_HOME"
+adopt_cell
 choose_faults
 if [[ -n $OPT_MINUTES ]]; then
   OPT_SEED=${OPT_SEED:-$((RANDOM % 32768))}
@@ -418,7 +389,7 @@ if [[ " ${MODES[*]} " == *' cloud '* ]]; then
   # Bash speaks no TLS.
   if [[ -z ${QUEENCELL_TLS_CERT:-} ]]; then WAYS+=(proxy); fi
   "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants 3 </dev/null >"$OUT/tenants.txt" 2>&1 ||
-    die_with_log 'no tenants' "$OUT/tenants.txt" "$(quoted cat "$OUT/tenants.txt")"
+    die_with_log 'no tenants' "$OUT/tenants.txt" cat
 fi
 say "starting the loads ${MODES[*]}, and waiting until messages come through"
 start_loads

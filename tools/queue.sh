@@ -2,7 +2,7 @@
 # Looks into queues and recovers them, by the routes that the console uses. Needs curl and jq.
 # shellcheck disable=SC2016 # the programs of jq have variables of their own
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 usage() {
   cat <<'END'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # One page about measured points: what passed, what limited them, and what the cell did meanwhile.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk account jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 usage() {
   cat <<'END'

@@ -3,7 +3,7 @@
 # the run when something grows for good.
 # shellcheck disable=SC2317 # traps call functions by name
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk account jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 EVERY_S=300
 WARM_UP_CHECKS=6
@@ -47,7 +47,7 @@ parse_options() {
   check_whole --warm-up "$WARM_UP_CHECKS" 0 "$WARM_UP_CHECKS_MAX"
 }
 
-# check [--last]: one row. Exit status 4: something grows for good. A check that fails is told and
+# check [--last]: one row. False when something grows for good. A check that fails is told and
 # does not end the run.
 check() {
   local status=0
@@ -59,17 +59,14 @@ check() {
   fi
   measure_jar soak --out "$OUT" --run-id "$RUN_ID" --status "$WORK/status.json" \
     --every "$EVERY_S" --warm-up "$WARM_UP_CHECKS" "$@" || status=$?
-  if ((status != 0 && status != EXIT_TREND)); then
-    note 'this check failed; the run goes on'
-    return 0
-  fi
-  return "$status"
+  if ((status == EXIT_TREND)); then return 1; fi
+  if ((status != 0)); then note 'this check failed; the run goes on'; fi
 }
 
 # wait_for_end SECONDS: whether the run ended within this time.
 wait_for_end() {
   local deadline=$((SECONDS + $1))
-  while kill -0 "$POINT" 2>/dev/null; do
+  while is_alive "$POINT"; do
     if ((SECONDS >= deadline)); then return 1; fi
     sleep 1
   done
@@ -77,17 +74,14 @@ wait_for_end() {
 
 pass_on() {
   INTERRUPTED=true
-  if [[ -n $POINT ]]; then kill -TERM "$POINT" 2>/dev/null || true; else exit 130; fi
+  if [[ -n $POINT ]]; then send_signal TERM "$POINT"; else exit 130; fi
 }
 
 clean_up() {
   trap - EXIT
   # Three signals end a point at once; it cleans up behind itself.
-  local _
-  for _ in 1 2 3; do
-    if [[ -n $POINT ]]; then kill -TERM "$POINT" 2>/dev/null || true; fi
-  done
-  if [[ -n $WORK ]]; then rm -rf -- "$WORK"; fi
+  for _ in 1 2 3; do send_signal TERM "$POINT"; done
+  rm -rf -- "$WORK"
 }
 
 watch_run() {
@@ -95,7 +89,7 @@ watch_run() {
     if ! check; then
       note 'something grows for good; the run is ended'
       TREND=true
-      kill -TERM "$POINT" 2>/dev/null || true
+      send_signal TERM "$POINT"
       break
     fi
   done

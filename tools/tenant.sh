@@ -2,7 +2,7 @@
 # What an operator does with tenants: make, look, limit, key, bill, end. Where the tenant state is and
 # the token that opens it come from the cell's home, so that nobody types a secret.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk account secrets jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 usage() {
   cat <<'END'

@@ -3,7 +3,7 @@
 # boots a small system of Debian packages in User-mode Linux, with the built kit on a disk of its own, and
 # runs tests/scripts/on-systemd*.bats in it. What the test prints comes back over the console.
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh" home jdk account jars
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 # What the machine has beyond a minimal Debian.
 GUEST_PACKAGES=systemd,systemd-sysv,dbus,dbus-user-session,libpam-systemd,procps,iproute2,udev,kmod,bats
@@ -97,7 +97,7 @@ make_system_disk() {
   if [[ -z $OPT_FRESH && -e $WORK/system.img && $(cat -- "$WORK/system.img.key" 2>/dev/null) == "$(system_key)" ]]; then return 0; fi
   rm -rf -- "${folder:?}" "$WORK"/system.img{,.key}
   if ! as_caller mmdebstrap --variant=minbase "--include=$GUEST_PACKAGES" "$OPT_SUITE" "$folder" ${OPT_SOURCES:+"$OPT_SOURCES"} >"$log" 2>&1; then
-    die_with_log 'mmdebstrap failed' "$log" "$(quoted cat "$log")"
+    die_with_log 'mmdebstrap failed' "$log" cat
   fi
   guest_unit >"$folder/etc/systemd/system/kit-check.service"
   mkdir -p -- "$folder"/{kit,etc/systemd/system.conf.d}
@@ -116,7 +116,7 @@ make_system_disk() {
 
 # make_disk NAME MB [OPTION…]: WORK/NAME becomes WORK/NAME.img.
 make_disk() {
-  mke2fs -q -t ext4 -m 0 "${@:3}" -d "$WORK/$1" "$WORK/$1.img" "$2M" >"$WORK/$1.log" 2>&1 || die_with_log 'mke2fs failed' "$WORK/$1.log" "$(quoted cat "$WORK/$1.log")"
+  mke2fs -q -t ext4 -m 0 "${@:3}" -d "$WORK/$1" "$WORK/$1.img" "$2M" >"$WORK/$1.log" 2>&1 || die_with_log 'mke2fs failed' "$WORK/$1.log" cat
   rm -rf -- "${WORK:?}/$1"
 }
 
@@ -162,7 +162,7 @@ boot() {
   MACHINE_PID=$!
   tail -n +1 -s 0.2 -f --pid="$MACHINE_PID" -- "$WORK/console.log" 2>/dev/null | checks_said &
   if ! wait_until "$((OPT_DEADLINE * 60000))" process_ended "$MACHINE_PID"; then
-    die_with_log "the machine was not done after $OPT_DEADLINE minutes" "$WORK/console.log" "$(quoted cat "$WORK/console.log")"
+    die_with_log "the machine was not done after $OPT_DEADLINE minutes" "$WORK/console.log" cat
   fi
   wait "$MACHINE_PID" 2>/dev/null || status=$?
   MACHINE_PID=''
@@ -183,7 +183,7 @@ judge() {
   skipped=$(grep -c '^ok .* # skip' "$WORK/result.txt" || true)
   if [[ -z $planned || $planned == 0 ]]; then
     SAY_LOG_LINES=$CONSOLE_LINES_SHOWN
-    die_with_log 'no check ran' "$WORK/console.log" "$(quoted cat "$WORK/console.log")"
+    die_with_log 'no check ran' "$WORK/console.log" cat
   fi
   say "$((passed - skipped)) passed, $failed failed, $skipped could not be tried here"
   if ((failed > 0)); then die "failed: $(sed -n 's/^not ok \(.*\)$/\1/p' "$WORK/result.txt" | paste -sd ';')" "$(quoted cat "$WORK/result.txt")"; fi
@@ -203,7 +203,7 @@ exec 9>>"$WORK/.lock"
 flock -n 9 || die "another run is using $WORK; give this one a --work of its own"
 # The parts of the kit that build and find jars speak of a home.
 QUEENCELL_HOME=$WORK MACHINE_PID=''
-trap 'if [[ -n $MACHINE_PID ]]; then kill -TERM "$MACHINE_PID" 2>/dev/null || true; fi' EXIT
+trap 'send_signal TERM "$MACHINE_PID"' EXIT
 trap 'exit 130' INT TERM
 step 'find a JDK' find_jdk
 step 'look at the jars' need_jars

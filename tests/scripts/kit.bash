@@ -64,7 +64,7 @@ exits() {
 # them, in a shell of its own.
 kit_shell() {
   bash -c '
-    source "$0/tools/lib/prelude.sh" home jdk ports account secrets jars postgres units caps backend-supervised backend-systemd aot network restore up change down upgrade
+    source "$0/tools/lib/prelude.sh"
     SAY_AS=kit
     OPT_CELL_CPUS= OPT_CELL_MEM= OPT_ENFORCE= OPT_CAP= OPT_PG= OPT_HOME= OPT_PORT_BASE= OPT_BUILD=
     '"$1" "$ROOT"

@@ -1,13 +1,12 @@
 # shellcheck shell=bash
-# Who the services run as. Sourced after say.sh. Started by root, they run as an unprivileged system
-# user; started by anyone else, as the caller. Nothing runs as root.
+# Who the services run as. Started by root, they run as an unprivileged system user; started by anyone
+# else, as the caller. Nothing runs as root.
 
 ACCOUNT_DEFAULT=queencell
 ACCOUNT_FALLBACK=nobody
 
 # find_account: sets ACCOUNT, ACCOUNT_UID and ACCOUNT_GID; as root it makes the user when missing.
 find_account() {
-  local entry
   if ((EUID != 0)); then
     ACCOUNT=$(id -un) ACCOUNT_UID=$EUID ACCOUNT_GID=$(id -g)
     return 0
@@ -15,8 +14,7 @@ find_account() {
   need_programs setpriv getent
   ACCOUNT=${QUEENCELL_USER:-$ACCOUNT_DEFAULT}
   if ! getent passwd "$ACCOUNT" >/dev/null; then make_account; fi
-  entry=$(getent passwd "$ACCOUNT")
-  IFS=: read -r ACCOUNT _ ACCOUNT_UID ACCOUNT_GID _ <<<"$entry"
+  IFS=: read -r ACCOUNT _ ACCOUNT_UID ACCOUNT_GID _ <<<"$(getent passwd "$ACCOUNT")"
   if ((ACCOUNT_UID == 0)); then die "QUEENCELL_USER is '$ACCOUNT', which is root; it takes an unprivileged user"; fi
   STEP_NOTE="$ACCOUNT (uid $ACCOUNT_UID)"
 }

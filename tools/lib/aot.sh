@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # Ahead-of-time caches: what a JVM learned in one start, kept for the next ones. A service then needs
-# about 40% less processor time to start, which a cell of half a CPU feels at every reset. Sourced
-# after units.sh.
+# about 40% less processor time to start, which a cell of half a CPU feels at every reset.
 #
 # A cache belongs to one jar in one place (lib/NAME.jar beside lib/NAME.aot) and is made in a training
 # run: the services start as they will run, before the cell itself does, outside of its cap; they
@@ -14,14 +13,8 @@ AOT_WRITE_DEADLINE_MS=$((120000 * PATIENCE))
 # aot_cache UNIT: where the unit's cache is or would be.
 aot_cache() { printf '%s/lib/%s.aot' "$QUEENCELL_HOME" "${1/%state/state-db}"; }
 
-aot_wanted() {
-  local unit
-  if [[ ${QUEENCELL_AOT:-1} == 0 ]]; then return 1; fi
-  for unit in "${AOT_UNITS[@]}"; do
-    if [[ ! -s $(aot_cache "$unit") ]]; then return 0; fi
-  done
-  return 1
-}
+has_aot_cache() { [[ -s $(aot_cache "$1") ]]; }
+aot_wanted() { [[ ${QUEENCELL_AOT:-1} != 0 ]] && ! all has_aot_cache "${AOT_UNITS[@]}"; }
 
 # train_aot: makes all caches. A service that can't be trained goes without: the cell's own start
 # will tell what is wrong with it.
@@ -33,7 +26,7 @@ train_aot() {
   train_unit proxy
   wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone proxy || true
   await_warm_up
-  for pid in "${TRAINED_PIDS[@]}"; do kill -TERM "$pid" 2>/dev/null || true; done
+  send_signal TERM "${TRAINED_PIDS[@]}"
   for pid in "${TRAINED_PIDS[@]}"; do wait_until "$AOT_WRITE_DEADLINE_MS" is_gone "$pid" || true; done
   break_off_training
   for unit in "${AOT_UNITS[@]}"; do
@@ -52,27 +45,11 @@ train_unit() {
 }
 
 # Once more than healthy: the second answer takes the path that the first one loaded.
-trained_or_gone() {
-  local unit
-  for unit in "$@"; do
-    if ! unit_healthy "$unit" || ! unit_healthy "$unit"; then
-      ! all_trained_alive
-      return
-    fi
-  done
-}
-
-all_trained_alive() {
-  local pid
-  for pid in "${TRAINED_PIDS[@]}"; do
-    if is_gone "$pid"; then return 1; fi
-  done
-}
+trained_or_gone() { all unit_healthy "$@" "$@" || any is_gone "${TRAINED_PIDS[@]}"; }
 
 # break_off_training: at once, with what a JVM started to write its cache; no half cache stays.
 break_off_training() {
-  local pid
-  for pid in "${TRAINED_PIDS[@]}"; do kill -KILL -- "-$pid" 2>/dev/null || true; done
+  send_signal KILL "${TRAINED_PIDS[@]/#/-}"
   TRAINED_PIDS=()
 }
 

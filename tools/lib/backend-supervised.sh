@@ -1,7 +1,6 @@
 # shellcheck shell=bash
-# Runs the cell's processes without systemd: each under its own supervise.sh, which root first puts
-# into the process's cgroup (where there are any) and which then becomes the services' user. Sourced
-# after home.sh, account.sh and units.sh.
+# Runs the cell's processes without systemd: each under its own supervise.sh, which root first puts into
+# the process's cgroup (where there are any) and which then becomes the services' user.
 
 # What this command launched, by unit: until the supervisor wrote its record, this is all there is.
 declare -A SUPERVISED_LAUNCHED=()
@@ -65,23 +64,21 @@ process_is() {
   [[ ${fields[0]} != Z && ${fields[19]} == "$2" ]]
 }
 
-# recorded NAME FILE: sets RECORDED_PID and RECORDED_TICKS when run/NAME.FILE names a live process.
+# recorded NAME FILE: whether run/NAME.FILE names a live process, which is RECORDED_PID with RECORDED_TICKS.
 recorded() {
-  local file=$QUEENCELL_HOME/run/$1.$2 pid ticks rest
-  RECORDED_PID='' RECORDED_TICKS=''
-  if [[ ! -r $file ]]; then return 1; fi
-  read -r pid ticks rest <"$file" || true
-  : "$rest"
-  if ! process_is "$pid" "$ticks"; then return 1; fi
-  RECORDED_PID=$pid RECORDED_TICKS=$ticks
+  read -r RECORDED_PID RECORDED_TICKS _ <<<"$(run_record "$1" "$2")"
+  process_is "$RECORDED_PID" "$RECORDED_TICKS"
 }
+
+# run_record NAME FILE: the line that supervise.sh wrote; nothing when there is none.
+run_record() { head -n 1 -- "$QUEENCELL_HOME/run/$1.$2" 2>/dev/null || true; }
 
 # supervised_state NAME: running | restarting | failed | down.
 supervised_state() {
-  if recorded "$1" supervisor; then
-    if recorded "$1" started; then printf running; else printf restarting; fi
-  elif recorded "$1" started; then
+  if recorded "$1" started; then
     printf running
+  elif recorded "$1" supervisor; then
+    printf restarting
   elif [[ -s $QUEENCELL_HOME/run/$1.exit && -e $QUEENCELL_HOME/up ]]; then
     printf failed
   else
@@ -89,15 +86,9 @@ supervised_state() {
   fi
 }
 
-supervised_restarts() {
-  local count=0
-  if [[ -r $QUEENCELL_HOME/run/$1.restarts ]]; then read -r count <"$QUEENCELL_HOME/run/$1.restarts" || true; fi
-  printf '%d' "${count:-0}"
-}
-
-supervised_exit() {
-  if [[ -r $QUEENCELL_HOME/run/$1.exit ]]; then head -n 1 -- "$QUEENCELL_HOME/run/$1.exit"; fi
-}
+supervised_pid() { if recorded "$1" started; then printf '%s' "$RECORDED_PID"; fi; }
+supervised_restarts() { run_record "$1" restarts | grep -xE '[0-9]+' || printf 0; }
+supervised_exit() { run_record "$1" exit; }
 
 # supervised_stop NAME: asks the supervisor, which ends its process step by step; what is left after
 # all deadlines is killed. A process that lost its supervisor is ended here.
@@ -106,15 +97,16 @@ supervised_stop() {
   for one in $UNIT_STOP_STEPS; do deadline_ms=$((deadline_ms + ${one#*:} * 1000)); done
   await_launched "$name"
   if recorded "$name" supervisor; then
-    kill -TERM "$RECORDED_PID" 2>/dev/null || true
-    wait_until "$deadline_ms" process_gone "$RECORDED_PID" "$RECORDED_TICKS" || kill -KILL "$RECORDED_PID" 2>/dev/null || true
+    send_signal TERM "$RECORDED_PID"
+    wait_until "$deadline_ms" process_gone "$RECORDED_PID" "$RECORDED_TICKS" || send_signal KILL "$RECORDED_PID"
   fi
   for one in $UNIT_STOP_STEPS; do
     if ! recorded "$name" started; then break; fi
-    kill -s "${one%:*}" "$RECORDED_PID" 2>/dev/null || true
+    send_signal "${one%:*}" "$RECORDED_PID"
     wait_until $((${one#*:} * 1000)) process_gone "$RECORDED_PID" "$RECORDED_TICKS" || true
   done
-  kill_cgroup "$name"
+  # A child that lost its parent may still sit in the group.
+  wait_until "$SUPERVISED_KILL_MS" cgroup_emptied "$name" || note "processes of $name don't end: $(cgroup_pids "$name" | tr '\n' ' ')"
   rm -f -- "$QUEENCELL_HOME/run/$name".{supervisor,started,pid,wait}
 }
 
@@ -123,23 +115,16 @@ supervised_stop() {
 await_launched() {
   local launched=${SUPERVISED_LAUNCHED[$1]:-}
   if [[ $SUPERVISED_LAUNCHING == "$1" ]]; then launched=${!:-}; fi
-  if [[ -n $launched ]]; then wait_until "$SUPERVISED_BEGIN_MS" launch_settled "$1" "$launched" || kill -KILL "$launched" 2>/dev/null || true; fi
+  if [[ -n $launched ]]; then wait_until "$SUPERVISED_BEGIN_MS" launch_settled "$1" "$launched" || send_signal KILL "$launched"; fi
 }
 
 launch_settled() { recorded "$1" supervisor || [[ ! -d /proc/$2 ]]; }
 
 process_gone() { ! process_is "$1" "$2"; }
 
-# kill_cgroup NAME: whatever still sits in the process's group (a child that lost its parent).
-kill_cgroup() {
-  wait_until "$SUPERVISED_KILL_MS" cgroup_emptied "$1" || note "processes of $1 don't end: $(cgroup_pids "$1" | tr '\n' ' ')"
-}
-
 cgroup_emptied() {
-  local pids
-  pids=$(cgroup_pids "$1")
-  if [[ -z $pids ]]; then return 0; fi
-  # shellcheck disable=SC2086 # a list of pids
-  kill -KILL $pids 2>/dev/null || true
-  return 1
+  local -a pids
+  mapfile -t pids < <(cgroup_pids "$1")
+  send_signal KILL "${pids[@]}"
+  ((${#pids[@]} == 0))
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Runs the cell's processes as transient units of systemd in one slice. Sourced after home.sh,
-# account.sh and units.sh. As root the system's manager is used, otherwise the caller's own.
+# Runs the cell's processes as transient units of systemd in one slice. As root the system's manager is
+# used, otherwise the caller's own.
 
 # systemd's own wait before each new start; backoff.sh adds the rest of a longer one.
 SYSTEMD_RESTART_MS=200
@@ -32,28 +32,23 @@ systemd_description() { printf 'Queen Cell %s in %s' "$1" "$QUEENCELL_HOME"; }
 # systemd_usable: whether a slice made here would be capped; says why not in CAP_WHY.
 systemd_usable() {
   local controllers uid=$EUID
+  controllers=$(cat "${QUEENCELL_CGROUP_ROOT:-/sys/fs/cgroup}/user.slice/user-$uid.slice/user@$uid.service/cgroup.controllers" 2>/dev/null || true)
   if [[ ! -d ${QUEENCELL_SYSTEMD_MARK:-/run/systemd/system} ]]; then
     CAP_WHY='systemd does not run this machine'
-    return 1
-  fi
-  if ! command -v systemd-run >/dev/null || ! command -v systemctl >/dev/null; then
+  elif ! command -v systemd-run >/dev/null || ! command -v systemctl >/dev/null; then
     CAP_WHY='systemd runs this machine, but systemd-run or systemctl is missing'
-    return 1
-  fi
-  if ((uid == 0)); then
+  elif ((uid == 0)); then
     CAP_WHY='systemd runs this machine'
     return 0
-  fi
-  if ! systemctl --user show-environment >/dev/null 2>&1; then
+  elif ! systemctl --user show-environment >/dev/null 2>&1; then
     CAP_WHY='systemd runs this machine, but this user has no manager of its own (no login session; see loginctl enable-linger)'
-    return 1
-  fi
-  controllers=$(cat "${QUEENCELL_CGROUP_ROOT:-/sys/fs/cgroup}/user.slice/user-$uid.slice/user@$uid.service/cgroup.controllers" 2>/dev/null || true)
-  if [[ " $controllers " != *' cpu '* || " $controllers " != *' memory '* ]]; then
+  elif [[ " $controllers " != *' cpu '* || " $controllers " != *' memory '* ]]; then
     CAP_WHY="systemd runs this machine, but has not handed the cpu and memory controllers to this user (handed over: ${controllers:-none}; see Delegate= in user@.service)"
-    return 1
+  else
+    CAP_WHY="systemd runs this machine and hands cpu and memory to this user's manager; without loginctl enable-linger the cell ends with the last session"
+    return 0
   fi
-  CAP_WHY="systemd runs this machine and hands cpu and memory to this user's manager; without loginctl enable-linger the cell ends with the last session"
+  return 1
 }
 
 # systemd_apply_caps: the caps of the one slice, at once, also while it is in use.
@@ -70,32 +65,25 @@ systemd_apply_caps() {
 
 # systemd_start NAME: starts what build_unit described. Returns when its program was executed.
 systemd_start() {
-  local name=$1 property
+  local name=$1 needed
   local -a run=(systemd-run --quiet "--unit=$(systemd_unit "$name")" "--slice=$(systemd_slice)"
   "--description=$(systemd_description "$name")" --service-type=exec)
   if ((EUID == 0)); then run+=("--uid=$ACCOUNT_UID" "--gid=$ACCOUNT_GID"); else run+=(--user); fi
-  for property in "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}" \
-    "WorkingDirectory=$QUEENCELL_HOME/run" "EnvironmentFile=$(systemd_environment_file "$name")" \
-    "ExecStartPre=-/bin/bash \"$QUEENCELL_HOME/lib/backoff.sh\" \"$QUEENCELL_HOME/run\" $name $SYSTEMD_RESTART_MS" \
-    "StandardOutput=append:$(unit_log "$name")" "StandardError=append:$(unit_log "$name")"; do
-    run+=("--property=$property")
-  done
-  if ((EUID == 0)); then
-    for property in "${SYSTEMD_AS_ROOT[@]}" "ReadWritePaths=\"$QUEENCELL_HOME\"" "$(systemd_private_tmp)"; do
-      run+=("--property=$property")
-    done
-  fi
+  local -a properties=(
+    "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}"
+    "WorkingDirectory=$QUEENCELL_HOME/run" "EnvironmentFile=$(systemd_environment_file "$name")"
+    "ExecStartPre=-/bin/bash \"$QUEENCELL_HOME/lib/backoff.sh\" \"$QUEENCELL_HOME/run\" $name $SYSTEMD_RESTART_MS"
+    "StandardOutput=append:$(unit_log "$name")" "StandardError=append:$(unit_log "$name")"
+  )
+  if ((EUID == 0)); then properties+=("${SYSTEMD_AS_ROOT[@]}" "ReadWritePaths=\"$QUEENCELL_HOME\"" "$(systemd_private_tmp)"); fi
   # When the machine shuts down, a service ends before those that it needs.
-  for property in ${SYSTEMD_AFTER[$name]:-}; do run+=("--property=After=$(systemd_unit "$property")"); done
+  for needed in ${SYSTEMD_AFTER[$name]:-}; do properties+=("After=$(systemd_unit "$needed")"); done
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
   sd reset-failed "$(systemd_unit "$name")" 2>/dev/null || true
   rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait}
-  (
-    exec 9>&-
-    "${run[@]}" -- "${UNIT_ARGV[@]}"
-  ) >>"$(unit_log "$name")" 2>&1
+  "${run[@]}" "${properties[@]/#/--property=}" -- "${UNIT_ARGV[@]}" >>"$(unit_log "$name")" 2>&1 9>&-
 }
 
 # A private /tmp would hide a home that lies in it.
@@ -131,17 +119,12 @@ systemd_state() {
   fi
 }
 
-systemd_restarts() {
-  local count
-  count=$(sd show --property=NRestarts --value "$(systemd_unit "$1")" 2>/dev/null) || true
-  printf '%d' "${count:-0}"
-}
+# systemd_property NAME PROPERTIES: their values, one a line; nothing when systemd does not answer.
+systemd_property() { sd show "--property=$2" --value "$(systemd_unit "$1")" 2>/dev/null || true; }
 
-systemd_exit() {
-  local text
-  text=$(sd show --property=Result,ExecMainStatus --value "$(systemd_unit "$1")" 2>/dev/null | tr '\n' ' ') || true
-  printf 'result and status: %s' "${text% }"
-}
+systemd_pid() { systemd_property "$1" MainPID | grep -vx 0 || true; }
+systemd_restarts() { systemd_property "$1" NRestarts | grep -xE '[0-9]+' || printf 0; }
+systemd_exit() { printf 'result and status: %s' "$(systemd_property "$1" Result,ExecMainStatus | paste -sd ' ')"; }
 
 # systemd_stop NAME: the unit's own first signal, then the others of UNIT_STOP_STEPS to its main
 # process; systemd itself kills what is left after TimeoutStopSec.
@@ -155,28 +138,23 @@ systemd_stop() {
       sd kill --kill-who=main "--signal=${one%:*}" "$(systemd_unit "$1")" 2>/dev/null || true
     fi
     first=''
-    if wait_until $((${one#*:} * 1000)) systemd_gone "$1"; then break; fi
+    if wait_until $((${one#*:} * 1000)) unit_stopped "$1"; then break; fi
   done
   sd reset-failed "$(systemd_unit "$1")" 2>/dev/null || true
   rm -f -- "$(systemd_environment_file "$1")"
 }
 
-systemd_gone() { [[ $(systemd_state "$1") == @(down|failed) ]]; }
-
 # systemd_is_others NAME: whether another home has started the unit; on the same ports it has the same name.
 systemd_is_others() {
   local place
-  place=$(sd show --property=Description --value "$(systemd_unit "$1")" 2>/dev/null) || true
+  place=$(systemd_property "$1" Description)
   place=${place#"Queen Cell $1 in "}
   [[ $place == /* && -d $place && ! $place -ef $QUEENCELL_HOME ]]
 }
 
 # systemd_remove: the empty slice goes, and what set-property left. With a slice ends all that is in it.
 systemd_remove() {
-  local name
-  for name in "${UNITS[@]}"; do
-    if systemd_is_others "$name"; then return 0; fi
-  done
+  if any systemd_is_others "${UNITS[@]}"; then return 0; fi
   sd stop "$(systemd_slice)" 2>/dev/null || true
   sd revert "$(systemd_slice)" >/dev/null 2>&1 || true
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# One cap on CPU and one on memory for the whole cell, carried by systemd, by control groups of our own or
-# by nothing. `cell.jar` writes and reads the kernel's files; only joining a group is done here, since a
-# process must join before it becomes what it runs. Sourced after home.sh, jars.sh and backend-systemd.sh.
+# One cap on CPU and one on memory for the whole cell, carried by systemd, by control groups of our own
+# or by nothing. `cell.jar` writes and reads the kernel's files; only joining a group is done here, since
+# a process must join before it becomes what it runs.
 
 CELL_CPUS_DEFAULT=2
 CELL_MEM_DEFAULT=8
@@ -27,12 +27,7 @@ number_in() {
 }
 
 # plain_number VALUE: the one way to write it (1.50 and 01.5 become 1.5), so that texts compare.
-plain_number() {
-  local text
-  printf -v text '%.3f' "$1"
-  while [[ $text == *.*0 ]]; do text=${text%0}; done
-  printf '%s\n' "${text%.}"
-}
+plain_number() { printf '%.3f\n' "$1" | sed -E 's/\.?0+$//'; }
 
 check_cell_cpus() {
   if ! number_in "$1" "$CELL_CPUS_MIN" "$CELL_CPUS_MAX"; then wrong_use "--cell-cpus is '$1'; it takes a number of CPUs from $CELL_CPUS_MIN to $CELL_CPUS_MAX, fractions allowed, or 0 for no cap"; fi
@@ -144,13 +139,7 @@ caps_text() {
 cgroup_join_list() { printf '%s/conf/cgroup.join' "$QUEENCELL_HOME"; }
 
 # cgroup_procs_files UNIT: the files that a process joins the unit's group with; none uncapped.
-cgroup_procs_files() {
-  local unit file
-  if [[ $QUEENCELL_CAP != cgroup ]]; then return 0; fi
-  while read -r unit file; do
-    if [[ $unit == "$1" ]]; then printf '%s\n' "$file"; fi
-  done <"$(cgroup_join_list)"
-}
+cgroup_procs_files() { if [[ $QUEENCELL_CAP == cgroup ]]; then sed -n "s/^$1 //p" "$(cgroup_join_list)"; fi; }
 
 # cgroup_pids UNIT: who sits in the unit's group. Another home on the same ports has groups of the same
 # names; its processes stand there and are none of ours. One that is ending stands nowhere.

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# `vm-cell.sh up` on a cell that is up: changes only what differs, and says what. Sourced by
-# vm-cell.sh after up.sh.
+# `vm-cell.sh up` on a cell that is up: changes only what differs, and says what.
 
 change_running_cell() {
   local changed=''
@@ -16,28 +15,30 @@ change_running_cell() {
 }
 
 refuse_what_needs_a_restart() {
-  local differs
-  differs=$(changed_network_option)
-  if [[ -n $OPT_PORT_BASE && $OPT_PORT_BASE != "${QUEENCELL_PORT_BASE:-}" ]]; then differs=--port-base; fi
+  local differs='' option given running
+  : "${QUEENCELL_LISTEN:=$LOOPBACK}" "${QUEENCELL_LISTEN_BROKER:=$LOOPBACK}"
+  if [[ -n $OPT_NO_TLS && -n ${QUEENCELL_TLS_CERT:-} ]]; then differs=TLS; fi
+  for option in cell tls_key tls_cert listen_broker listen port_base; do
+    given=OPT_${option^^} running=QUEENCELL_${option^^} running=${running/%_CELL/_CELL_SLUG}
+    if [[ -n ${!given} && ${!given} != "${!running:-}" ]]; then differs=--${option/_/-}; fi
+  done
   if [[ -n $OPT_CAP && $OPT_CAP != "$QUEENCELL_CAP_WANTED" && $OPT_CAP != "$QUEENCELL_CAP" ]]; then differs=--cap; fi
   if [[ -n $OPT_PG ]] && ! same_pg PG "$OPT_PG"; then differs=--pg; fi
   if [[ -n $OPT_STATE_PG ]] && ! same_pg STATEPG "$OPT_STATE_PG"; then differs=--state-pg; fi
   if [[ -n ${PGSS:-} && $PGSS != "$QUEENCELL_PGSS" ]]; then differs=PGSS; fi
   if [[ -n $differs ]]; then
     die "the cell in $QUEENCELL_HOME is up and can't change its $differs while it runs; take it down first (its data stays)" \
-      "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" down --home "$QUEENCELL_HOME")"
+      "$(cell_command down)"
   fi
 }
 
 # same_pg KEY OPTION: whether the option means the server that this cell already uses.
-same_pg() {
-  (
-    mode=$(pg_get "$1" MODE) url=$(pg_get "$1" JDBC_URL)
-    "parse_${1,,}" "$2"
-    describe_pg "$1"
-    [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
-  )
-}
+same_pg() (
+  mode=$(pg_get "$1" MODE) url=$(pg_get "$1" JDBC_URL)
+  "parse_${1,,}" "$2"
+  describe_pg "$1"
+  [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
+)
 
 # note_changed_settings: files that the owner of the home wrote since the cell came up.
 note_changed_settings() {
@@ -52,7 +53,7 @@ note_changed_settings() {
 start_what_is_down() {
   local name
   for name in $(cell_units); do
-    if [[ $("${BACKEND}_state" "$name") != down && $("${BACKEND}_state" "$name") != failed ]]; then continue; fi
+    if ! unit_stopped "$name"; then continue; fi
     refuse_during_point
     step "start queencell-$name, which was down" start_all "$name"
     changed=1

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The faults that chaos.sh brings on, each with its end, and what a cell must have for it. Sourced
-# after units.sh, caps.sh and the backends, with the settings of a running cell.
+# The faults that chaos.sh brings on, each with its end, and what a cell must have for it. They need
+# the settings of a running cell.
 
 # The faults of a primary with a standby; see pair.sh.
 FAILOVERS=(switchover kill-primary freeze-primary standby-away stale-standby)
@@ -44,16 +44,7 @@ fault_missing() {
 }
 
 # unit_pid UNIT: its main process; nothing while it has none.
-unit_pid() {
-  local pid=''
-  if [[ $BACKEND == systemd ]]; then
-    pid=$(sd show --property=MainPID --value "$(systemd_unit "$1")" 2>/dev/null) || true
-    if [[ $pid == 0 ]]; then pid=''; fi
-  elif recorded "$1" started; then
-    pid=$RECORDED_PID
-  fi
-  printf '%s' "$pid"
-}
+unit_pid() { "${BACKEND}_pid" "$1"; }
 
 # process_tree PID: it and all its descendants, one a line.
 process_tree() {
@@ -68,7 +59,7 @@ process_tree() {
 signal_tree() {
   local -a pids
   mapfile -t pids < <(process_tree "$2")
-  if ((${#pids[@]} > 0)); then kill -s "$1" "${pids[@]}" 2>/dev/null || true; fi
+  send_signal "$1" "${pids[@]}"
 }
 
 # relay LINE: tells the relay what the way to PostgreSQL is like from now on.
@@ -78,6 +69,12 @@ relay() {
   printf '%s\n' "$1" >&"$RELAY_IN" || die 'the relay between broker and PostgreSQL is gone'
   IFS= read -r -t "$FAULT_RELAY_ANSWER_S" -u "$RELAY_OUT" answer || true
   if [[ $answer != "ok $1" ]]; then die "the relay did not obey '$1': ${answer:-no answer}"; fi
+}
+
+# hold_relay LINE NOTE
+hold_relay() {
+  relay "$1"
+  FAULT_HELD=1 FAULT_NOTE=$2
 }
 
 # fault_begin FAULT: brings it on; sets FAULT_NOTE, and FAULT_UNIT and FAULT_PID where a process is to be
@@ -105,22 +102,10 @@ fault_begin() {
         kill -s "$signal" "$pid"
       fi
       ;;
-    delay)
-      relay "delay $FAULT_DELAY_MS"
-      FAULT_HELD=1 FAULT_NOTE="$FAULT_DELAY_MS ms between broker and PostgreSQL, each way"
-      ;;
-    stall)
-      relay stall
-      FAULT_HELD=1 FAULT_NOTE='every packet between broker and PostgreSQL is lost'
-      ;;
-    cut)
-      relay cut
-      FAULT_HELD=1 FAULT_NOTE='connections between broker and PostgreSQL are reset'
-      ;;
-    full-disk)
-      fill_disk
-      FAULT_HELD=1
-      ;;
+    delay) hold_relay "delay $FAULT_DELAY_MS" "$FAULT_DELAY_MS ms between broker and PostgreSQL, each way" ;;
+    stall) hold_relay stall 'every packet between broker and PostgreSQL is lost' ;;
+    cut) hold_relay cut 'connections between broker and PostgreSQL are reset' ;;
+    full-disk) fill_disk ;;
   esac
 }
 
@@ -160,16 +145,11 @@ fill_disk() {
   while free=$(df -Pk -- "$QUEENCELL_HOME" | awk 'NR == 2 {print $4}') && ((free > 0)); do
     if ! fallocate -o "$(stat -c %s -- "$ballast")" -l "$((free * 1024))" -- "$ballast" 2>/dev/null; then break; fi
   done
-  FAULT_NOTE="$(free_space_mb "$QUEENCELL_HOME") MiB are free on the disk of the cell's home"
+  FAULT_HELD=1 FAULT_NOTE="$(free_space_mb "$QUEENCELL_HOME") MiB are free on the disk of the cell's home"
 }
 
 # fault_over: whether the cell is well again, in a new process where one was to be replaced.
 fault_over() {
-  local name
-  if [[ -n $FAULT_UNIT && -n $FAULT_PID ]]; then
-    if [[ -d /proc/$FAULT_PID ]] && [[ $(unit_pid "$FAULT_UNIT") == "$FAULT_PID" ]]; then return 1; fi
-  fi
-  for name in $(cell_units); do
-    if ! unit_healthy "$name"; then return 1; fi
-  done
+  if [[ -n $FAULT_PID && $(unit_pid "$FAULT_UNIT") == "$FAULT_PID" ]] && ! is_gone "$FAULT_PID"; then return 1; fi
+  of_units all unit_healthy
 }

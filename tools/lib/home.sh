@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The cell's home: where it is, what it remembers (cell.env), and the lock that lets one command at a
-# time change it. Sourced after say.sh and settings.sh.
+# time change it.
 #
 #   HOME/cell.env      what every other script takes its defaults from; KEY='VALUE' lines, no secrets
 #   HOME/up            exists from before the first process of an `up` to after the last of a `down`
@@ -86,16 +86,19 @@ load_cell_env() {
   QUEENCELL_HOME=$home
 }
 
+load_running_cell() { load_cell_env && [[ -e $QUEENCELL_HOME/up ]]; }
+
+# cell_command WORD…: a call of vm-cell.sh on this cell, for a person to paste.
+cell_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" "$@" --home "$QUEENCELL_HOME"; }
+
 # need_cell: for the scripts that only make sense with one.
-need_cell() {
-  load_cell_env || die "no cell in $QUEENCELL_HOME" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME")"
-}
+need_cell() { load_cell_env || die "no cell in $QUEENCELL_HOME" "$(cell_command up)"; }
 
 # need_running_cell [DIR]: reads the home, for what only makes sense while its processes run.
 need_running_cell() {
   resolve_home "$@"
   need_cell
-  if [[ ! -e $QUEENCELL_HOME/up ]]; then die "the cell in $QUEENCELL_HOME is down" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME")"; fi
+  if [[ ! -e $QUEENCELL_HOME/up ]]; then die "the cell in $QUEENCELL_HOME is down" "$(cell_command up)"; fi
 }
 
 # running_point: prints the process of runpt.sh that measures this cell, as run/point.lock has it. Of one
@@ -112,6 +115,8 @@ refuse_during_point() {
   pid=$(running_point)
   if [[ -n $pid ]]; then die "a measured point is running (process $pid) and would be worthless; wait for it or use --force" "$(quoted ps -fp "$pid")"; fi
 }
+
+exists() { [[ -e $1 ]]; }
 
 # is_unused PATH: whether there is nothing, or an empty folder.
 is_unused() { [[ ! -e $1 ]] || { [[ -d $1 ]] && [[ -z $(ls -A -- "$1") ]]; }; }

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # The jars: built when missing or older than the sources, copied into the home to run from there.
-# Sourced after home.sh, jdk.sh and account.sh.
 
 # Modules whose fat jar is MODULE/target/MODULE.jar.
 JAR_MODULES=(cell state-db broker proxy loader measure)
@@ -147,13 +146,7 @@ install_runtime() {
 }
 
 # lacks_cxx: whether PostgreSQL must take the C++ library from the package.
-lacks_cxx() {
-  local file
-  for file in {/usr,}/lib{,64,/"$HOSTTYPE"-linux-gnu}/libstdc++.so.6; do
-    if [[ -e $file ]]; then return 1; fi
-  done
-  [[ -d $QUEENCELL_JDK/cxx ]]
-}
+lacks_cxx() { ! any exists {/usr,}/lib{,64,/"$HOSTTYPE"-linux-gnu}/libstdc++.so.6 && [[ -d $QUEENCELL_JDK/cxx ]]; }
 
 # install_jars: copies what differs; a running process keeps the file that it has open.
 install_jars() {

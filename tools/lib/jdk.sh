@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Finds the Java that builds and runs the cell. Sourced after say.sh.
+# Finds the Java that builds and runs the cell.
 
 JDK_RELEASE_MIN=25
 
@@ -9,17 +9,11 @@ is_package() { [[ -f ${QUEENCELL_ROOT:-.}/runtime/id ]]; }
 # home_runtime: where the home keeps its copy of this package's runtime.
 home_runtime() { printf '%s/lib/runtime-%s' "${QUEENCELL_HOME:-/nonexistent}" "$(<"$QUEENCELL_ROOT/runtime/id")"; }
 
-# jdk_release DIR: the feature release of the JDK in DIR, from its release file (no process is
-# started); nothing when there is none.
+# jdk_release DIR: the feature release of the JDK in DIR, without starting a JVM; nothing when there is none.
 jdk_release() {
-  local line
-  if [[ ! -x $1/bin/java || ! -r $1/release ]]; then return 0; fi
-  while IFS= read -r line; do
-    if [[ $line =~ ^JAVA_VERSION=\"([0-9]+) ]]; then
-      printf '%s' "${BASH_REMATCH[1]}"
-      return 0
-    fi
-  done <"$1/release"
+  if [[ -x $1/bin/java && -r $1/release && $(<"$1/release") =~ (^|[[:space:]])JAVA_VERSION=\"([0-9]+) ]]; then
+    printf '%s' "${BASH_REMATCH[2]}"
+  fi
 }
 
 # jdk_places: where JDKs are, most wanted first, one a line.
@@ -38,11 +32,8 @@ jdk_places() {
   if [[ -r ${HOME:-}/.m2/toolchains.xml ]]; then
     sed -n 's:.*<jdkHome>[[:space:]]*\(.*[^[:space:]]\)[[:space:]]*</jdkHome>.*:\1:p' "$HOME/.m2/toolchains.xml"
   fi
-  local -a usual=(
-    "${QUEENCELL_JDK_FOLDER:-/usr/lib/jvm}"/* /usr/java/* /opt/java/* /opt/jdk* /opt/*/jdk*
-    "${HOME:-/nonexistent}"/.sdkman/candidates/java/* "${HOME:-/nonexistent}"/.jdks/*
-  )
-  printf '%s\n' "${usual[@]}"
+  printf '%s\n' "${QUEENCELL_JDK_FOLDER:-/usr/lib/jvm}"/* /usr/java/* /opt/java/* /opt/jdk* /opt/*/jdk* \
+    "${HOME:-/nonexistent}"/{.sdkman/candidates/java,.jdks}/*
 }
 
 # find_jdk [PROGRAM]: sets QUEENCELL_JDK (its folder) and JAVA (its launcher), or says what to install. To run

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# A cell among other machines: where it listens, its TLS, and its entry in the tenant state. Sourced by
-# vm-cell.sh beside up.sh.
+# A cell among other machines: where it listens, its TLS, and its entry in the tenant state.
 
 LOOPBACK=127.0.0.1
 CELL_SLUG_DEFAULT=bench
@@ -67,22 +66,8 @@ check_network() {
   fi
 }
 
-# changed_network_option: prints an option that differs from the running cell's, if there is one.
-changed_network_option() {
-  local option given
-  local -A running=([listen]=${QUEENCELL_LISTEN:-$LOOPBACK} [listen_broker]=${QUEENCELL_LISTEN_BROKER:-$LOOPBACK}
-    [tls_cert]=${QUEENCELL_TLS_CERT:-} [tls_key]=${QUEENCELL_TLS_KEY:-} [cell]=${QUEENCELL_CELL_SLUG:-})
-  for option in "${!running[@]}"; do
-    given=OPT_${option^^}
-    if [[ -n ${!given:-} && ${!given} != "${running[$option]}" ]]; then
-      printf -- '--%s' "${option/_/-}"
-      return 0
-    fi
-  done
-  if [[ -n ${OPT_NO_TLS:-} && -n ${running[tls_cert]} ]]; then printf TLS; fi
-}
-
-post_to_state() { http POST "$QUEENCELL_PORT_STATE" "$1" "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" "$2"; }
+# tell_state METHOD PATH BODY: a call with the admin token.
+tell_state() { http "$1" "$QUEENCELL_PORT_STATE" "$2" "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" "$3"; }
 
 # register_cell: other machines may share an external tenant state, so there the broker joins a known cell.
 register_cell() {
@@ -90,10 +75,10 @@ register_cell() {
   STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
   if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
   if [[ $HTTP_STATUS == 404 ]]; then
-    post_to_state /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"${alone:+,\"standby_urls\":[]}}"
+    tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"${alone:+,\"standby_urls\":[]}}"
   fi
   if [[ $HTTP_STATUS != 20[01] ]]; then
-    die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(logs_command state)"
+    die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(cell_command logs state)"
   fi
 }
 
@@ -103,7 +88,7 @@ join_cell() {
   if [[ $HTTP_BODY =~ \"role\":\"standby\".*\"ownerUrl\":\"([^\"]+)\" ]]; then
     body+=",\"owner_url\":\"${BASH_REMATCH[1]}\"" STEP_NOTE+=", standby of ${BASH_REMATCH[1]}"
   fi
-  post_to_state "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body}"
+  tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body}"
   if [[ $HTTP_STATUS == 409 && $HTTP_BODY =~ \"error\":\"([^\"]+)\" ]]; then
     die "${BASH_REMATCH[1]}. To join, use that cell's --pg while its owner runs; for a new cell, say --cell NAME; where those brokers are gone for good, say --replace-brokers"
   fi

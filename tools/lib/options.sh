@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# How every script reads its command line, and what it answers to a wrong one. Sourced after say.sh.
+# How every script reads its command line, and what it answers to a wrong one.
 
 # wrong_use CAUSE: what was wrong with the command line; exit status 2.
 wrong_use() { SAID_STATUS=2 die "$(masked "$1")" "$SCRIPT -h"; }
@@ -80,12 +80,28 @@ set_option() {
   printf -v "${variable^^}" '%s' "$2"
 }
 
-# add_given ARRAY OPTION: adds the option and its value where it was given.
+# add_given ARRAY OPTION…: adds each option that was given, with its value.
 add_given() {
   local -n words=$1
-  local value=OPT_${2//-/_}
-  value=${value^^} value=${!value}
-  if [[ -n $value ]]; then words+=("--$2" "$value"); fi
+  local name value
+  for name in "${@:2}"; do
+    value=OPT_${name//-/_} value=${value^^} value=${!value}
+    if [[ -n $value ]]; then words+=("--$name" "$value"); fi
+  done
+}
+
+# check_list LIST CHECK…: runs the check with each word between the commas as its last argument.
+check_list() {
+  local word
+  while IFS= read -r -d , word; do "${@:2}" "$word"; done <<<"$1,"
+}
+
+# refuse_loader_options NAME|NAME…: the script sets these options of the loader itself.
+refuse_loader_options() {
+  local word
+  for word in "${AFTER[@]}"; do
+    if [[ $word =~ ^--?($1)(=|$) ]]; then wrong_use "-${BASH_REMATCH[1]} is set by $SAY_AS; leave it out of the loader's options"; fi
+  done
 }
 
 # check_whole OPTION VALUE MIN MAX

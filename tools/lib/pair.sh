@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Two PostgreSQL servers of the kit, a primary and its standby, for runs with a failover. These functions
-# do a failover manager's part. Sourced after account.sh, secrets.sh, jars.sh, postgres.sh and faults.sh.
+# do a failover manager's part.
 #
 # The servers are 0 and 1, in PAIR/0 and PAIR/1; PAIR_PRIMARY and PAIR_STANDBY say which is which now.
 

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2153,SC2317 # other parts set variables; traps call functions by name
 # What the scripts that measure several points share: a cell to measure, tenants, one point after the
-# other, and an end that leaves what there is. Sourced after say.sh, home.sh, jdk.sh, account.sh,
-# jars.sh and shapes.sh.
+# other, and an end that leaves what there is.
 #
 # Children run in process groups of their own, so that Ctrl-C reaches the script alone: a point is
 # asked to end with what it has, everything else is left to finish, and then the script ends.
@@ -13,7 +12,7 @@ WARMUP_DEFAULT=30
 QUIET_TRIES=10
 QUIET_PAUSE_S=15
 
-POINT_USAGE=$(
+point_usage() {
   cat <<'END'
 The cell, as for vm-cell.sh; one that is up with these caps is measured as it is. Otherwise it is
 brought up, and afterwards taken down or given its former caps again:
@@ -27,14 +26,14 @@ Every point starts with an EMPTY broker: all messages that it had are gone.
   --force             measure on a machine that others use, too; the records say so
   --out DIR           where the points and tables go        (default: a new folder in out/)
 END
-)
+}
 
 POINT_OPTIONS='cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up seconds= drain= warmup= force out= resume'
 
 # series_options KIND OPTIONS WORD…: reads the command line of a script that measures several points. OPTIONS
 # are those that it has beside the options of a point, as take_options has them.
 series_options() {
-  local kind=$1 one
+  local kind=$1
   take_options "$POINT_OPTIONS $2" 0 "${@:3}"
   : "${OPT_SECONDS:=$SECONDS_DEFAULT}" "${OPT_DRAIN:=$DRAIN_DEFAULT}" "${OPT_WARMUP:=$WARMUP_DEFAULT}"
   check_whole --seconds "$OPT_SECONDS" 1 86400
@@ -42,30 +41,12 @@ series_options() {
   check_whole --warmup "$OPT_WARMUP" 0 3600
   take_whole_machine
   UP_OPTIONS=()
-  for one in cell-cpus cell-mem cap port-base; do add_given UP_OPTIONS "$one"; done
+  add_given UP_OPTIONS cell-cpus cell-mem cap port-base
   # An address has a password in it, which belongs into no list of processes and no log.
   if [[ -n $OPT_PG ]]; then export QUEENCELL_PG=$OPT_PG; fi
   if [[ -n $OPT_FORCE ]]; then export QUEENCELL_FORCE_POINT=1; fi
   if [[ -n $OPT_RESUME && -z $OPT_OUT ]]; then wrong_use "--resume needs --out, the folder of the $kind"; fi
-  check_loader_words "${AFTER[@]}"
-}
-
-# check_rates OPTION LIST: numbers above 0, by commas.
-check_rates() {
-  local one
-  local -a rates
-  IFS=, read -r -a rates <<<"$2,"
-  for one in "${rates[@]}"; do check_decimal "$1" "$one"; done
-}
-
-# check_loader_words WORD…: what the script sets itself can't be given to the loader again.
-check_loader_words() {
-  local word
-  for word in "$@"; do
-    if [[ $word =~ ^--?(out|run-id|home|rate|rate-events|per-tenant-rate|ramp-sec|duration|drain|target|h|help)(=|$) ]]; then
-      wrong_use "-${BASH_REMATCH[1]} is set by $SAY_AS; leave it out of the loader's options"
-    fi
-  done
+  refuse_loader_options 'out|run-id|home|rate|rate-events|per-tenant-rate|ramp-sec|duration|drain|target|h|help'
 }
 
 # take_out NAME: sets OUT to the folder asked for, else to a new one below out/.
@@ -77,7 +58,7 @@ take_out() {
 
 # begin_series OPTION…: writes the plan into OUT. What the jar refuses is the caller's mistake.
 begin_series() {
-  local status=0
+  local status=0 reason
   measure_jar "$SERIES_KIND" begin --out "$OUT" --seconds "$OPT_SECONDS" ${OPT_RESUME:+--resume} "$@" 2>"$WORK/error" || status=$?
   if ((status == 0)); then return 0; fi
   # A folder that was made for nothing.
@@ -85,10 +66,8 @@ begin_series() {
     rm -f -- "$POINT_LOG"
     rmdir -- "$OUT" 2>/dev/null || true
   fi
-  case $status in
-    2) wrong_use "$(head -n 1 -- "$WORK/error" | sed 's/^[^:]*: //')" ;;
-    *) die "$(head -n 1 -- "$WORK/error")" ;;
-  esac
+  reason=$(head -n 1 -- "$WORK/error")
+  if ((status == 2)); then wrong_use "${reason#*: }"; else die "$reason"; fi
 }
 
 # finish_series: also at an end that was not planned, what was measured is shown.
@@ -105,37 +84,40 @@ finish_series() {
   end_points "$status"
 }
 
-# next_point: sets NEXT to the line that says which point comes next; empty when there is none.
-next_point() {
-  NEXT=$(measure_jar "$SERIES_KIND" next --out "$OUT") || {
-    # Ctrl-C reaches the jar, too.
-    stop_if_interrupted
-    die "the plan in $OUT can't be read"
-  }
-  stop_if_interrupted
-  [[ -n $NEXT ]]
-}
-
 # run_series KIND NAME: a whole series, from the command line that was read to its table. The script has
 # a function for each thing that is its own: `begin` writes the plan, `provision_all` makes the tenants,
-# and `measure_next` takes the words with which the jar names a point.
+# and `measure_next` takes the words with which the jar names a point. Points run on POINT_HOME.
 run_series() {
+  local line
   local -a next
   SERIES_KIND=$1
   resolve_home "$OPT_HOME"
+  POINT_HOME=$QUEENCELL_HOME
   find_jdk
   take_out "$2"
-  begin_points
-  step 'build the jars' build_if_needed
+  CHILD='' CHILD_IS_POINT=false INTERRUPTED=false SIGNALS=0 PUT_BACK='' WORK=$(mktemp -d)
+  trap end_points EXIT
+  trap on_signal INT TERM HUP
+  # First, so that the scripts and their jar agree. There may be no home yet for the build's log.
+  mkdir -- "$WORK/log"
+  QUEENCELL_HOME=$WORK step 'build the jars' need_jars
   begin
   trap finish_series EXIT
-  ensure_cell
-  provision_all
+  if cell_is_up; then
+    say "measuring the cell in $QUEENCELL_HOME as it is: $(cell_caps_text)"
+  else
+    step 'bring the cell up' bring_up_cell
+  fi
   stop_if_interrupted
-  while next_point; do
-    read -r -a next <<<"$NEXT"
+  provision_all
+  while line=$(measure_jar "$SERIES_KIND" next --out "$OUT") && ! $INTERRUPTED; do
+    if [[ -z $line ]]; then return 0; fi
+    read -r -a next <<<"$line"
     measure_next "${next[@]}"
   done
+  # Ctrl-C reaches the jar, too.
+  stop_if_interrupted
+  die "the plan in $OUT can't be read"
 }
 
 # measure_point RUN-ID RATE LOADER-OPTION…: a step of its own, with what came out.
@@ -158,20 +140,13 @@ child() {
 # child_or_die COMMAND…: like child; when it fails, the end of what it printed is the reason.
 child_or_die() {
   child "$@"
-  if ((STATUS != 0)) && ! $INTERRUPTED; then die_with_log "${1##*/} ended with status $STATUS" "$POINT_LOG" "$(quoted less "$POINT_LOG")"; fi
+  if ((STATUS != 0)) && ! $INTERRUPTED; then die_with_log "${1##*/} ended with status $STATUS" "$POINT_LOG" less; fi
 }
 
 # Measured points end at the first signal with what they have; the rest at the second.
 on_signal() {
   SIGNALLED=true INTERRUPTED=true SIGNALS=$((SIGNALS + 1))
-  if [[ -n $CHILD ]] && { $CHILD_IS_POINT || ((SIGNALS > 1)); }; then kill -TERM -- "-$CHILD" 2>/dev/null || true; fi
-}
-
-begin_points() {
-  CHILD='' CHILD_IS_POINT=false SIGNALLED=false INTERRUPTED=false SIGNALS=0 PUT_BACK='' WORK=''
-  trap end_points EXIT
-  trap on_signal INT TERM HUP
-  WORK=$(mktemp -d)
+  if [[ -n $CHILD ]] && { $CHILD_IS_POINT || ((SIGNALS > 1)); }; then send_signal TERM "-$CHILD"; fi
 }
 
 # end_points [STATUS]
@@ -183,28 +158,18 @@ end_points() {
   SAY_STEP=''
   if [[ -n $CHILD ]]; then kill -TERM -- "-$CHILD" 2>/dev/null; fi
   if [[ -n $PUT_BACK && -z $OPT_KEEP_UP ]]; then put_back_cell; fi
-  if [[ -n $WORK ]]; then rm -rf -- "$WORK"; fi
+  rm -rf -- "$WORK"
   exit "$status"
 }
 
 # stop_if_interrupted: the finished points stay.
 stop_if_interrupted() { if $INTERRUPTED; then exit 130; fi; }
 
-# build_if_needed: before anything else, so that the scripts and the jar that computes for them agree.
-build_if_needed() {
-  local home=$QUEENCELL_HOME
-  # The build's log: there may be no home yet.
-  QUEENCELL_HOME=$WORK
-  mkdir -p -- "$WORK/log"
-  need_jars
-  QUEENCELL_HOME=$home
-}
-
 same_number() { [[ -z $1 ]] || awk -v a="$1" -v b="$2" 'BEGIN {exit !(a + 0 == b + 0)}'; }
 
 # cell_is_up: with the caps asked for, and a budget made for them.
 cell_is_up() {
-  load_cell_env && [[ -e $QUEENCELL_HOME/up ]] &&
+  load_running_cell &&
     same_number "$OPT_CELL_CPUS" "$QUEENCELL_CELL_CPUS" && same_number "$OPT_CELL_MEM" "$QUEENCELL_CELL_MEM" &&
     same_number "$QUEENCELL_CELL_CPUS" "$QUEENCELL_PLANNED_CPUS" && same_number "$QUEENCELL_CELL_MEM" "$QUEENCELL_PLANNED_MEM"
 }
@@ -217,14 +182,13 @@ cell_caps_text() {
 
 # bring_up_cell: what ran before with other caps runs again afterwards.
 bring_up_cell() {
-  local -a up=("$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" "${UP_OPTIONS[@]}")
   PUT_BACK=down
-  if load_cell_env && [[ -e $QUEENCELL_HOME/up ]]; then
+  if load_running_cell; then
     FORMER_CPUS=$QUEENCELL_CELL_CPUS FORMER_MEM=$QUEENCELL_CELL_MEM
     PUT_BACK=former
     child_or_die "$QUEENCELL_ROOT/vm-cell.sh" down --home "$QUEENCELL_HOME"
   fi
-  child_or_die "${up[@]}"
+  child_or_die "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" "${UP_OPTIONS[@]}"
   need_cell
   STEP_NOTE="$(cell_caps_text) in $QUEENCELL_HOME"
 }
@@ -237,15 +201,6 @@ put_back_cell() {
     child "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" --cell-cpus "$FORMER_CPUS" --cell-mem "$FORMER_MEM"
   fi
   if ((STATUS != 0)); then note "the cell could not be put back as it was; see $POINT_LOG"; fi
-}
-
-ensure_cell() {
-  if cell_is_up; then
-    say "measuring the cell in $QUEENCELL_HOME as it is: $(cell_caps_text)"
-  else
-    step 'bring the cell up' bring_up_cell
-    stop_if_interrupted
-  fi
 }
 
 # last_option NAME DEFAULT LOADER-OPTION…: what the loader's option NAME is set to; the last one counts.
@@ -275,7 +230,7 @@ provision_tenants() {
 }
 
 provision() {
-  child_or_die "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants "$1"
+  child_or_die "$QUEENCELL_ROOT/loader.sh" --home "$POINT_HOME" -mode provision -tenants "$1"
   STEP_NOTE=$(tail -n 1 -- "$POINT_LOG")
 }
 
@@ -287,14 +242,13 @@ provision() {
 # whose first seconds would be the point's highest percentiles.
 point() {
   local run_id=$1 rate=$2 rate_option=-rate
-  local -a ramp=()
   shift 2
   if [[ $(last_option mode '' "$@") == cm ]]; then rate_option=-rate-events; fi
   set -- "$@" "$rate_option" "$rate"
-  child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$QUEENCELL_HOME"
+  child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$POINT_HOME"
   stop_if_interrupted
-  if ((OPT_WARMUP > 0)); then ramp=(-ramp-sec "$OPT_WARMUP"); fi
-  measure "$run_id" "$@" "${ramp[@]}" -duration "$((OPT_WARMUP + OPT_SECONDS))" -drain "$OPT_DRAIN"
+  if ((OPT_WARMUP > 0)); then set -- "$@" -ramp-sec "$OPT_WARMUP"; fi
+  measure "$run_id" "$@" -duration "$((OPT_WARMUP + OPT_SECONDS))" -drain "$OPT_DRAIN"
 }
 
 # measure RUN-ID LOADER-OPTION…: one point. What never began because others used the machine is begun
@@ -305,16 +259,16 @@ measure() {
   while :; do
     tell_progress loader_progress "$POINT_LOG"
     CHILD_IS_POINT=true
-    child "$QUEENCELL_ROOT/runpt.sh" --home "$QUEENCELL_HOME" "$OUT" "$run_id" -- "$@"
+    child "$QUEENCELL_ROOT/runpt.sh" --home "$POINT_HOME" "$OUT" "$run_id" -- "$@"
     CHILD_IS_POINT=false
-    if $INTERRUPTED; then exit 130; fi
+    stop_if_interrupted
     case $STATUS in
       0 | 3) return 0 ;;
       1) tries=$((tries + 1)) ;;
-      *) die_with_log "the point ended with status $STATUS" "$POINT_LOG" "$(quoted less "$POINT_LOG")" ;;
+      *) die_with_log "the point ended with status $STATUS" "$POINT_LOG" less ;;
     esac
     if ((tries >= QUIET_TRIES)) || ! tail -n 8 -- "$POINT_LOG" | grep -q -- --force; then
-      die_with_log "the point did not begin" "$POINT_LOG" "$(quoted less "$POINT_LOG")"
+      die_with_log "the point did not begin" "$POINT_LOG" less
     fi
     sleep "$QUIET_PAUSE_S" &
     wait $! || true

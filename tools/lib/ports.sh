@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Ports and the few HTTP calls that the kit makes itself. Sourced after say.sh. Uses bash's own
-# sockets, so that a machine needs no curl.
+# Ports and the few HTTP calls that the kit makes itself. Uses bash's own sockets, so that a machine
+# needs no curl.
 
 PORT_NAMES=(PG STATEPG STATE BROKER PROXY PROXY_ADMIN)
 PORT_DEFAULTS=(5466 5465 6720 6632 6711 6712)
@@ -11,11 +11,7 @@ PORT_BASE_MAX=65530
 set_ports() {
   local base=${1:-} i
   for i in "${!PORT_NAMES[@]}"; do
-    if [[ -n $base ]]; then
-      printf -v "QUEENCELL_PORT_${PORT_NAMES[i]}" '%d' "$((base + i))"
-    else
-      printf -v "QUEENCELL_PORT_${PORT_NAMES[i]}" '%d' "${PORT_DEFAULTS[i]}"
-    fi
+    printf -v "QUEENCELL_PORT_${PORT_NAMES[i]}" '%d' "$((base ? base + i : PORT_DEFAULTS[i]))"
   done
 }
 
@@ -35,12 +31,12 @@ port_owner() {
   fi
 }
 
-# need_free_ports NAME…: dies naming every port that is taken.
+# need_free_ports: dies naming every port of the cell's own processes that is taken.
 need_free_ports() {
   local name port owner taken=''
-  for name in "$@"; do
+  for name in "${PORT_NAMES[@]}"; do
     port=QUEENCELL_PORT_$name port=${!port}
-    if port_taken "$port"; then
+    if [[ $(pg_get "$name" MODE) != external ]] && port_taken "$port"; then
       owner=$(port_owner "$port")
       taken+="${taken:+, }$port for ${name,,}${owner:+ (held by $owner)}"
     fi

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# The two PostgreSQL servers of a cell: whose programs, whose data, which settings. Sourced after
-# home.sh, jars.sh, account.sh and secrets.sh.
+# The two PostgreSQL servers of a cell: whose programs, whose data, which settings.
 #
 # QUEENCELL_PG_MODE is where the messages live: `embedded` (programs from the jar), `system` (those
 # of this machine) or `external` (a server that somebody else runs). QUEENCELL_STATEPG_MODE says
@@ -202,5 +201,5 @@ add_pg_setting() {
 create_pgss() {
   local out
   out=$(cell_jar sql --jdbc-url "$QUEENCELL_PG_JDBC_URL" --user "$QUEENCELL_PG_USER" --password-file "$QUEENCELL_PG_PASSWORD_FILE" \
-    'CREATE EXTENSION IF NOT EXISTS pg_stat_statements' 2>&1) || die "$out" "$(logs_command pg)"
+    'CREATE EXTENSION IF NOT EXISTS pg_stat_statements' 2>&1) || die "$out" "$(cell_command logs pg)"
 }

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # What every script begins with: surroundings of the kit's own, an end that always says why, and the
-# parts that the script names:
-#
-#   source …/tools/lib/prelude.sh PART…
+# parts of the kit, which only define functions and constants.
 #
 # Locale, time zone, umask, options for bash, Java, PostgreSQL and grep: what the caller has set for
 # himself reaches neither these scripts nor the programs that they start. Only what is in KEPT stays.
@@ -49,7 +47,8 @@ SCRIPT=$(readlink -f -- "$0")
 SCRIPT=${SCRIPT#"$QUEENCELL_ROOT/"}
 SAY_AS=${SCRIPT##*/}
 
-for part in say options settings "$@"; do
+for part in say options settings home jdk ports account secrets jars postgres units caps backend-supervised \
+  backend-systemd aot network restore up change down try upgrade shapes points faults pair witnesses; do
   # shellcheck source=/dev/null # each is checked on its own
   source "$QUEENCELL_ROOT/tools/lib/$part.sh"
 done

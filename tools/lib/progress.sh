@@ -20,7 +20,7 @@ tell_progress() {
 }
 
 end_progress() {
-  if [[ -n $PROGRESS_PID ]]; then kill -KILL "$PROGRESS_PID" 2>/dev/null || true; fi
+  send_signal KILL "$PROGRESS_PID"
   PROGRESS_PID=''
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# How the kit talks: one line per step with its time, one clear block per failure. Sourced.
+# How the kit talks: one line per step with its time, one clear block per failure.
 #
 # A failure always names the step, the cause and the command to look further; `die` prints them and
 # exits 1, and whoever has something to undo does it in an EXIT trap.
@@ -32,8 +32,7 @@ SAID_IN_SUBSHELL=99
 # die CAUSE [COMMAND TO LOOK FURTHER]
 die() {
   end_progress
-  if [[ -t 2 && -n $SAY_STEP ]]; then printf '\r\033[K' >&2; fi
-  printf '%s: %s%s\n' "$SAY_AS" "${SAY_STEP:+$SAY_STEP: }" "$1" >&2
+  note "${SAY_STEP:+$SAY_STEP: }$1"
   if [[ -n ${2:-} ]]; then printf '  look further: %s\n' "$2" >&2; fi
   exit "$((BASH_SUBSHELL > 0 ? SAID_IN_SUBSHELL : ${SAID_STATUS:-1}))"
 }
@@ -46,13 +45,10 @@ say_unexpected() {
   die "'${command%%$'\n'*}' ended with status $status ($place)" "$(quoted bash -x "$0") … prints every command"
 }
 
-if ! [[ $PATIENCE =~ ^[1-9][0-9]{0,2}$ ]] || ((PATIENCE > PATIENCE_MAX)); then
-  die "QUEENCELL_PATIENCE is '$PATIENCE'; it takes a whole number from 1 to $PATIENCE_MAX"
-fi
-
-# die_with_log CAUSE LOG-FILE COMMAND: like die, with the last lines of the log as the reason.
+# die_with_log CAUSE LOG-FILE cat|less|COMMAND: like die, with the last lines of the log as the reason.
 die_with_log() {
   local cause=$1 log=$2 further=$3 tail_text=''
+  if [[ $further == @(cat|less) ]]; then further=$(quoted "$further" "$log"); fi
   if [[ -r $log ]]; then tail_text=$(tail -n "${SAY_LOG_LINES:-8}" -- "$log" | cut -c1-400); fi
   if [[ -n $tail_text ]]; then
     cause+=$'; the last lines of its log:\n  | '${tail_text//$'\n'/$'\n  | '}
@@ -61,10 +57,7 @@ die_with_log() {
 }
 
 # Milliseconds since some fixed moment; bash's own clock, no process is started.
-now_ms() {
-  local t=${EPOCHREALTIME/[.,]/}
-  printf '%s' "$((t / 1000))"
-}
+now_ms() { printf '%s' "$((${EPOCHREALTIME/[.,]/} / 1000))"; }
 
 seconds_text() { printf '%d.%d s' "$(($1 / 1000))" "$(($1 % 1000 / 100))"; }
 
@@ -96,7 +89,22 @@ wait_until() {
   done
 }
 
+# all TEST WORD…, any TEST WORD…: whether the function TEST is true of every word, or of one.
+all() {
+  local word
+  for word in "${@:2}"; do "$1" "$word" || return 1; done
+}
+any() {
+  local word
+  for word in "${@:2}"; do "$1" "$word" && return 0; done
+  return 1
+}
+
 is_gone() { [[ ! -d /proc/$1 ]]; }
+is_alive() { kill -0 "$1" 2>/dev/null; }
+
+# send_signal SIGNAL PID…: -PID is a process group. An empty PID, or one that is gone, is no failure.
+send_signal() { kill -s "$1" -- "${@:2}" 2>/dev/null || true; }
 
 # await_status PID: sets STATUS to the child's. A signal ends `wait` early; its trap sets SIGNALLED.
 await_status() {
@@ -115,3 +123,7 @@ quoted() {
   done
   printf '%s' "${out# }"
 }
+
+if ! [[ $PATIENCE =~ ^[1-9][0-9]{0,2}$ ]] || ((PATIENCE > PATIENCE_MAX)); then
+  die "QUEENCELL_PATIENCE is '$PATIENCE'; it takes a whole number from 1 to $PATIENCE_MAX"
+fi

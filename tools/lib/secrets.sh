@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The cell's secrets: made at random by the first `up`, a file each, readable by the services' user
-# and nobody else. Sourced after home.sh and account.sh.
+# The cell's secrets: made at random by the first `up`, a file each, readable by the services' user and
+# nobody else.
 
 SECRET_NAMES=(admin-token edge-token session-secret pg-password statepg-password operator-password)
 SECRET_BYTES=32
@@ -27,10 +27,7 @@ make_secrets() {
   local name file
   for name in "${SECRET_NAMES[@]}"; do
     file=$(secret_file "$name")
-    if [[ -s $file ]]; then
-      own "$file"
-      continue
-    fi
-    random_secret | write_secret "$file"
+    if [[ ! -s $file ]]; then random_secret | write_secret "$file"; fi
+    own "$file"
   done
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Reads files of settings as people write them: NAME=VALUE lines, also with `export`, blanks around the
 # `=`, quotes, comments, a byte order mark and Windows' line ends. A line that can't be read as it was
-# meant is refused by its number. Nothing in a file is ever run or expanded. Sourced after say.sh.
+# meant is refused by its number. Nothing in a file is ever run or expanded.
 
 # read_settings FILE [FILTER]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
 # from what the filter makes of the file.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The standard shapes of load, by name: what a number is compared by. Sourced after say.sh.
+# The standard shapes of load, by name: what a number is compared by.
 
 # shape NAME: sets SHAPE_OPTIONS (the loader's, without rate and durations), SHAPE_TARGET and
 # SHAPE_TENANTS (how many it needs; 0 = none). Returns 1 when there is no such shape.

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# `vm-cell.sh try`: up, tenants and one measured point in one command. The command removes no data and leaves
-# the cell up. Sourced by vm-cell.sh after up.sh.
+# `vm-cell.sh try`: up, tenants and one measured point in one command. The command removes no data and
+# leaves the cell up.
 
 TRY_TENANTS=4
 # One CPU leaves another to the loader, also on a small machine.
@@ -39,12 +39,12 @@ try_script() {
   tell_progress loader_progress "$1"
   "$QUEENCELL_ROOT/$2" --home "$QUEENCELL_HOME" "${@:3}" >"$1" 2>&1 &
   TRY_CHILD=$!
-  trap 'SIGNALLED=true; kill -TERM "$TRY_CHILD" 2>/dev/null || true' INT TERM HUP
+  trap 'SIGNALLED=true; send_signal TERM "$TRY_CHILD"' INT TERM HUP
   await_status "$TRY_CHILD"
   trap - INT TERM HUP
   case $STATUS in
     0 | 3) ;;
     130 | 143) SAID_STATUS=130 die 'interrupted; the cell stays up' ;;
-    *) die_with_log "$2 ended with status $STATUS, and the cell stays up" "$1" "$(quoted less "$1")" ;;
+    *) die_with_log "$2 ended with status $STATUS, and the cell stays up" "$1" less ;;
   esac
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The five processes of a cell: what each runs, with which settings, how it is asked whether it is
-# well and how it is stopped. Sourced after home.sh, account.sh, secrets.sh and ports.sh.
+# The five processes of a cell: what each runs, with which settings, how it is asked whether it is well
+# and how it is stopped.
 
 # In the order of their starts; each needs those before it.
 UNITS=(pg statepg state broker proxy)
@@ -16,18 +16,6 @@ cell_units() {
   if [[ $QUEENCELL_PG_MODE != external ]]; then printf 'pg\n'; fi
   if [[ ${QUEENCELL_STATEPG_MODE:-} != external ]]; then printf 'statepg\n'; fi
   printf '%s\n' "${UNITS[@]:2}"
-}
-
-# unit_name WORD: sets UNIT_NAME from `broker` or `queencell-broker`; dies when there is no such unit.
-unit_name() {
-  local one
-  for one in $(cell_units); do
-    if [[ $1 == "$one" || $1 == "queencell-$one" ]]; then
-      UNIT_NAME=$one
-      return 0
-    fi
-  done
-  die "no unit '$1' in this cell; it takes one of $(cell_units | paste -sd ' ')"
 }
 
 # build_unit NAME: sets
@@ -174,33 +162,35 @@ start_unit() {
   build_unit "$1"
   add_settings "$1"
   STARTED_UNITS+=("$1")
-  "${BACKEND}_start" "$1" || die_with_log "could not start it" "$log" "$(logs_command "$1")"
+  "${BACKEND}_start" "$1" || die_with_log "could not start it" "$log" "$(cell_command logs "$1")"
 }
 
 # await_unit NAME: until it is well; a process that ends or is started again meanwhile has failed.
 await_unit() {
-  local how
-  if wait_until "$UNIT_READY_DEADLINE_MS" unit_settled "$1" && [[ $UNIT_OUTCOME == healthy ]]; then return 0; fi
-  how="it was not well after $((UNIT_READY_DEADLINE_MS / 1000)) s"
-  if [[ ${UNIT_OUTCOME:-} == ended ]]; then
+  local how="it was not well after $((UNIT_READY_DEADLINE_MS / 1000)) s" ended=''
+  if wait_until "$UNIT_READY_DEADLINE_MS" unit_settled "$1"; then
+    if [[ -z $ended ]]; then return 0; fi
     wait_until $((2000 * PATIENCE)) exit_is_known "$1" || true
     how="the process ended ($("${BACKEND}_exit" "$1"))"
   fi
-  die_with_log "$how" "$(unit_log "$1")" "$(logs_command "$1")"
+  die_with_log "$how" "$(unit_log "$1")" "$(cell_command logs "$1")"
 }
 
 # A supervisor notes how its process ended a moment after the process is gone.
 exit_is_known() { [[ -n $("${BACKEND}_exit" "$1") ]]; }
 
 unit_settled() {
-  UNIT_OUTCOME=''
-  if unit_healthy "$1"; then
-    UNIT_OUTCOME=healthy
-  elif [[ $("${BACKEND}_state" "$1") != running ]] || (($("${BACKEND}_restarts" "$1") > 0)); then
-    UNIT_OUTCOME=ended
-  fi
-  [[ -n $UNIT_OUTCOME ]]
+  if unit_healthy "$1"; then return 0; fi
+  if unit_running "$1" && (($("${BACKEND}_restarts" "$1") == 0)); then return 1; fi
+  ended=1
 }
+
+unit_running() { [[ $("${BACKEND}_state" "$1") == running ]]; }
+unit_stopped() { [[ $("${BACKEND}_state" "$1") == @(down|failed) ]]; }
+
+# of_units all|any TEST
+# shellcheck disable=SC2046 # names hold no blanks
+of_units() { "$1" "$2" $(cell_units); }
 
 # start_all NAME…: starts them together, then waits for each.
 start_all() {
@@ -218,11 +208,7 @@ is_warm() {
   [[ $HTTP_BODY != *'"warming"'* ]]
 }
 
-unit_running() { [[ $("${BACKEND}_state" "$1") == running ]]; }
-
 stop_unit() {
   build_unit "$1"
   "${BACKEND}_stop" "$1"
 }
-
-logs_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" logs "$1" --home "$QUEENCELL_HOME"; }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # `vm-cell.sh up`: from nothing to a running cell, or from a running cell to one with other caps.
-# Sourced by vm-cell.sh after everything else; reads its OPT_… variables (empty: not given).
+# Reads vm-cell.sh's OPT_… variables (empty: not given).
 
 OPERATOR_EMAIL=operator@localhost
 DISK_FREE_MIN_MB=512
@@ -48,7 +48,7 @@ ensure_up() {
   check_account_access
   check_settings
   if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
-  if [[ -e $QUEENCELL_HOME/up ]] && set_backend && some_unit_running; then
+  if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
     change_running_cell
   else
     take_settings
@@ -170,12 +170,8 @@ bring_up() {
 }
 
 check_room() {
-  local free name
-  local -a names=()
-  for name in "${PORT_NAMES[@]}"; do
-    if [[ $(pg_get "$name" MODE) != external ]]; then names+=("$name"); fi
-  done
-  need_free_ports "${names[@]}"
+  local free
+  need_free_ports
   free=$(free_space_mb "$QUEENCELL_HOME")
   if ((free < DISK_FREE_MIN_MB)); then
     die "$free MiB are free where $QUEENCELL_HOME is; a cell needs $DISK_FREE_MIN_MB MiB" "$(quoted df -h "$QUEENCELL_HOME")"
@@ -265,8 +261,7 @@ make_operator() {
   local file password
   file=$(secret_file operator-password)
   password=$(json_string "$(secret_text "$file")")
-  http PUT "$QUEENCELL_PORT_STATE" /api/cp/operators/first "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" \
-    "{\"email\":\"$OPERATOR_EMAIL\",\"password\":$password,\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
+  tell_state PUT /api/cp/operators/first "{\"email\":\"$OPERATOR_EMAIL\",\"password\":$password,\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
   if [[ $HTTP_STATUS == 200 ]]; then
     QUEENCELL_OPERATOR=$OPERATOR_EMAIL QUEENCELL_OPERATOR_PASSWORD_FILE=$file STEP_NOTE=$OPERATOR_EMAIL
   else
@@ -274,14 +269,6 @@ make_operator() {
     note "$OPERATOR_EMAIL did not get the password in $file: state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}"
   fi
   write_cell_env
-}
-
-some_unit_running() {
-  local name
-  for name in $(cell_units); do
-    if unit_running "$name"; then return 0; fi
-  done
-  return 1
 }
 
 # Runs at every exit from `up`: what a failed one started is stopped again, so that nothing is left

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# `up` of another release on a home with data, and `vm-cell.sh rollback`. Sourced after home.sh and jars.sh.
+# `up` of another release on a home with data, and `vm-cell.sh rollback`.
 #
 # The jars in the home's lib/ tell which formats the data may have. Before `up` replaces them by jars with
 # further migrations, it copies the stopped cell to before-upgrade/, and removes the copy once the cell is
@@ -9,12 +9,11 @@ WAY_BACK_FOLDERS=(pg statepg run spool)
 
 way_back() { printf '%s/before-upgrade' "$QUEENCELL_HOME"; }
 way_back_time() { date -u -r "$(way_back)/made" '+%F %T UTC'; }
-rollback_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" rollback --home "$QUEENCELL_HOME"; }
 
 # begin_upgrade: before anything in the home changes.
 begin_upgrade() {
   local changes
-  if [[ -e $(way_back)/restoring ]]; then die "a rollback was interrupted; finish it with: $(rollback_command)"; fi
+  if [[ -e $(way_back)/restoring ]]; then die "a rollback was interrupted; finish it with: $(cell_command rollback)"; fi
   # With the former jars still in place, the former release may have stored more since the copy.
   if same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/broker.jar && same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/state-db.jar; then
     drop_way_back
@@ -22,7 +21,7 @@ begin_upgrade() {
   if [[ ! -f $QUEENCELL_HOME/cell.env || -z $(newer_jars) ]]; then return 0; fi
   if [[ ! -d $QUEENCELL_HOME/pg && ! -d $QUEENCELL_HOME/statepg && ! -f $QUEENCELL_HOME/lib/broker.jar ]]; then return 0; fi
   if ! changes=$(tools_jar upgrade --home "$QUEENCELL_HOME" --broker "$(jar_path broker)" --state "$(jar_path state-db)" 2>&1); then
-    if [[ -d $(way_back) ]]; then changes+=", or undo its unfinished upgrade with: $(rollback_command)"; fi
+    if [[ -d $(way_back) ]]; then changes+=", or undo its unfinished upgrade with: $(cell_command rollback)"; fi
     die "${changes#cell.jar upgrade: }"
   fi
   if [[ -z $changes ]]; then return 0; fi
@@ -69,10 +68,7 @@ copy_jars() {
 }
 
 end_upgrade() {
-  local name
-  if [[ ! -d $(way_back) ]]; then return 0; fi
-  for name in $(cell_units); do unit_healthy "$name" || return 0; done
-  step 'remove the way back, since the cell is healthy' drop_way_back
+  if [[ -d $(way_back) ]] && of_units all unit_healthy; then step 'remove the way back, since the cell is healthy' drop_way_back; fi
 }
 
 # Renamed first: a half removed copy must never be put back.
@@ -84,7 +80,7 @@ drop_way_back() {
 
 note_failed_upgrade() {
   if [[ -d $(way_back) ]]; then
-    note "the upgrade is unfinished; mend the cause and run up again, or return to the data of $(way_back_time) with: $(rollback_command)"
+    note "the upgrade is unfinished; mend the cause and run up again, or return to the data of $(way_back_time) with: $(cell_command rollback)"
   fi
 }
 
@@ -92,7 +88,7 @@ cmd_rollback() {
   resolve_home "$OPT_HOME"
   if [[ ! -d $(way_back) ]]; then die "$QUEENCELL_HOME has no unfinished upgrade; after a finished one, only a backup leads back"; fi
   lock_home
-  if [[ -e $QUEENCELL_HOME/up ]]; then die 'the cell is up; take it down first' "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" down --home "$QUEENCELL_HOME")"; fi
+  if [[ -e $QUEENCELL_HOME/up ]]; then die 'the cell is up; take it down first' "$(cell_command down)"; fi
   step "put back the data of $(way_back_time)" restore_way_back
   load_cell_env
   note_external_data 'a database that somebody else runs was not touched: restore it from its own backup'

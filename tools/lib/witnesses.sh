@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Small clients beside the loader, for two things that its verdict can't tell. Sourced after ports.sh,
-# with the settings of a running cell; their files lie in OUT.
+# Small clients beside the loader, for two things that its verdict can't tell. They need
+# the settings of a running cell; their files lie in OUT.
 #
 # The loader's consumers go on after every failure. These consumers send each request once, and end at
 # the first refusal that is no timeout, as those of the published client libraries do.
@@ -16,23 +16,11 @@ declare -A WITNESS_CONSUMERS=()
 # witness_call broker|proxy METHOD PATH [BODY]
 witness_call() {
   local HTTP_TIMEOUT_S=$WITNESS_TIMEOUT_S
-  if [[ $1 == proxy && -n ${QUEENCELL_TLS_CERT:-} ]]; then
-    witness_call_tls "${@:2}"
-  elif [[ $1 == proxy ]]; then
+  if [[ $1 == proxy ]]; then
     HTTP_HOST=$WITNESS_HOST http "$2" "$(endpoint "$QUEENCELL_PROXY_URL")" "/api/v1/$3" "Authorization: Bearer $WITNESS_KEY" "${4:-}"
   else
     http "$2" "$(endpoint "$QUEENCELL_BROKER_URL")" "/api/v1/$3" '' "${4:-}"
   fi
-}
-
-# witness_call_tls METHOD PATH [BODY]: Bash speaks no TLS, so this takes curl and openssl. The certificate need
-# not name this machine; its pinned key identifies the proxy.
-witness_call_tls() {
-  local answer pin
-  pin=$(openssl x509 -in "$QUEENCELL_TLS_CERT" -pubkey -noout | openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | base64)
-  answer=$(curl -s --noproxy '*' --insecure --pinnedpubkey "sha256//$pin" -m "$WITNESS_TIMEOUT_S" -w '%{http_code}' -X "$1" ${3:+-d "$3"} \
-    -H "Host: $WITNESS_HOST" -H @- "$QUEENCELL_PROXY_URL/api/v1/$2" <<<"Authorization: Bearer $WITNESS_KEY") || answer=000
-  HTTP_STATUS=$((10#${answer: -3})) HTTP_BODY=${answer%???}
 }
 
 # witness_push WAY QUEUE ID: whether the push was answered as kept.
@@ -70,7 +58,7 @@ consume_without_retry() {
       # The work on the message: a fault meets an acknowledgement as often as a pop.
       sleep "$WITNESS_PAUSE_S"
       witness_call "$1" POST ack "{$ack}"
-      if [[ $HTTP_BODY == *'"success":true'* ]]; then printf '%s\n' "$(now_ms)"; fi
+      if [[ $HTTP_BODY == *'"success":true'* ]]; then say "$(now_ms)"; fi
     fi
     if ((HTTP_STATUS >= 300)) && [[ $HTTP_BODY != *timeout* ]]; then
       printf '%s %s\n' "$HTTP_STATUS" "${HTTP_BODY//[^[:alnum:] :,_]/}"
@@ -90,7 +78,7 @@ produce_unread() {
 }
 
 stop_witnesses() {
-  kill "${WITNESS_CONSUMERS[@]}" ${WITNESS_PRODUCER:+"$WITNESS_PRODUCER"} 2>/dev/null || true
+  send_signal TERM "${WITNESS_CONSUMERS[@]}" "$WITNESS_PRODUCER"
   WITNESS_CONSUMERS=() WITNESS_PRODUCER=''
 }
 

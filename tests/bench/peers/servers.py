@@ -25,7 +25,7 @@ GO_ENV = os.environ | {"CGO_ENABLED": "0"}
 @functools.cache
 def java():
     """The Java that a cell would run on."""
-    return host.run("bash", "-c", 'source tools/lib/prelude.sh needs jdk; find_jdk; echo "$JAVA"', "peers.py", cwd=ROOT)
+    return host.run("bash", "-c", 'source tools/lib/prelude.sh; find_jdk; echo "$JAVA"', "peers.py", cwd=ROOT)
 
 
 class Cell:
