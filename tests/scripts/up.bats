@@ -178,3 +178,22 @@ teardown() {
   exits 1
   has "can't make the home"
 }
+
+@test "one new jar asks for training, which also works for a service that has a cache" {
+  mkdir -p "$FOLDER/one-new"/{lib,log,run,conf}
+  run kit_shell "QUEENCELL_HOME='$FOLDER/one-new' QUEENCELL_AOT=1"'
+    find_jdk; find_account; take_settings; install_jars; own "$QUEENCELL_HOME/run"
+    for unit in "${AOT_UNITS[@]}"; do echo former >"$(aot_cache "$unit")"; done
+    aot_wanted || echo "nothing is new"
+    echo former >"$QUEENCELL_HOME/lib/proxy.jar"
+    install_jars
+    aot_wanted && echo "training after $STEP_NOTE"
+    # A program that ends at once trains much faster than a service.
+    cp "$QUEENCELL_HOME"/lib/{cell,broker}.jar
+    train_unit broker
+    wait_until "$AOT_WRITE_DEADLINE_MS" is_gone "${TRAINED_PIDS[0]}"
+    keep_cache broker'
+  exits 0
+  has 'nothing is new'
+  has 'training after 1 of 4 jars copied'
+}
