@@ -194,6 +194,16 @@ public final class BodyScan {
         : new String(body, start + 1, at - start - 2, StandardCharsets.UTF_8);
   }
 
+  /** Moves on if the body continues with the very bytes that stand between two earlier marks. */
+  public boolean skipRepeated(int from, int to) {
+    int end = at + (to - from);
+    boolean repeated = end <= body.length && Arrays.equals(body, from, to, body, at, end);
+    if (repeated) {
+      at = end;
+    }
+    return repeated;
+  }
+
   /** Refuses anything but white space behind the document. */
   public void end() {
     if (grammar.space(at) < body.length) {

@@ -42,6 +42,11 @@ public final class JsonGrammar {
 
   /** The index of the first byte from {@code at} that is no white space; may be the length. */
   int space(int at) {
+    // Programs send no white space, and a loop costs more than this test even when it never runs.
+    return at < text.length && text[at] > ' ' ? at : spaces(at);
+  }
+
+  private int spaces(int at) {
     int i = at;
     while (i < text.length
         && (text[i] == ' ' || text[i] == '\n' || text[i] == '\t' || text[i] == '\r')) {
@@ -116,7 +121,7 @@ public final class JsonGrammar {
     int at = start + 1;
     hadEscape = false;
     while (true) {
-      at = plainText(at);
+      at = plainText(text, at, text.length);
       byte b = byteAt(at);
       if (b == '"') {
         return at + 1;
@@ -145,9 +150,9 @@ public final class JsonGrammar {
   }
 
   /** Skips what needs no attention in a string, eight bytes at a step. */
-  private int plainText(int start) {
+  static int plainText(byte[] text, int start, int end) {
     int at = start;
-    while (at + Long.BYTES <= text.length) {
+    while (at + Long.BYTES <= end) {
       long word = (long) LONG.get(text, at);
       // Sets the high bit of bytes that are below ' ', or a quote, or a backslash; a false alarm
       // is possible only behind a true one. Bytes of multi-byte characters never count.
@@ -158,7 +163,7 @@ public final class JsonGrammar {
       }
       at += Long.BYTES;
     }
-    while (at < text.length && isPlain(text[at])) {
+    while (at < end && isPlain(text[at])) {
       at++;
     }
     return at;

@@ -1,6 +1,9 @@
 package dev.queencell.broker.json;
 
 import dev.queencell.broker.store.Slice;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -18,7 +21,9 @@ public final class JsonOut {
   private static final byte[] NULL = ascii("null");
   private static final byte[] TRUE = ascii("true");
   private static final byte[] FALSE = ascii("false");
-  private static final byte[] HEX = ascii("0123456789abcdef");
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+  private static final long ONES = 0x0101010101010101L;
   private static final long MICROS_PER_SECOND = 1_000_000;
   private static final int UUID_CHARS = 36;
 
@@ -84,10 +89,14 @@ public final class JsonOut {
   }
 
   public JsonOut number(long value) {
-    if (value >= 0 && value < 10) {
-      return raw((char) ('0' + value));
+    if (value < 0 || value > Integer.MAX_VALUE) {
+      return raw(ascii(Long.toString(value)));
     }
-    return raw(ascii(Long.toString(value)));
+    int count = 1;
+    for (long power = 10; power <= value; power *= 10) {
+      count++;
+    }
+    return digits((int) value, count);
   }
 
   /** A quoted string; null writes {@code null}. */
@@ -110,15 +119,18 @@ public final class JsonOut {
   /** The 36 characters of a UUID, without quotes. */
   public JsonOut uuid(long high, long low) {
     reserve(UUID_CHARS);
-    hex(high >>> 32, 8);
-    buffer[size++] = '-';
-    hex(high >>> 16, 4);
-    buffer[size++] = '-';
-    hex(high, 4);
-    buffer[size++] = '-';
-    hex(low >>> 48, 4);
-    buffer[size++] = '-';
-    hex(low, 12);
+    int at = size;
+    long second = hex((int) high);
+    long third = hex((int) (low >>> 32));
+    // Each group is written with eight digits; the next group overwrites the surplus.
+    LONG.set(buffer, at, hex((int) (high >>> 32)));
+    LONG.set(buffer, at + 9, second);
+    LONG.set(buffer, at + 14, second << 32);
+    LONG.set(buffer, at + 19, third);
+    LONG.set(buffer, at + 24, third << 32);
+    LONG.set(buffer, at + 28, hex((int) low));
+    buffer[at + 8] = buffer[at + 13] = buffer[at + 18] = buffer[at + 23] = '-';
+    size += UUID_CHARS;
     return this;
   }
 
@@ -141,16 +153,15 @@ public final class JsonOut {
     raw('"');
     int from = offset;
     int end = offset + length;
-    for (int at = offset; at < end; at++) {
-      byte b = utf8[at];
-      // Bytes of multi-byte characters are negative and need no escape.
-      if (b == '"' || b == '\\' || (b >= 0 && b < 0x20)) {
-        raw(utf8, from, at - from);
-        escape(b);
-        from = at + 1;
+    while (true) {
+      int special = JsonGrammar.plainText(utf8, from, end);
+      raw(utf8, from, special - from);
+      if (special == end) {
+        return raw('"');
       }
+      escape(utf8[special]);
+      from = special + 1;
     }
-    return raw(utf8, from, end - from).raw('"');
   }
 
   private void escape(byte b) {
@@ -160,23 +171,18 @@ public final class JsonOut {
       case '\n' -> raw('n');
       case '\r' -> raw('r');
       case '\t' -> raw('t');
-      default -> {
-        raw('u').raw('0').raw('0');
-        reserve(2);
-        hex(b, 2);
-      }
+      default -> raw('u').digits(b >> 4, 3).raw(Character.forDigit(b & 0xf, 16));
     }
   }
 
-  private void hex(long value, int digits) {
-    var bytes = buffer;
-    int start = size;
-    long rest = value;
-    for (int at = start + digits - 1; at >= start; at--) {
-      bytes[at] = HEX[(int) rest & 0xf];
-      rest >>>= 4;
-    }
-    size = start + digits;
+  /** The eight hexadecimal digits of a value, one in each byte. */
+  private static long hex(int value) {
+    long nibbles = Integer.toUnsignedLong(value);
+    nibbles = (nibbles | (nibbles << 16)) & 0x0000ffff0000ffffL;
+    nibbles = (nibbles | (nibbles << 8)) & 0x00ff00ff00ff00ffL;
+    nibbles = (nibbles | (nibbles << 4)) & 0x0f0f0f0f0f0f0f0fL;
+    long letters = ((nibbles + 6 * ONES) >>> 4) & ONES;
+    return nibbles + '0' * ONES + letters * ('a' - '0' - 10);
   }
 
   private JsonOut digits(int value, int count) {

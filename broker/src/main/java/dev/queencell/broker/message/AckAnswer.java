@@ -24,6 +24,8 @@ final class AckAnswer {
 
   static JsonOut write(List<AckItem> items, List<AckOutcome> outcomes) {
     var out = new JsonOut(items.size() * ITEM_BYTES);
+    // Neighbours mostly have the same outcome.
+    var ending = new JsonOut(ITEM_BYTES);
     out.raw('[');
     for (int i = 0; i < items.size(); i++) {
       if (i > 0) {
@@ -32,16 +34,24 @@ final class AckAnswer {
       var outcome = outcomes.get(i);
       out.raw(INDEX).number(i);
       out.raw(TRANSACTION_ID).string(items.get(i).transactionId());
-      out.raw(SUCCESS).bool(outcome.success());
-      out.raw(ERROR).string(outcome.error());
-      out.raw(RELEASED).bool(outcome.leaseReleased());
-      out.raw(DLQ).bool(outcome.deadLettered());
-      out.raw(NOOP).bool(outcome.noop());
-      if (outcome.conflated() >= 0) {
-        out.raw(CONFLATED).number(outcome.conflated());
+      if (i == 0 || !outcome.equals(outcomes.get(i - 1))) {
+        ending.clear();
+        write(outcome, ending);
       }
-      out.raw('}');
+      out.raw(ending);
     }
     return out.raw(']');
+  }
+
+  private static void write(AckOutcome outcome, JsonOut out) {
+    out.raw(SUCCESS).bool(outcome.success());
+    out.raw(ERROR).string(outcome.error());
+    out.raw(RELEASED).bool(outcome.leaseReleased());
+    out.raw(DLQ).bool(outcome.deadLettered());
+    out.raw(NOOP).bool(outcome.noop());
+    if (outcome.conflated() >= 0) {
+      out.raw(CONFLATED).number(outcome.conflated());
+    }
+    out.raw('}');
   }
 }

@@ -49,6 +49,12 @@ final class ItemReader {
   private String lastPartitionId;
   private String lastLeaseId;
 
+  /** The last acknowledgement if its id came first, and where the text behind that id stands. */
+  private Ack lastAck;
+
+  private int lastAckRestFrom;
+  private int lastAckRestTo;
+
   /**
    * Stands before the object that a body must be.
    *
@@ -152,11 +158,24 @@ final class ItemReader {
     String leaseId = null;
     String error = null;
     scan.open();
-    for (var field = scan.nextField(ACK_FIELDS);
-        field != null;
-        field = scan.nextField(ACK_FIELDS)) {
+    var field = scan.nextField(ACK_FIELDS);
+    boolean idFirst = "transactionId".equals(field);
+    int restFrom = 0;
+    if (idFirst) {
+      transactionId = id(field);
+      // The items of a batch mostly differ in their ids alone.
+      if (lastAck != null && scan.skipRepeated(lastAckRestFrom, lastAckRestTo)) {
+        return lastAckFor(transactionId);
+      }
+      restFrom = scan.mark();
+      field = scan.nextField(ACK_FIELDS);
+    }
+    for (; field != null; field = scan.nextField(ACK_FIELDS)) {
       switch (field) {
-        case "transactionId" -> transactionId = id(field);
+        case "transactionId" -> {
+          transactionId = id(field);
+          idFirst = false;
+        }
         case "partitionId" -> partitionId = textOrNull(field, lastPartitionId);
         case "leaseId" -> leaseId = textOrNull(field, lastLeaseId);
         case "status" -> status = AckStatus.of(textOrNull(field, "completed"));
@@ -167,7 +186,19 @@ final class ItemReader {
     }
     lastPartitionId = partitionId == null ? "" : partitionId;
     lastLeaseId = leaseId;
-    return new Ack(group, new AckItem(transactionId, lastPartitionId, status, leaseId, error));
+    var ack = new Ack(group, new AckItem(transactionId, lastPartitionId, status, leaseId, error));
+    lastAck = idFirst ? ack : null;
+    lastAckRestFrom = restFrom;
+    lastAckRestTo = scan.mark();
+    return ack;
+  }
+
+  private Ack lastAckFor(Slice transactionId) {
+    var last = lastAck.item();
+    return new Ack(
+        lastAck.group(),
+        new AckItem(
+            transactionId, last.partitionId(), last.status(), last.leaseId(), last.error()));
   }
 
   /** Reads a group's name; none means the queue mode. */

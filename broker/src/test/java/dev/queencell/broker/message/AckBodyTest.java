@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.http.HttpProblem;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AckBodyTest {
@@ -126,5 +128,36 @@ class AckBodyTest {
     var problem = assertThrows(HttpProblem.class, () -> batch(body));
     assertEquals(400, problem.status());
     return problem.getMessage();
+  }
+
+  @Test
+  void anItemOfABatchIsReadAsIfItStoodAlone() {
+    var forms =
+        List.of(
+            "{'transactionId':'%s','partitionId':'p','leaseId':'l'}",
+            "{'transactionId':'%s','partitionId':'p','leaseId':'m'}",
+            "{'transactionId':'%s','partitionId':'p','leaseId':'l','status':'failed','error':'why'}",
+            "{'status':'failed','transactionId':'%s','partitionId':'p','leaseId':'l'}",
+            "{'transactionId':'%s','partitionId':'p','transactionId':'again'}",
+            "{'transactionId':'%s'}");
+    for (var before : forms) {
+      for (var form : forms) {
+        var item = form.formatted("b").replace('\'', '"');
+        var batch =
+            "{'acknowledgments':[%s,%s]}".formatted(before.formatted("a"), item).replace('\'', '"');
+        var alone = AckBody.parseSingle(item.getBytes(StandardCharsets.UTF_8)).items().getFirst();
+        var second = AckBody.parseBatch(batch.getBytes(StandardCharsets.UTF_8)).items().getLast();
+        assertEquals(fieldsOf(alone), fieldsOf(second), batch);
+      }
+    }
+  }
+
+  private static List<Object> fieldsOf(AckItem item) {
+    return Arrays.asList(
+        item.transactionId().text(),
+        item.partitionId(),
+        item.status(),
+        item.leaseId(),
+        item.error());
   }
 }
