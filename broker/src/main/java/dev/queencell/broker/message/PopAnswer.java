@@ -108,7 +108,7 @@ final class PopAnswer {
     out.raw(GROUP).string(group);
     out.raw(CLAIMED).number(result.claims().size());
     out.raw(MESSAGES);
-    var shared = new JsonOut(512);
+    var shared = new JsonOut(256);
     for (var claim : result.claims()) {
       shared.clear();
       shared.raw(PARTITION_ID).uuid(claim.partitionId());
@@ -156,7 +156,7 @@ final class PopAnswer {
   }
 
   private void run(PopResult.Run run, JsonOut shared) {
-    var time = new JsonOut(48);
+    var time = new JsonOut(48 + shared.size());
     time.raw(CREATED_AT).time(run.createdAtMicros()).raw(shared);
     var frames = new Frames.Reader(run.frames());
     frames.skip(run.skip());

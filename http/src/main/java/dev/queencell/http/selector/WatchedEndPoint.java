@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.io.EndPoint;
@@ -13,6 +12,7 @@ import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.ConstantThrowable;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.slf4j.Logger;
@@ -144,7 +144,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
       }
       look = null;
       // The slot holds the look or nothing; failing it is Jetty's way to empty the slot.
-      getFillInterest().onFail(new CancellationException("no longer watched"));
+      getFillInterest().onFail(new ConstantThrowable("no longer watched"));
     } finally {
       lock.unlock();
     }
