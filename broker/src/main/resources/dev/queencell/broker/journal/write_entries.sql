@@ -1,9 +1,10 @@
 -- Entries, the sums of their spaces and the commit's mark, each by its primary key. Only the journal writes them.
+-- ANY keeps the planner from passing over a table that it believes to be tiny.
 MERGE INTO queen.entries e
 USING unnest(?::uuid[], ?::text[], ?::text[], ?::text[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::int[],
              ?::text[], ?::bytea[])
   AS n (tenant, kind, space, key, version, created, updated, due, bytes, attributes, value)
-ON (e.tenant, e.kind, e.space, e.key) = (n.tenant, n.kind, n.space, n.key)
+ON e.tenant = ANY (ARRAY[n.tenant]) AND (e.kind, e.space, e.key) = (n.kind, n.space, n.key)
 WHEN MATCHED AND n.value IS NULL THEN DELETE
 WHEN MATCHED THEN UPDATE SET
   version = n.version, updated_at_micros = n.updated, created_at_micros = n.created, due_at_micros = n.due,
@@ -14,7 +15,7 @@ WHEN NOT MATCHED AND n.value IS NOT NULL THEN
 
 MERGE INTO queen.entry_spaces s
 USING unnest(?::uuid[], ?::text[], ?::text[], ?::bigint[], ?::bigint[]) AS n (tenant, kind, space, entries, bytes)
-ON (s.tenant, s.kind, s.space) = (n.tenant, n.kind, n.space)
+ON s.tenant = ANY (ARRAY[n.tenant]) AND (s.kind, s.space) = (n.kind, n.space)
 WHEN MATCHED AND s.entries + n.entries = 0 THEN DELETE
 WHEN MATCHED THEN UPDATE SET entries = s.entries + n.entries, bytes = s.bytes + n.bytes
 WHEN NOT MATCHED AND n.entries > 0 THEN

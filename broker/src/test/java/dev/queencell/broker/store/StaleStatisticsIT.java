@@ -1,0 +1,74 @@
+package dev.queencell.broker.store;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.queencell.http.Resources;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A plan that PostgreSQL made for an empty table stays in use while the table grows, until the next
+ * ANALYZE. Such a plan must look rows up, although a pass over the whole table seems cheaper.
+ */
+class StaleStatisticsIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final Pattern WHOLE_TABLE =
+      Pattern.compile("Seq Scan|Index (Only )?Scan .*\n(?! *Index Cond)");
+
+  @BeforeAll
+  static void migrate() throws SQLException {
+    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()).migrate();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "journal/update_cursors",
+        "journal/checkpoint_partitions",
+        "journal/write_entries",
+        "retention/retention_sweep",
+        "retention/reclaim_cursors",
+        "retention/reclaim_hashes",
+        "retention/reclaim_keys"
+      })
+  void aStatementThatJoinsABatchLooksEachRowUp(String name) throws SQLException {
+    var text = Resources.text("/dev/queencell/broker/" + name + ".sql").replaceAll("--.*", "");
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      statement.execute(
+          "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
+              + " SET plan_cache_mode = force_generic_plan");
+      for (var table : Pattern.compile("queen\\.\\w+").matcher(text).results().toList()) {
+        statement.execute("ANALYZE " + table.group());
+      }
+      for (var sql : text.split(";", -1)) {
+        var plan = plan(statement, sql);
+        assertFalse(WHOLE_TABLE.matcher(plan).find(), plan);
+      }
+    }
+  }
+
+  private static String plan(Statement statement, String sql) throws SQLException {
+    var count = new AtomicInteger();
+    var numbered =
+        Pattern.compile("\\?").matcher(sql).replaceAll(_ -> "\\$" + count.incrementAndGet());
+    statement.execute("DEALLOCATE ALL; PREPARE asked AS " + numbered);
+    var nulls = String.join(", ", Collections.nCopies(count.get(), "NULL"));
+    var plan = new StringBuilder();
+    try (var lines = statement.executeQuery("EXPLAIN EXECUTE asked(" + nulls + ")")) {
+      while (lines.next()) {
+        plan.append(lines.getString(1)).append('\n');
+      }
+    }
+    return plan.toString();
+  }
+}
