@@ -25,6 +25,12 @@
       <artifactId>http</artifactId>
     </dependency>
     <dependency>
+      <!-- For its readers of cell.env and of the kernel's files. -->
+      <groupId>dev.queencell</groupId>
+      <artifactId>cell</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
@@ -81,6 +87,18 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <artifactSet>
+            <!-- The loader starts no PostgreSQL; its tests do. -->
+            <excludes>
+              <exclude>io.zonky.test.postgres</exclude>
+              <exclude>org.postgresql</exclude>
+              <exclude>org.checkerframework</exclude>
+              <exclude>org.tukaani</exclude>
+              <exclude>*:commons-*</exclude>
+            </excludes>
+          </artifactSet>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -4,6 +4,7 @@ import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.merge.MergeCommand;
 import dev.queencell.loader.options.BadOptionException;
+import dev.queencell.loader.options.Exit;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.pipeline.CmMode;
 import dev.queencell.loader.provision.ProvisionMode;
@@ -22,9 +23,12 @@ import java.util.Map;
  * interrupted. On an interrupt the JVM's shutdown hook ends the run, waits for its partial record
  * and leaves with 130.
  */
-public final class LoaderMain {
-  private static final int EXIT_BAD_OPTIONS = 2;
-  private static final int EXIT_INTERRUPTED = 130;
+public record LoaderMain(
+    Map<String, String> environment,
+    PrintStream out,
+    PrintStream err,
+    boolean terminal,
+    Interruption interruption) {
   private static final long RECORD_TIMEOUT_MS = 60_000;
   private static final String DEFAULT_MODE = "max";
 
@@ -35,35 +39,18 @@ public final class LoaderMain {
 
   private record Mode(OptionSet options, Body body) {}
 
-  private final Map<String, Mode> modes = new LinkedHashMap<>();
-  private final Map<String, String> environment;
-  private final PrintStream out;
-  private final PrintStream err;
-  private final boolean terminal;
-  private final Interruption interruption;
-
-  LoaderMain(
-      Map<String, String> environment,
-      PrintStream out,
-      PrintStream err,
-      boolean terminal,
-      Interruption interruption) {
-    this.environment = environment;
-    this.out = out;
-    this.err = err;
-    this.terminal = terminal;
-    this.interruption = interruption;
+  private Map<String, Mode> modes() {
+    var modes = new LinkedHashMap<String, Mode>();
     modes.put("max", new Mode(ThroughputMode.MAX_OPTIONS, ThroughputMode::run));
     modes.put("openloop", new Mode(ThroughputMode.OPENLOOP_OPTIONS, ThroughputMode::run));
     modes.put("cm", new Mode(CmMode.OPTIONS, CmMode::run));
     modes.put("cloud", new Mode(CloudMode.OPTIONS, CloudMode::run));
     modes.put("app", new Mode(AppMode.OPTIONS, AppMode::run));
     modes.put("order", new Mode(ThroughputMode.ORDER_OPTIONS, ThroughputMode::run));
-    modes.put(
-        "provision",
-        new Mode(
-            ProvisionMode.OPTIONS,
-            call -> ProvisionMode.run(call.options(), environment, out, interruption::isRaised)));
+    Body provision =
+        call -> ProvisionMode.run(call.options(), environment, out, interruption::isRaised);
+    modes.put("provision", new Mode(ProvisionMode.OPTIONS, provision));
+    return modes;
   }
 
   public static void main(String[] args) throws InterruptedException {
@@ -99,7 +86,7 @@ public final class LoaderMain {
       Thread.currentThread().interrupt();
     }
     System.out.flush();
-    Runtime.getRuntime().halt(EXIT_INTERRUPTED);
+    Runtime.getRuntime().halt(Exit.INTERRUPTED);
   }
 
   int run(String... args) throws InterruptedException {
@@ -107,6 +94,7 @@ public final class LoaderMain {
       if (args.length > 0 && args[0].equals("merge")) {
         return MergeCommand.run(out, Arrays.copyOfRange(args, 1, args.length));
       }
+      var modes = modes();
       var name = modeOf(args);
       if (name == null && asksForHelp(args)) {
         modes.get(DEFAULT_MODE).options().parse(args);
@@ -128,7 +116,7 @@ public final class LoaderMain {
       return mode.body().run(new Invocation(options, environment, out, terminal, interruption));
     } catch (BadOptionException e) {
       err.println(e.getMessage());
-      return EXIT_BAD_OPTIONS;
+      return Exit.BAD_OPTIONS;
     }
   }
 

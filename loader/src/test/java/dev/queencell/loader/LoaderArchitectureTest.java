@@ -28,7 +28,7 @@ class LoaderArchitectureTest {
           "record", List.of("run", "merge", "modes"),
           "measure", List.of("run", "record", "provision", "merge", "modes"),
           "fault", List.of("run", "modes"),
-          "account", List.of("run", "record", "fault", "modes"),
+          "account", List.of("run", "record", "measure", "fault", "modes"),
           "payload", List.of("run", "fault", "account", "modes"),
           "pace", List.of("run", "modes"),
           "options", List.of("main", "run", "provision", "merge", "modes"));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.merge.MergeCommand;
+import dev.queencell.loader.options.Option;
 import dev.queencell.loader.pipeline.CmMode;
 import dev.queencell.loader.provision.ProvisionMode;
 import dev.queencell.loader.run.Interruption;
@@ -117,7 +118,7 @@ class LoaderMainTest {
           case "provision" -> ProvisionMode.OPTIONS;
           default -> MergeCommand.OPTIONS;
         };
-    var wanted = new ArrayList<>(declared.names());
+    var wanted = new ArrayList<>(declared.options().stream().map(Option::name).toList());
     wanted.add("help");
     assertEquals(wanted, listed(said(out)), said(out));
   }

@@ -19,41 +19,25 @@ public final class Ledger {
   private final int readers;
   private final boolean ordered;
 
-  /**
-   * Opens an account.
-   *
-   * @param verify false keeps counts only: nothing can be told missing, duplicate or out of order
-   */
+  /** Opens an account in which each tenant reads its own messages, in order. */
   public Ledger(int tenantCount, int partitions, boolean verify) {
     this(tenantCount, partitions, verify, 1, true);
   }
 
   /**
-   * Opens an account of messages that leave the queue as they are popped. Then several consumers
-   * may hold messages of a partition at once, and the later answer may be the first to be read:
-   * between consumers there is no order to judge.
-   */
-  public static Ledger withoutOrder(int tenantCount, int partitions, boolean verify) {
-    return new Ledger(tenantCount, partitions, verify, 1, false);
-  }
-
-  /**
-   * Opens an account whose first few tenants are groups that read the same messages: what is issued
-   * and accepted for the first is owed to each of them.
+   * Opens an account.
    *
-   * @param readers how many, at least 1
+   * @param verify false keeps counts only: nothing can be told missing, duplicate or out of order
+   * @param readers the first so many tenants are groups that read the same messages: the messages
+   *     of tenant 0 are owed to each of them
+   * @param ordered false for messages that leave the queue as they are popped: several consumers
+   *     may then hold messages of a partition at once, and there is no order to judge
    */
-  public Ledger(int tenantCount, int partitions, boolean verify, int readers) {
-    this(tenantCount, partitions, verify, readers, true);
-  }
-
-  private Ledger(int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
+  public Ledger(int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
     this.readers = readers;
     this.ordered = ordered;
     tenants = new TenantAccount[tenantCount];
-    for (int i = 0; i < tenantCount; i++) {
-      tenants[i] = new TenantAccount(i, partitions, verify);
-    }
+    Arrays.setAll(tenants, i -> new TenantAccount(i, partitions, verify));
   }
 
   public TenantAccount tenant(int index) {
@@ -83,7 +67,6 @@ public final class Ledger {
   public void accept(int tenant, int partition, long sequence) {
     for (int reader = tenant; reader < (tenant == 0 ? readers : tenant + 1); reader++) {
       tenants[reader].partition(partition).accept(sequence);
-      tenants[reader].acceptedOne();
     }
   }
 
@@ -97,21 +80,23 @@ public final class Ledger {
    *
    * @param stamp as read from the payload; believed in nothing
    */
-  public Judgement deliver(int consumerTenant, Stamp stamp) {
+  public Column deliver(int consumerTenant, Stamp stamp) {
     var account = tenants[consumerTenant];
-    Judgement judgement;
+    Column judgement;
     if (stamp.tenant != consumerTenant) {
-      judgement = Judgement.CROSS_TENANT;
+      judgement = Column.CROSS;
     } else if (!account.hasPartition(stamp.partition)) {
-      judgement = Judgement.NEVER_ISSUED;
+      judgement = Column.NEVER_ISSUED;
     } else {
       judgement =
           account.partition(stamp.partition).deliver(stamp.sequence, stamp.answered, stamp.base);
-      if (judgement == Judgement.OUT_OF_ORDER && !ordered) {
-        judgement = Judgement.FIRST;
+      if (judgement == Column.OUT_OF_ORDER && !ordered) {
+        judgement = Column.DELIVERED;
       }
     }
-    account.count(judgement, stamp.partition, stamp.sequence);
+    if (judgement != Column.DELIVERED) {
+      account.offended(judgement, stamp);
+    }
     return judgement;
   }
 
@@ -152,16 +137,12 @@ public final class Ledger {
   }
 
   private long sum(ToLongFunction<PartitionAccount> count) {
-    long sum = 0;
-    for (var tenant : tenants) {
-      sum += tenant.sum(count);
-    }
-    return sum;
+    return Arrays.stream(tenants).mapToLong(tenant -> tenant.sum(count)).sum();
   }
 
   /** Duplicates so far. */
   public long duplicates() {
-    return Arrays.stream(tenants).mapToLong(t -> t.count(Judgement.DUPLICATE)).sum();
+    return Arrays.stream(tenants).mapToLong(t -> t.counts.get(Column.DUPLICATE)).sum();
   }
 
   /** Every tenant's account at the cutoff, given what the broker says is still queued. */

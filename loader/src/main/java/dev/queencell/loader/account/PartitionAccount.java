@@ -1,8 +1,5 @@
 package dev.queencell.loader.account;
 
-import org.roaringbitmap.PeekableIntIterator;
-import org.roaringbitmap.RoaringBitmap;
-
 /**
  * The account of one partition of one tenant: which sequences were issued, accepted, delivered and
  * completed. Thread-safe: producers and consumers meet here.
@@ -70,17 +67,12 @@ final class PartitionAccount {
   }
 
   /** Accounts one delivery of a sequence; {@code answeredThrough} and {@code base} are its own. */
-  synchronized Judgement deliver(long sequence, long answeredThrough, long base) {
+  synchronized Column deliver(long sequence, long answeredThrough, long base) {
     if (sequence < 0 || sequence >= issued) {
-      return Judgement.NEVER_ISSUED;
+      return Column.NEVER_ISSUED;
     }
-    if (!verify) {
-      deliveredCount++;
-      highestDelivered = Math.max(highestDelivered, sequence);
-      return Judgement.FIRST;
-    }
-    if (!delivered.add(sequence)) {
-      return Judgement.DUPLICATE;
+    if (verify && !delivered.add(sequence)) {
+      return Column.DUPLICATE;
     }
     deliveredCount++;
     boolean late =
@@ -88,7 +80,7 @@ final class PartitionAccount {
             || delivered.containsAny(sequence + 1, base + requestSize - 1);
     highestDelivered = Math.max(highestDelivered, sequence);
     mustHaveCome = Math.max(mustHaveCome, answeredThrough);
-    return late ? Judgement.OUT_OF_ORDER : Judgement.FIRST;
+    return late ? Column.OUT_OF_ORDER : Column.DELIVERED;
   }
 
   /**
@@ -116,51 +108,40 @@ final class PartitionAccount {
 
   /** How many accepted messages have not been delivered. */
   synchronized long undelivered() {
-    if (!verify) {
-      return open();
-    }
-    return delivered.coversWithoutGaps(accepted)
-        ? 0
-        : RoaringBitmap.andNotCardinality(accepted.toBitmap(), delivered.toBitmap());
+    return verify ? accepted.countWithout(delivered) : open();
   }
 
   /** How many accepted messages the broker still has to keep for the consumers. */
   synchronized long uncompleted() {
-    return completed.coversWithoutGaps(accepted)
-        ? 0
-        : RoaringBitmap.andNotCardinality(accepted.toBitmap(), completed.toBitmap());
+    return accepted.countWithout(completed);
   }
 
-  /** The account at the cutoff. */
-  synchronized PartitionTotals totals(int offendersMax) {
-    long inFlight = Math.max(0, issued - 1 - Math.max(highestDelivered, -1));
-    long held =
-        completed.coversWithoutGaps(delivered)
-            ? 0
-            : RoaringBitmap.andNotCardinality(delivered.toBitmap(), completed.toBitmap());
-    if (!verify || (delivered.coversWithoutGaps(accepted) && acceptedCount == deliveredCount)) {
-      return new PartitionTotals(
-          acceptedCount, deliveredCount, open(), 0, inFlight, held, new long[0]);
-    }
-    var all = accepted.toBitmap();
-    var seen = delivered.toBitmap();
-    var undelivered = RoaringBitmap.andNot(all, seen);
-    return new PartitionTotals(
-        acceptedCount,
-        deliveredCount,
-        undelivered.getLongCardinality(),
-        RoaringBitmap.andNotCardinality(seen, all),
-        inFlight,
-        held,
-        first(undelivered, offendersMax));
+  /** The lowest sequences that were accepted and not delivered, unsigned. */
+  synchronized int[] firstUndelivered() {
+    return accepted.without(delivered).limit(Ledger.OFFENDERS_MAX).toArray();
   }
 
-  private static long[] first(RoaringBitmap set, int count) {
-    var found = new long[(int) Math.min(count, set.getLongCardinality())];
-    PeekableIntIterator each = set.getIntIterator();
-    for (int i = 0; i < found.length; i++) {
-      found[i] = Integer.toUnsignedLong(each.next());
-    }
-    return found;
+  /**
+   * Delivered and not completed for certain. The broker counts these as queued too, so they must
+   * not excuse a message that was not delivered.
+   */
+  synchronized long held() {
+    return delivered.countWithout(completed);
+  }
+
+  synchronized long extra() {
+    return delivered.countWithout(accepted);
+  }
+
+  synchronized long inFlight() {
+    return issued - 1 - highestDelivered;
+  }
+
+  synchronized long acceptedCount() {
+    return acceptedCount;
+  }
+
+  synchronized long deliveredCount() {
+    return deliveredCount;
   }
 }

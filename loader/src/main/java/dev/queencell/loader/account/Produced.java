@@ -1,7 +1,7 @@
 package dev.queencell.loader.account;
 
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.Arrays;
+import org.roaringbitmap.RoaringBitmap;
 
 /**
  * What was pushed to one queue of a pipeline, per property: the first and the highest sequence, and
@@ -10,23 +10,16 @@ import java.util.TreeSet;
 public final class Produced {
   private final long[] base;
   private final long[] highest;
-  private final TreeSet<Long>[] failed;
+  private final RoaringBitmap[] failed;
   private long count;
 
-  @SuppressWarnings({"unchecked", "rawtypes"}) // an array of a generic type can't be made directly
   public Produced(int properties) {
     base = new long[properties];
     highest = new long[properties];
-    failed = new TreeSet[properties];
-    for (int i = 0; i < properties; i++) {
-      base[i] = -1;
-      highest[i] = -1;
-      failed[i] = new TreeSet<>();
-    }
-  }
-
-  public int properties() {
-    return base.length;
+    failed = new RoaringBitmap[properties];
+    Arrays.fill(base, -1);
+    Arrays.fill(highest, -1);
+    Arrays.setAll(failed, _ -> new RoaringBitmap());
   }
 
   /** The broker said that it has this one. */
@@ -38,7 +31,7 @@ public final class Produced {
 
   /** Its push failed: it is owed to nobody, though it may come. */
   public synchronized void failed(int property, long sequence) {
-    failed[property].add(sequence);
+    failed[property].add(sequence, sequence + 1);
   }
 
   /** How often {@link #accepted} was called. */
@@ -57,7 +50,7 @@ public final class Produced {
   }
 
   /** A copy of those whose push failed. */
-  public synchronized NavigableSet<Long> failed(int property) {
-    return new TreeSet<>(failed[property]);
+  public synchronized RoaringBitmap failed(int property) {
+    return failed[property].clone();
   }
 }

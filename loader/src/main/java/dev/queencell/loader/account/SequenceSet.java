@@ -62,14 +62,6 @@ final class SequenceSet {
     return sequence <= through || (above != null && above.contains((int) sequence));
   }
 
-  /** How many sequences it holds below one. */
-  long countBelow(long sequence) {
-    long inOrder = Math.min(through + 1, sequence);
-    return above == null || sequence <= through + 1
-        ? inOrder
-        : inOrder + above.rankLong((int) (sequence - 1));
-  }
-
   /** Whether it holds any sequence from {@code first} to {@code last}, both included. */
   boolean containsAny(long first, long last) {
     if (first > last) {
@@ -85,9 +77,13 @@ final class SequenceSet {
     return next >= 0 && next <= last;
   }
 
-  /** Whether nothing is missing up to the other one's end. */
-  boolean coversWithoutGaps(SequenceSet other) {
-    return other.above == null && other.through <= through;
+  /** The sequences that the other set lacks. */
+  RoaringBitmap without(SequenceSet other) {
+    return RoaringBitmap.andNot(toBitmap(), other.toBitmap());
+  }
+
+  long countWithout(SequenceSet other) {
+    return above == null && through <= other.through ? 0 : without(other).getLongCardinality();
   }
 
   /** Bytes that grow with what is in it. */

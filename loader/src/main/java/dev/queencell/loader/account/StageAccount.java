@@ -1,28 +1,25 @@
 package dev.queencell.loader.account;
 
-import java.util.NavigableSet;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * What one stage of a pipeline received: per property which sequences, in bounded memory. Thread
- * safe.
- *
- * <p>A gap is clamped at 0 for each property before gaps are summed, so that one property's surplus
- * never hides another one's loss; a duplicate is not looked at for order.
+ * The sequences that one stage of a pipeline received, for each property, in bounded memory. Unlike
+ * the {@link Ledger}, a stage judges from its deliveries alone, so that its log can be judged
+ * again. One property's surplus never hides another one's gap, and a duplicate is not looked at for
+ * order. Thread-safe.
  */
 public final class StageAccount {
   private final Property[] properties;
-  private final LongAdder messages = new LongAdder();
-  private final LongAdder unique = new LongAdder();
+  private long messages;
+  private long unique;
 
   private static final class Property {
     private final SequenceSet seen = new SequenceSet();
-    private long distinct;
     private long highest = -1;
 
-    /** What came after a higher sequence; null while there is none. */
-    private RoaringBitmap late;
+    /** Sequences that came after a higher one. */
+    private final SequenceSet late = new SequenceSet();
   }
 
   /**
@@ -57,29 +54,21 @@ public final class StageAccount {
   }
 
   public StageAccount(int propertyCount) {
-    properties = new Property[propertyCount];
-    for (int i = 0; i < propertyCount; i++) {
-      properties[i] = new Property();
-    }
+    properties = Stream.generate(Property::new).limit(propertyCount).toArray(Property[]::new);
   }
 
   /** Accounts a delivery; true for a sequence that had not come before. */
-  public boolean deliver(int property, long sequence) {
-    messages.increment();
-    var p = properties[property];
-    synchronized (p) {
-      if (!p.seen.add(sequence)) {
-        return false;
-      }
-      p.distinct++;
-      if (sequence < p.highest) {
-        p.late = p.late == null ? new RoaringBitmap() : p.late;
-        p.late.add((int) sequence);
-      } else {
-        p.highest = sequence;
-      }
+  public synchronized boolean deliver(int property, long sequence) {
+    messages++;
+    var account = properties[property];
+    if (!account.seen.add(sequence)) {
+      return false;
     }
-    unique.increment();
+    if (sequence < account.highest) {
+      account.late.add(sequence);
+    }
+    account.highest = Math.max(account.highest, sequence);
+    unique++;
     return true;
   }
 
@@ -89,65 +78,35 @@ public final class StageAccount {
   }
 
   /** Distinct messages so far. */
-  public long unique() {
-    return unique.sum();
-  }
-
-  /** The sums of a stage that reads what entered the pipeline, against that. */
-  public Sums against(Produced entered) {
-    return against(entered, entered, null);
+  public synchronized long unique() {
+    return unique;
   }
 
   /**
-   * The sums of a stage that reads what another one pushed on.
+   * The stage's sums, once all stages have ended.
    *
-   * @param produced what was pushed to the stage's queue
-   * @param entered what entered the pipeline: of that, a failed push that never reached the stage
-   *     before is owed to nobody here either
+   * @param produced the pushes to the stage's queue
+   * @param entered the pushes into the stage's flow
+   * @param first the flow's first stage: a failed push that never reached it is owed to nobody
    */
-  public Sums against(Produced produced, Produced entered, StageAccount before) {
+  public synchronized Sums against(Produced produced, Produced entered, StageAccount first) {
     long gaps = 0;
     long violations = 0;
     long inFlight = 0;
     for (int i = 0; i < properties.length; i++) {
-      var p = properties[i];
-      synchronized (p) {
-        long base = produced.base(i);
-        var failed = entered.failed(i);
-        // One below the base was stored though its push failed: it makes up for no other.
-        long came = p.distinct - p.seen.countBelow(base);
-        long missing = Math.max(0, p.highest - base + 1 - came);
-        gaps += missing == 0 ? 0 : missing - excused(i, base, failed, before);
-        violations += p.late == null ? 0 : p.late.getLongCardinality() - lateOf(p.late, failed);
-        inFlight += Math.max(0, produced.highest(i) - Math.max(p.highest, base - 1));
+      var account = properties[i];
+      var failed = entered.failed(i);
+      long base = produced.base(i);
+      if (account.highest > base) {
+        var owed = RoaringBitmap.bitmapOfRange(base, account.highest);
+        owed.andNot(RoaringBitmap.andNot(failed, first.properties[i].seen.toBitmap()));
+        owed.andNot(account.seen.toBitmap());
+        gaps += owed.getLongCardinality();
       }
+      // A push that failed may be stored long after, behind others.
+      violations += RoaringBitmap.andNotCardinality(account.late.toBitmap(), failed);
+      inFlight += Math.max(0, produced.highest(i) - Math.max(account.highest, base - 1));
     }
-    long all = messages.sum();
-    return new Sums(all, unique.sum(), all - unique.sum(), gaps, violations, inFlight);
-  }
-
-  /**
-   * Sequences whose push failed, that lie between the first and the highest seen and never came,
-   * neither here nor at the stage before.
-   */
-  private long excused(int property, long base, NavigableSet<Long> failed, StageAccount before) {
-    var p = properties[property];
-    return p.highest <= base
-        ? 0
-        : failed.subSet(base, p.highest).stream()
-            .filter(s -> !p.seen.contains(s) && (before == null || !before.saw(property, s)))
-            .count();
-  }
-
-  /** A push that failed may be stored long after, behind others. */
-  private static long lateOf(RoaringBitmap late, NavigableSet<Long> failed) {
-    return failed.stream().filter(s -> late.contains(s.intValue())).count();
-  }
-
-  private boolean saw(int property, long sequence) {
-    var p = properties[property];
-    synchronized (p) {
-      return p.seen.contains(sequence);
-    }
+    return new Sums(messages, unique, messages - unique, gaps, violations, inFlight);
   }
 }

@@ -1,11 +1,9 @@
 package dev.queencell.loader.account;
 
+import dev.queencell.loader.payload.Stamp;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
 /** One tenant's partitions and counts; a partition exists from its first use. Thread-safe. */
@@ -13,29 +11,14 @@ public final class TenantAccount {
   private final int index;
   private final boolean verify;
   private final AtomicReferenceArray<PartitionAccount> partitions;
-  private final Causes causes = new Causes();
-  private final LongAdder offered = new LongAdder();
-  private final LongAdder shed = new LongAdder();
-  private final LongAdder accepted = new LongAdder();
-  private final LongAdder buffered = new LongAdder();
-  private final LongAdder refused = new LongAdder();
-  private final LongAdder failed = new LongAdder();
-  private final Map<Judgement, LongAdder> deliveries = new EnumMap<>(Judgement.class);
-  private final LongAdder corrupt = new LongAdder();
-  private final LongAdder foreign = new LongAdder();
   private final List<Offence> offences = new ArrayList<>();
+  public final Tally<Column> counts = new Tally<>(Column.class);
+  public final Tally<Cause> causes = new Tally<>(Cause.class);
 
   TenantAccount(int index, int partitions, boolean verify) {
     this.index = index;
     this.verify = verify;
     this.partitions = new AtomicReferenceArray<>(partitions);
-    for (var judgement : Judgement.values()) {
-      deliveries.put(judgement, new LongAdder());
-    }
-  }
-
-  public Causes causes() {
-    return causes;
   }
 
   PartitionAccount partition(int partition) {
@@ -61,113 +44,46 @@ public final class TenantAccount {
     return sum;
   }
 
-  public void offered(int messages) {
-    offered.add(messages);
+  /** Notes a mishap, and how many messages it can bring back. */
+  public void caused(Cause cause, int messages) {
+    causes.add(cause, 1);
+    causes.add(Cause.EXPLAINABLE, messages);
   }
 
-  public void shed(int messages) {
-    shed.add(messages);
-  }
-
-  /** Messages that a 429 or 403 kept out. */
-  public void refused(int messages) {
-    refused.add(messages);
-  }
-
-  /** Messages whose push failed in any other way. */
-  public void failed(int messages) {
-    failed.add(messages);
-  }
-
-  /** Messages that went to the broker's spool: accepted, but in no order with the others. */
-  public void buffered(int messages) {
-    buffered.add(messages);
-  }
-
-  /** A message of another run. */
-  public void foreign() {
-    foreign.increment();
-  }
-
-  /** A message of this run whose filler was not what was written. */
-  public void corrupt(int partition, long sequence) {
-    corrupt.increment();
-    note("corrupt", partition, sequence);
-  }
-
-  void acceptedOne() {
-    accepted.increment();
-  }
-
-  void count(Judgement judgement, int partition, long sequence) {
-    deliveries.get(judgement).increment();
-    if (judgement != Judgement.FIRST) {
-      note(judgement.text(), partition, sequence);
-    }
-  }
-
-  long count(Judgement judgement) {
-    return deliveries.get(judgement).sum();
-  }
-
-  private void note(String kind, int partition, long sequence) {
-    synchronized (offences) {
-      if (offences.stream().filter(o -> o.kind().equals(kind)).count() < Ledger.OFFENDERS_MAX) {
-        offences.add(new Offence(kind, index, partition, sequence));
-      }
+  /** Counts a delivery that is amiss, and names the first few of each column. */
+  public synchronized void offended(Column column, Stamp stamp) {
+    counts.add(column, 1);
+    if (counts.get(column) <= Ledger.OFFENDERS_MAX) {
+      offences.add(new Offence(column.text(), index, stamp.partition, stamp.sequence));
     }
   }
 
   /** Everything counted so far; walks the bitmaps. */
-  TenantTotals totals(Backlog backlog) {
+  synchronized TenantTotals totals(Backlog backlog) {
     long undelivered = 0;
-    long extra = 0;
-    long inFlight = 0;
     long stillQueued = 0;
-    long held = 0;
     var found = new ArrayList<Offence>();
     for (int p = 0; p < partitions.length(); p++) {
-      if (partitions.get(p) == null) {
-        continue;
-      }
-      var partition = partitions.get(p).totals(Ledger.OFFENDERS_MAX);
-      long queued = Math.max(0, backlog.pending(p) - partition.heldByConsumers());
-      held += partition.heldByConsumers();
-      undelivered += partition.undelivered();
-      extra += partition.extra();
-      inFlight += partition.inFlight();
-      stillQueued += Math.min(partition.undelivered(), queued);
-      if (partition.undelivered() > queued && found.size() < Ledger.OFFENDERS_MAX) {
-        for (long sequence : partition.firstUndelivered()) {
-          found.add(new Offence("missing", index, p, sequence));
+      var partition = partitions.get(p);
+      long owed = partition == null ? 0 : partition.undelivered();
+      long queued = owed == 0 ? 0 : Math.max(0, backlog.pending(p) - partition.held());
+      undelivered += owed;
+      stillQueued += Math.min(owed, queued);
+      if (owed > queued && found.size() < Ledger.OFFENDERS_MAX) {
+        for (int sequence : partition.firstUndelivered()) {
+          found.add(new Offence(Column.MISSING.text(), index, p, Integer.toUnsignedLong(sequence)));
         }
       }
     }
-    stillQueued = Math.min(stillQueued, Math.max(0, backlog.total() - held));
-    synchronized (offences) {
-      found.addAll(offences);
-    }
-    return new TenantTotals(
-        index,
-        offered.sum(),
-        shed.sum(),
-        accepted.sum(),
-        buffered.sum(),
-        refused.sum(),
-        failed.sum(),
-        count(Judgement.FIRST) + count(Judgement.OUT_OF_ORDER),
-        undelivered - stillQueued,
-        stillQueued,
-        count(Judgement.DUPLICATE),
-        extra,
-        count(Judgement.CROSS_TENANT),
-        count(Judgement.OUT_OF_ORDER),
-        corrupt.sum(),
-        count(Judgement.NEVER_ISSUED),
-        foreign.sum(),
-        inFlight,
-        backlog.known(),
-        causes.counts(),
-        List.copyOf(found));
+    found.addAll(offences);
+    stillQueued = Math.clamp(backlog.total() - sum(PartitionAccount::held), 0, stillQueued);
+    var totals = counts.copy();
+    totals.add(Column.ACCEPTED, sum(PartitionAccount::acceptedCount));
+    totals.add(Column.DELIVERED, sum(PartitionAccount::deliveredCount));
+    totals.add(Column.MISSING, undelivered - stillQueued);
+    totals.add(Column.BACKLOG, stillQueued);
+    totals.add(Column.EXTRA, sum(PartitionAccount::extra));
+    totals.add(Column.IN_FLIGHT, sum(PartitionAccount::inFlight));
+    return new TenantTotals(index, totals, backlog.known(), causes.copy(), found);
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.loader.account;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
@@ -15,6 +16,8 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
     PASS("PASS"),
     /** Everything that is short is explained by recorded refusals and the broker's own lag. */
     PASS_ENFORCED("PASS (enforced)"),
+    /** The run only counted its messages. */
+    UNVERIFIED("UNVERIFIED"),
     FAIL("FAIL");
 
     private final String text;
@@ -28,42 +31,35 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
     }
   }
 
+  public Verdict {
+    offenders = offenders.stream().limit(Ledger.OFFENDERS_MAX).toList();
+  }
+
   /** Judges one tenant. */
-  public static Verdict of(TenantTotals t) {
-    var reasons = new ArrayList<String>();
-    var guilty = new ArrayList<String>();
-    boolean caused = t.causes().any();
-    blame(t.cross(), "%d delivered to another tenant", "cross tenant", reasons, guilty);
-    blame(t.corrupt(), "%d came back changed", "corrupt", reasons, guilty);
-    blame(t.neverIssued(), "%d never sent by this run", "never issued", reasons, guilty);
-    blame(
-        t.missing(),
-        t.backlogKnown() ? "%d missing" : "%d missing (the broker's lag could not be read)",
-        "missing",
-        reasons,
-        guilty);
-    if (t.duplicate() > t.causes().explainable()) {
-      blame(
-          t.duplicate(),
-          "%d duplicate, of which the recorded causes explain at most " + t.causes().explainable(),
-          "duplicate",
-          reasons,
-          guilty);
+  public static Verdict of(TenantTotals tenant) {
+    var charges = new LinkedHashMap<Column, String>();
+    charges.put(Column.CROSS, "delivered to another tenant");
+    charges.put(Column.CORRUPT, "came back changed");
+    charges.put(Column.NEVER_ISSUED, "never sent by this run");
+    var lag = tenant.backlogKnown() ? "" : " (the broker's lag could not be read)";
+    charges.put(Column.MISSING, "missing" + lag);
+    long explainable = tenant.causes().get(Cause.EXPLAINABLE);
+    if (tenant.get(Column.DUPLICATE) > explainable) {
+      charges.put(
+          Column.DUPLICATE,
+          "duplicate, of which the recorded causes explain at most " + explainable);
     }
     // Spooled messages have no order with the others, and a redelivery may overtake.
-    if (!caused && t.buffered() == 0) {
-      blame(t.outOfOrder(), "%d out of order", "out of order", reasons, guilty);
+    if (explainable == 0 && tenant.get(Column.BUFFERED) == 0) {
+      charges.put(Column.OUT_OF_ORDER, "out of order");
     }
-    if (!reasons.isEmpty()) {
-      return new Verdict(
-          Kind.FAIL,
-          List.copyOf(reasons),
-          t.offences().stream()
-              .filter(o -> guilty.contains(o.kind()))
-              .limit(Ledger.OFFENDERS_MAX)
-              .toList());
-    }
-    return new Verdict(t.refused() > 0 ? Kind.PASS_ENFORCED : Kind.PASS, List.of(), List.of());
+    charges.keySet().removeIf(column -> tenant.get(column) == 0);
+    var reasons = new ArrayList<String>();
+    charges.forEach((column, charge) -> reasons.add(tenant.get(column) + " " + charge));
+    var kinds = charges.keySet().stream().map(Column::text).toList();
+    var offenders = tenant.offences().stream().filter(o -> kinds.contains(o.kind())).toList();
+    var passed = tenant.get(Column.REFUSED) > 0 ? Kind.PASS_ENFORCED : Kind.PASS;
+    return new Verdict(reasons.isEmpty() ? passed : Kind.FAIL, reasons, offenders);
   }
 
   /** The judgement on a run: as bad as its worst tenant. */
@@ -74,20 +70,9 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
     for (var tenant : tenants) {
       var verdict = of(tenant);
       kind = verdict.kind().compareTo(kind) > 0 ? verdict.kind() : kind;
-      for (var reason : verdict.reasons()) {
-        reasons.add("tenant " + tenant.tenant() + ": " + reason);
-      }
+      verdict.reasons().forEach(reason -> reasons.add("tenant " + tenant.tenant() + ": " + reason));
       offenders.addAll(verdict.offenders());
     }
-    return new Verdict(
-        kind, List.copyOf(reasons), offenders.stream().limit(Ledger.OFFENDERS_MAX).toList());
-  }
-
-  private static void blame(
-      long count, String text, String kind, List<String> reasons, List<String> guilty) {
-    if (count > 0) {
-      reasons.add(text.formatted(count));
-      guilty.add(kind);
-    }
+    return new Verdict(kind, reasons, offenders);
   }
 }

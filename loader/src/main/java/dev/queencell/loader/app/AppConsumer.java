@@ -3,9 +3,12 @@ package dev.queencell.loader.app;
 import dev.queencell.client.AckBatch;
 import dev.queencell.client.AckStatus;
 import dev.queencell.client.PopResult;
+import dev.queencell.client.PoppedMessage;
 import dev.queencell.client.PushBatch;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.TransactionBatch;
+import dev.queencell.loader.account.Cause;
+import dev.queencell.loader.account.Place;
 import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.measure.Series;
 import dev.queencell.loader.run.Bench;
@@ -20,193 +23,149 @@ import java.util.List;
  * plain acks.
  */
 final class AppConsumer extends PollingWorker {
-  /** What a group does with its messages. */
-  enum Role {
-    BILLING_BY_TRANSACTION,
-    BILLING_PUSH_THEN_ACK,
-    SHIPPING,
-    READING
-  }
+  static final int BILLING = 0;
+  static final int SHIPPING = 1;
 
-  private final Bench bench;
-  private final Role role;
   private final Member invoices;
+  private final boolean transactions;
   private final Failures failures;
   private final AckBatch acks;
   private final PushBatch pushes = new PushBatch();
   private final TransactionBatch transaction = new TransactionBatch();
-  private final List<Failures.Place> places = new ArrayList<>();
 
-  /**
-   * Makes a consumer.
-   *
-   * @param member the group, as an account of its own
-   * @param invoices the group that reads what billing pushes
-   */
-  AppConsumer(Bench bench, Member member, Role role, Member invoices, Failures failures) {
-    super(bench, member, bench.pops().fromQueue(member));
-    this.bench = bench;
-    this.role = role;
-    this.invoices = invoices;
+  /** The places of the part in hand; null for the messages of other runs. */
+  private final List<Place> places = new ArrayList<>();
+
+  /** Adds a message to a push or to a transaction. */
+  private interface Outlet {
+    void add(String queue, String partition, String id, byte[] payload, int offset, int length);
+  }
+
+  /** Makes a consumer for a group; the bench's last member reads the invoices. */
+  AppConsumer(Bench bench, Member member, Failures failures) {
+    super(bench, member, bench.pop(member));
     this.failures = failures;
+    invoices = bench.members.getLast();
+    transactions = bench.options.get(AppOptions.TRANSACTIONS);
     acks = new AckBatch(member.group());
   }
 
   @Override
   protected void handle(PopResult popped) {
-    int to;
-    for (int from = 0; from < popped.size(); from = to) {
-      to = endOfPartition(popped, from);
-      account(popped, from, to);
-      switch (role) {
-        case BILLING_BY_TRANSACTION -> bill(popped, from, to);
-        case BILLING_PUSH_THEN_ACK -> {
-          if (pushInvoices(popped, from, to)) {
-            complete(popped, from, places.size());
-          }
-        }
-        case SHIPPING -> ship(popped, from);
-        case READING -> complete(popped, from, places.size());
+    for (int from = 0; from < popped.size(); from += places.size()) {
+      var part = popped.messages().subList(from, endOfPartition(popped, from));
+      account(part);
+      if (member.index() != BILLING) {
+        complete(part);
+      } else if (transactions) {
+        bill(part);
+      } else if (pushInvoices(part)) {
+        complete(part);
       }
     }
   }
 
-  /**
-   * Judges one partition's part; {@link #places} are its messages', null for those of other runs.
-   */
-  private void account(PopResult popped, int from, int to) {
+  private void account(List<PoppedMessage> part) {
     long received = bench.now();
     places.clear();
-    for (int i = from; i < to; i++) {
-      var message = popped.message(i);
-      if (!read(message)) {
-        places.add(null);
-        continue;
+    for (var message : part) {
+      places.add(read(message));
+      if (places.getLast() != null) {
+        // The stamp names the orders' account; every group has one of its own.
+        stamp.tenant = member.index();
+        boolean first = bench.ledger.deliver(member.index(), stamp).isFirst();
+        delivered(first, message.payloadLength(), received);
       }
-      places.add(new Failures.Place(stamp.partition, stamp.sequence));
-      // The stamp names the orders' account; every group has one of its own.
-      stamp.tenant = member.index();
-      boolean first = bench.ledger().deliver(member.index(), stamp).isFirst();
-      bench.delivered(stamp, first, message.payloadLength(), received);
     }
   }
 
-  private void bill(PopResult popped, int from, int to) {
+  private void bill(List<PoppedMessage> part) {
     transaction.clear();
-    for (int i = from; i < to; i++) {
-      var message = popped.message(i);
-      transaction.ack(member.group(), message, AckStatus.COMPLETED);
-      var place = places.get(i - from);
-      if (place != null) {
-        bench.ledger().passOn(invoices.index(), place.partition(), place.sequence());
-        transaction.push(
-            invoices.queue(),
-            invoices.partitionName(place.partition()),
-            null,
-            message.payloadBuffer(),
-            message.payloadOffset(),
-            message.payloadLength());
-      }
+    for (int i = 0; i < part.size(); i++) {
+      transaction.ack(member.group(), part.get(i), AckStatus.COMPLETED);
+      invoice(part.get(i), places.get(i), transaction::push);
     }
     long sent = bench.now();
-    boolean steady = bench.window().contains(sent);
-    bench.counters().add(Counter.ACK_REQUESTS, 1, steady);
+    bench.meter().count(Counter.ACK_REQUESTS, 1, sent);
     try {
       var result = member.client().transaction(transaction);
-      bench.latencies().record(Series.ACK, bench.now() - sent, steady);
+      bench.meter().time(Series.ACK, bench.now() - sent, sent);
       if (result.committed()) {
-        bench.counters().add(Counter.ACKED, to - from, steady);
+        bench.meter().count(Counter.ACKED, part.size(), sent);
         invoicesAccepted();
-        completed(places.size());
-      } else {
-        bench.counters().error("transaction", "rolled_back." + result.reason());
-        account.causes().ackFailed(to - from);
+        completed(places);
+        return;
       }
+      bench.meter().error("transaction", "rolled_back." + result.reason());
     } catch (QueenException e) {
-      bench.counters().error("transaction", e.kind());
-      account.causes().ackFailed(to - from);
+      bench.meter().error("transaction", e.kind());
+    }
+    account.caused(Cause.ACKS_FAILED, part.size());
+  }
+
+  private void invoice(PoppedMessage order, Place place, Outlet outlet) {
+    if (place != null) {
+      bench.ledger.passOn(invoices.index(), place.partition(), place.sequence());
+      var name = invoices.partitionName(place.partition());
+      var bytes = order.payloadBuffer();
+      outlet.add(invoices.queue(), name, null, bytes, order.payloadOffset(), order.payloadLength());
     }
   }
 
   private void invoicesAccepted() {
     for (var place : places) {
       if (place != null) {
-        bench.ledger().accept(invoices.index(), place.partition(), place.sequence());
+        bench.ledger.accept(invoices.index(), place.partition(), place.sequence());
       }
     }
   }
 
   /** Invoices by themselves: one that is pushed again because its ack failed is there twice. */
-  private boolean pushInvoices(PopResult popped, int from, int to) {
+  private boolean pushInvoices(List<PoppedMessage> part) {
     pushes.clear();
-    for (int i = from; i < to; i++) {
-      var place = places.get(i - from);
-      if (place != null) {
-        var message = popped.message(i);
-        bench.ledger().passOn(invoices.index(), place.partition(), place.sequence());
-        pushes.add(
-            invoices.queue(),
-            invoices.partitionName(place.partition()),
-            null,
-            message.payloadBuffer(),
-            message.payloadOffset(),
-            message.payloadLength());
-      }
+    for (int i = 0; i < part.size(); i++) {
+      invoice(part.get(i), places.get(i), pushes::add);
     }
     try {
       if (pushes.size() == 0 || member.client().push(pushes).allAccepted()) {
         invoicesAccepted();
         return true;
       }
-      bench.counters().error("push_invoices", "status_failed");
+      bench.meter().error("push_invoices", "status_failed");
     } catch (QueenException e) {
-      bench.counters().error("push_invoices", e.kind());
+      bench.meter().error("push_invoices", e.kind());
     }
-    account.causes().ackFailed(to - from);
-    bench.ledger().tenant(invoices.index()).causes().ackFailed(to - from);
+    account.caused(Cause.ACKS_FAILED, part.size());
+    bench.ledger.tenant(invoices.index()).caused(Cause.ACKS_FAILED, part.size());
     return false;
   }
 
-  /** Completes up to the first order that fails; that one is nacked, what follows comes again. */
-  private void ship(PopResult popped, int from) {
-    int good = 0;
-    while (good < places.size()
-        && (places.get(good) == null || !failures.fails(places.get(good)))) {
-      good++;
-    }
-    complete(popped, from, good);
-  }
-
-  /** Acks the first {@code good} messages and nacks the one after them, where there is one. */
-  private void complete(PopResult popped, int from, int good) {
+  /** Acks up to the first order that fails; that one is nacked, and the rest comes again. */
+  private void complete(List<PoppedMessage> part) {
     acks.clear();
-    for (int i = 0; i < good; i++) {
-      acks.add(popped.message(from + i), AckStatus.COMPLETED);
+    int good = 0;
+    while (good < part.size() && !fails(places.get(good))) {
+      acks.add(part.get(good++), AckStatus.COMPLETED);
     }
-    boolean nack = good < places.size();
+    boolean nack = good < part.size();
     if (nack) {
-      acks.add(popped.message(from + good), AckStatus.FAILED, "shipping failed on purpose");
+      acks.add(part.get(good), AckStatus.FAILED, "shipping failed on purpose");
     }
-    var result = ack(acks, places.size());
+    var result = ack(acks, part.size());
     if (result == null) {
       return;
     }
-    completed(good);
+    completed(places.subList(0, good));
     if (nack) {
-      account.causes().nacked(places.size() - good);
+      account.caused(Cause.NACKED, part.size() - good);
       if (result.deadLettered() > 0) {
-        var place = places.get(good);
-        failures.deadLettered(place);
-        bench.ledger().complete(member.index(), place.partition(), place.sequence());
+        failures.deadLettered(places.get(good));
+        completed(List.of(places.get(good)));
       }
     }
   }
 
-  private void completed(int count) {
-    for (var place : places.subList(0, count)) {
-      if (place != null) {
-        bench.ledger().complete(member.index(), place.partition(), place.sequence());
-      }
-    }
+  private boolean fails(Place place) {
+    return member.index() == SHIPPING && place != null && failures.fails(place);
   }
 }

@@ -1,6 +1,6 @@
 package dev.queencell.loader.app;
 
-import dev.queencell.loader.options.CellHome;
+import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
@@ -8,11 +8,9 @@ import dev.queencell.loader.run.RunOptions;
 /** The options of {@code -mode app}. */
 final class AppOptions {
   static final Option<String> QUEUE =
-      Option.text(
+      Option.name(
           "queue",
           "app-orders",
-          RunOptions.NAME,
-          RunOptions.NAME_ACCEPTS,
           "queue of the orders; invoices go to the same name and '-invoices'");
   static final Option<Double> RATE =
       Option.decimal("rate", 200, 0.001, 1e7, "messages/s", "orders offered");
@@ -50,7 +48,7 @@ final class AppOptions {
               "An application's shape: billing turns orders into invoices, shipping fails some of"
                   + " them and some for good, audits read all of them, and every group's account is"
                   + " kept.")
-          .with(CellHome.HOME, RunOptions.BROKER_URL, QUEUE, RunOptions.PARTITIONS.withDefault(50))
+          .with(Home.HOME, RunOptions.BROKER_URL, QUEUE, RunOptions.PARTITIONS.withDefault(50))
           .with(RATE, SKEW, AUDITS, CONSUMERS, FAIL_SHARE, POISON_SHARE, RETRY_LIMIT, TRANSACTIONS)
           .with(RunOptions.RAMP_SEC, RunOptions.MAX_INFLIGHT, RunOptions.PACERS)
           .with(RunOptions.POP_BATCH, RunOptions.POP_PARTITIONS, RunOptions.POP_WAIT)

@@ -1,5 +1,6 @@
 package dev.queencell.loader.app;
 
+import dev.queencell.loader.account.Place;
 import dev.queencell.loader.pace.Skew;
 import java.util.HashSet;
 import java.util.Set;
@@ -13,9 +14,6 @@ final class Failures {
   private final double failShare;
   private final Set<Place> failedOnce = new HashSet<>();
   private final Set<Place> dead = new HashSet<>();
-
-  /** An order's place. */
-  record Place(int partition, long sequence) {}
 
   Failures(double poisonShare, double failShare) {
     this.poisonShare = poisonShare;

@@ -1,69 +1,208 @@
 package dev.queencell.loader.cloud;
 
+import dev.queencell.client.Caller;
+import dev.queencell.client.QueenException;
+import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.fault.Fault;
+import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.RoundOfProducers;
+import dev.queencell.loader.provision.BenchTenant;
+import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.Consumer;
 import dev.queencell.loader.run.Invocation;
+import dev.queencell.loader.run.Member;
 import dev.queencell.loader.run.PacedLoad;
 import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
-import dev.queencell.loader.run.SendLoad;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
 
 /** The mode {@code cloud}, from its options to its record and exit code. */
 public final class CloudMode {
+
   /** The mode's options. */
   public static final OptionSet OPTIONS = CloudOptions.SET;
 
-  private CloudMode() {}
+  private static final String HOST_SUFFIX = ".queencell.localhost";
+
+  private final RunFrame frame;
+  private final Options options;
+  private final boolean toProxy;
+  private final URI url;
+
+  private CloudMode(RunFrame frame) {
+    this.frame = frame;
+    options = frame.options;
+    toProxy = options.get(RunOptions.TARGET).equals("proxy");
+    var proxy = frame.home.get("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711");
+    var broker = frame.home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
+    url = URI.create(options.get(CloudOptions.URL, toProxy ? proxy : broker));
+  }
 
   /** Runs the mode; returns the exit code. */
   public static int run(Invocation invocation) throws InterruptedException {
-    return RunFrame.run(invocation, CloudMode::run);
+    return RunFrame.run(invocation, frame -> new CloudMode(frame).run());
   }
 
-  private static int run(RunFrame frame) throws SetupException, IOException, InterruptedException {
-    var options = frame.options();
-    var setup = new Setup(frame);
-    var tenants = setup.tenants();
-    setup.check(tenants.size());
-    try (var transport = setup.open(tenants.size())) {
-      var members = setup.members(tenants, transport);
-      setup.configure(members);
-      boolean verify = options.get(RunOptions.VERIFY);
-      var ledger = new Ledger(members.size(), options.get(CloudOptions.PARTITIONS), verify);
-      var bench = Bench.of(options, members, ledger);
-      return frame.conclude(
-          frame.run(bench, load(bench, options), consumers(bench, options)), verify);
+  private int run() throws IOException, InterruptedException {
+    var tenants = tenants();
+    check(tenants.size());
+    int consumersEach = options.get(CloudOptions.CONSUMERS);
+    int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
+    var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
+    var transport = frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
+    var members = new ArrayList<Member>();
+    tenants.forEach(tenant -> members.add(member(members.size(), tenant, transport)));
+    configureAll(members);
+    boolean verify = options.get(RunOptions.VERIFY);
+    var ledger = new Ledger(members.size(), options.get(CloudOptions.PARTITIONS), verify);
+    var bench = new Bench(options, members, ledger);
+    var consumers = new ArrayList<Consumer>();
+    for (int i = 0; i < consumersEach; i++) {
+      members.forEach(member -> consumers.add(new Consumer(bench, member, bench.pop(member))));
     }
+    frame.load(load(bench), consumers);
+    return frame.conclude(verify);
   }
 
-  private static PacedLoad load(Bench bench, Options options) {
+  private PacedLoad load(Bench bench) {
     // How many tenants produce: the fraction, rounded up.
-    int active =
-        (int) Math.ceil(bench.members().size() * options.get(CloudOptions.ACTIVE_FRACTION));
+    int active = (int) Math.ceil(bench.members.size() * options.get(CloudOptions.ACTIVE_FRACTION));
     double perTenant = options.get(CloudOptions.PER_TENANT_RATE);
     double total = options.get(CloudOptions.RATE);
     var aim =
         new RoundOfProducers(
             active, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
-    var schedule = PacedLoad.schedule(bench, options, perTenant > 0 ? perTenant * active : total);
-    return SendLoad.ifAsked(bench, options, schedule, aim);
+    return PacedLoad.of(bench, perTenant > 0 ? perTenant * active : total, aim);
   }
 
-  private static List<Consumer> consumers(Bench bench, Options options) {
-    var consumers = new ArrayList<Consumer>();
-    for (int i = 0; i < options.get(CloudOptions.CONSUMERS); i++) {
-      for (var member : bench.members()) {
-        consumers.add(new Consumer(bench, member));
+  private List<Certificate> trusted() throws IOException {
+    var file = options.get(CloudOptions.TLS_CERT);
+    if (file == null && toProxy && !options.isGiven(CloudOptions.URL)) {
+      file = frame.home.get("QUEENCELL_TLS_CERT", null);
+    }
+    if (file == null) {
+      return List.of();
+    }
+    try (var in = Files.newInputStream(Path.of(file))) {
+      var certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
+      if (certificates.isEmpty()) {
+        throw new CertificateException("it is empty");
+      }
+      return List.copyOf(certificates);
+    } catch (CertificateException e) {
+      throw new SetupException(
+          "%s is no file of certificates in PEM: %s".formatted(file, e.getMessage()));
+    }
+  }
+
+  /**
+   * Where the proxy answers about itself: its admin listener, on the port above the tenants' unless
+   * the home says otherwise. Null when it isn't in the path.
+   */
+  private String proxyUrl() {
+    if (!toProxy || url.getPort() < 0) {
+      return null;
+    }
+    var next = Integer.toString(url.getPort() + 1);
+    return options.isGiven(CloudOptions.URL)
+        ? "http://" + url.getHost() + ":" + next
+        : "http://127.0.0.1:" + frame.home.get("QUEENCELL_PORT_PROXY_ADMIN", next);
+  }
+
+  /**
+   * Checks what only a combination of options shows.
+   *
+   * @throws BadOptionException naming the options
+   */
+  private void check(int tenants) {
+    if (options.get(RunOptions.FAULT).count(Fault.CROSS) > 0 && tenants < 2) {
+      throw new BadOptionException("-fault takes cross with at least two tenants only");
+    }
+    int victim = options.get(RunOptions.FAULT_TENANT);
+    if (victim >= tenants) {
+      throw new BadOptionException(
+          "-fault-tenant is '%d'; it takes the number of one of the %d tenants, from 0"
+              .formatted(victim, tenants));
+    }
+    if (!toProxy
+        && !options.get(CloudOptions.BROKER_TENANT_HEADER)
+        && options.get(CloudOptions.SHARED_QUEUE)
+        && tenants > 1) {
+      throw new BadOptionException(
+          "-shared-queue is 'true'; without -broker-tenant-header it takes false: all tenants would"
+              + " share one queue");
+    }
+  }
+
+  /** The tenants that take part. */
+  private List<BenchTenant> tenants() throws IOException {
+    var file = frame.home.tenantsFile(options, CloudOptions.TENANTS_FILE);
+    var held = TenantsFile.read(file);
+    int wanted = options.get(CloudOptions.TENANTS);
+    if (held.isEmpty() || held.size() < wanted) {
+      throw new SetupException(
+          "%s holds %d tenants; -mode provision -tenants %d makes them"
+              .formatted(file, held.size(), Math.max(1, wanted)));
+    }
+    return wanted == 0 ? held : held.subList(0, wanted);
+  }
+
+  private Member member(int index, BenchTenant tenant, QueenTransport transport) {
+    var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
+    var queue = options.get(RunOptions.QUEUE) + suffix;
+    var client = transport.client(caller(tenant));
+    return new Member(index, tenant.tenant(), client, queue, options.get(RunOptions.GROUP));
+  }
+
+  private Caller caller(BenchTenant tenant) {
+    if (toProxy) {
+      return Caller.withApiKey(tenant.apiKey())
+          .atHost(tenant.cluster() + HOST_SUFFIX + (url.getPort() < 0 ? "" : ":" + url.getPort()));
+    }
+    return options.get(CloudOptions.BROKER_TENANT_HEADER)
+        ? Caller.withTenant(tenant.brokerTenantUuid())
+        : Caller.ANONYMOUS;
+  }
+
+  /** Gives every tenant's queue the run's options; proves on the way that all of them answer. */
+  private void configureAll(List<Member> members) {
+    var queueOptions = frame.queueOptions().minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
+    boolean skip = options.get(CloudOptions.SKIP_CONFIGURE);
+    var failures = new ConcurrentSkipListMap<Integer, String>();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var member : members) {
+        threads.execute(
+            () -> {
+              try {
+                if (skip) {
+                  member.client().queues();
+                } else {
+                  member.client().configure(member.queue(), queueOptions);
+                }
+              } catch (QueenException e) {
+                failures.put(
+                    member.index(), "tenant %s: %s".formatted(member.name(), e.getMessage()));
+              }
+            });
       }
     }
-    return consumers;
+    if (!failures.isEmpty()) {
+      throw new SetupException(failures.firstEntry().getValue());
+    }
   }
 }

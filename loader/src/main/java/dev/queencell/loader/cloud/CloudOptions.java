@@ -1,6 +1,6 @@
 package dev.queencell.loader.cloud;
 
-import dev.queencell.loader.options.CellHome;
+import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
@@ -15,17 +15,13 @@ final class CloudOptions {
           "http://HOST:PORT or https://HOST:PORT",
           "its address (the home's, else http://127.0.0.1:6711 for proxy, :6632 for broker)");
   static final Option<String> TLS_CERT =
-      Option.text(
+      Option.any(
           "tls-cert",
-          null,
-          ".+",
           "a PEM file",
           "the proxy's certificate or its authority's (the home's, else the JDK's authorities)");
   static final Option<String> TENANTS_FILE =
-      Option.text(
+      Option.any(
           "tenants-file",
-          null,
-          ".+",
           "a file",
           "tenants made by -mode provision (tenants.json in the home, else here)");
   static final Option<Integer> TENANTS =
@@ -59,7 +55,7 @@ final class CloudOptions {
               "cloud",
               "Loads a proxy or a broker with many tenants' messages at a fixed rate, consumes them"
                   + " and accounts for every one.")
-          .with(CellHome.HOME, RunOptions.TARGET, URL, TENANTS_FILE, TENANTS, BROKER_TENANT_HEADER)
+          .with(Home.HOME, RunOptions.TARGET, URL, TENANTS_FILE, TENANTS, BROKER_TENANT_HEADER)
           .with(TLS_CERT, SHARED_QUEUE, RunOptions.QUEUE, RunOptions.GROUP, PARTITIONS)
           .with(RATE, PER_TENANT_RATE, RunOptions.RAMP_SEC, RunOptions.PUSH_BATCH, PRODUCERS)
           .with(RunOptions.MAX_INFLIGHT, RunOptions.PACERS, CONSUMERS, RunOptions.POP_BATCH)

@@ -1,13 +1,15 @@
 package dev.queencell.loader.fault;
 
-import dev.queencell.loader.account.Judgement;
+import dev.queencell.http.Json;
+import dev.queencell.loader.account.Column;
 import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.Tally;
 import dev.queencell.loader.payload.Stamp;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Stands between the consumers and the ledger and brings the planned faults about. Each message is
@@ -25,10 +27,14 @@ import java.util.Set;
  * </ul>
  */
 public final class Judge {
+  /** Faults hit whoever comes first. */
+  public static final int ANY_TENANT = -1;
+
   private final Ledger ledger;
+  private final int victim;
   private final int tenantCount;
   private final FaultPlan plan;
-  private final Map<Fault, Integer> injected = new EnumMap<>(Fault.class);
+  private final Tally<Fault> injected = new Tally<>(Fault.class);
   private final Set<MessageKey> pushedTwice = new HashSet<>();
   private final Map<MessageKey, Stamp> held = new HashMap<>();
   private final boolean active;
@@ -36,17 +42,13 @@ public final class Judge {
 
   private record MessageKey(int tenant, int partition, long sequence) {}
 
-  public Judge(Ledger ledger, int tenantCount, FaultPlan plan) {
-    if (tenantCount < 2 && plan.count(Fault.CROSS) > 0) {
-      throw new IllegalArgumentException("cross takes at least two tenants");
-    }
+  /** Prepares faults on the messages of one tenant, or of {@link #ANY_TENANT}. */
+  public Judge(Ledger ledger, int tenantCount, FaultPlan plan, int victim) {
+    this.victim = victim;
     this.ledger = ledger;
     this.tenantCount = tenantCount;
     this.plan = plan;
     this.active = !plan.isEmpty();
-    for (var fault : Fault.values()) {
-      injected.put(fault, 0);
-    }
   }
 
   /** What became of a delivery. */
@@ -59,20 +61,18 @@ public final class Judge {
 
   /** Accounts a delivery; the stamp is copied where it is kept. */
   public Fate deliver(int consumerTenant, Stamp stamp) {
-    if (!active) {
-      return fate(ledger.deliver(consumerTenant, stamp));
-    }
-    synchronized (this) {
+    if (hits(stamp.tenant) && stamp.tenant == consumerTenant) {
       return deliverTampering(consumerTenant, stamp);
     }
+    return fate(ledger.deliver(consumerTenant, stamp));
   }
 
-  private static Fate fate(Judgement judgement) {
+  private static Fate fate(Column judgement) {
     return judgement.isFirst() ? Fate.FIRST : Fate.REPEATED;
   }
 
-  private Fate deliverTampering(int consumerTenant, Stamp stamp) {
-    if (!mayTamper(consumerTenant, stamp)) {
+  private synchronized Fate deliverTampering(int consumerTenant, Stamp stamp) {
+    if (pushedTwice.contains(key(stamp)) || ledger.wasDelivered(stamp)) {
       return fate(ledger.deliver(consumerTenant, stamp));
     }
     if (take(Fault.LOSE_MSG)) {
@@ -89,28 +89,23 @@ public final class Judge {
       held.remove(partition);
       ledger.deliver(consumerTenant, stamp);
       ledger.deliver(consumerTenant, waiting);
-      count(Fault.SWAP);
+      injected.add(Fault.SWAP, 1);
       return Fate.TAMPERED;
     }
-    if (waiting == null
-        && !closing
-        && injected.get(Fault.SWAP) + held.size() < plan.count(Fault.SWAP)) {
+    if (waiting == null && held.size() < left(Fault.SWAP)) {
       held.put(partition, new Stamp().copyFrom(stamp));
       return Fate.TAMPERED;
     }
     return fate(ledger.deliver(consumerTenant, stamp));
   }
 
-  private boolean mayTamper(int consumerTenant, Stamp stamp) {
-    return stamp.tenant == consumerTenant
-        && plan.hits(stamp.tenant)
-        && !pushedTwice.contains(key(stamp))
-        && !ledger.wasDelivered(stamp);
+  private boolean hits(int tenant) {
+    return active && (victim == ANY_TENANT || victim == tenant);
   }
 
   /** Whether the message with this stamp is to be pushed a second time. */
   public boolean takeDuplicatePush(Stamp stamp) {
-    if (!active || !plan.hits(stamp.tenant)) {
+    if (!hits(stamp.tenant)) {
       return false;
     }
     synchronized (this) {
@@ -120,7 +115,7 @@ public final class Judge {
 
   /** Takes back a duplicate push that the server did not accept, so that another one is tried. */
   public synchronized void returnDuplicatePush() {
-    injected.merge(Fault.DUP_PUSH, -1, Integer::sum);
+    injected.add(Fault.DUP_PUSH, -1);
   }
 
   /**
@@ -131,13 +126,12 @@ public final class Judge {
    *     deliveries that no other fault hit
    */
   public int takeDroppedAcks(int tenant, int untouchedTail) {
-    if (!active || !plan.hits(tenant)) {
+    if (!hits(tenant)) {
       return 0;
     }
     synchronized (this) {
-      int left = plan.count(Fault.DROP_ACK) - injected.get(Fault.DROP_ACK);
-      int taken = closing ? 0 : Math.min(left, untouchedTail);
-      injected.merge(Fault.DROP_ACK, taken, Integer::sum);
+      int taken = Math.min(left(Fault.DROP_ACK), untouchedTail);
+      injected.add(Fault.DROP_ACK, taken);
       return taken;
     }
   }
@@ -151,46 +145,46 @@ public final class Judge {
   /**
    * Whether the drain is over: nothing is open that a fault did not throw away, and the duplicates
    * that were caused on purpose have come.
-   *
-   * @param undelivered accepted messages that the ledger still waits for
    */
-  public synchronized boolean drained(long undelivered) {
-    long thrownAway = injected.get(Fault.LOSE_MSG);
-    if (undelivered <= thrownAway + held.size()) {
-      release();
-      return ledger.duplicates() >= injected.get(Fault.DUP_PUSH) + injected.get(Fault.DROP_ACK);
+  public boolean drained() {
+    if (ledger.open() > withheld() || ledger.undelivered() > withheld()) {
+      return false;
     }
-    return false;
+    release();
+    return ledger.duplicates() >= injected.get(Fault.DUP_PUSH) + injected.get(Fault.DROP_ACK);
   }
 
   /** Messages that the ledger waits for because a fault keeps them from it. */
-  public synchronized long withheld() {
-    return (long) injected.get(Fault.LOSE_MSG) + held.size();
+  private synchronized long withheld() {
+    return injected.get(Fault.LOSE_MSG) + held.size();
   }
 
-  private void release() {
+  private synchronized void release() {
     held.values().forEach(stamp -> ledger.deliver(stamp.tenant, stamp));
     held.clear();
   }
 
-  public synchronized int injected(Fault fault) {
-    return injected.get(fault);
+  /** For a run's record: how many of each fault were asked for, and how many came about. */
+  public ObjectNode json() {
+    var json = Json.object();
+    for (var fault : Fault.values()) {
+      json.putObject(fault.word())
+          .put("asked", plan.count(fault))
+          .put("injected", injected.get(fault));
+    }
+    return json;
   }
 
-  public FaultPlan plan() {
-    return plan;
+  private int left(Fault fault) {
+    return closing ? 0 : plan.count(fault) - (int) injected.get(fault);
   }
 
   private boolean take(Fault fault) {
-    if (closing || injected.get(fault) >= plan.count(fault)) {
+    if (left(fault) == 0) {
       return false;
     }
-    count(fault);
+    injected.add(fault, 1);
     return true;
-  }
-
-  private void count(Fault fault) {
-    injected.merge(fault, 1, Integer::sum);
   }
 
   private static MessageKey key(Stamp stamp) {

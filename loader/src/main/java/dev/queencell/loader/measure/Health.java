@@ -42,13 +42,7 @@ public record Health(
 
   /** A saturated loader measures itself. */
   public boolean saturated() {
-    return latenessP99Micros > LATENESS_P99_MAX_MICROS
-        || keptBack()
-        || cores > CPU_SHARE_MAX * availableCores;
-  }
-
-  private boolean keptBack() {
-    return connectionWaits > WAITING_SHARE_MAX * pushes;
+    return !saturation().isEmpty();
   }
 
   /** The reason in words; empty when it is not saturated. */
@@ -57,11 +51,10 @@ public record Health(
       return "pushes left %.1f ms late at p99 (limit %d ms)"
           .formatted(latenessP99Micros / 1000.0, LATENESS_P99_MAX_MICROS / 1000);
     }
-    if (keptBack()) {
+    if (connectionWaits > WAITING_SHARE_MAX * pushes) {
       return "%d requests waited for a connection of the loader".formatted(connectionWaits);
     }
-    return saturated()
-        ? "the loader used %.2f of its %d CPUs".formatted(cores, availableCores)
-        : "";
+    boolean busy = cores > CPU_SHARE_MAX * availableCores;
+    return busy ? "the loader used %.2f of its %d CPUs".formatted(cores, availableCores) : "";
   }
 }

@@ -1,7 +1,6 @@
 package dev.queencell.loader.measure;
 
-import java.util.EnumMap;
-import java.util.Map;
+import java.util.Arrays;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
@@ -10,43 +9,40 @@ import org.HdrHistogram.Recorder;
  * what was scheduled in the steady window. Recording is wait-free and thread-safe; the rest belongs
  * to the reporting thread.
  */
+@SuppressWarnings("EnumOrdinal") // recorded for every message, so an array instead of a map
 public final class Latencies {
   private static final long HIGHEST_MICROS = 3_600_000_000L;
   private static final int SIGNIFICANT_DIGITS = 3;
 
-  private final Map<Series, Recorder> interval = new EnumMap<>(Series.class);
-  private final Map<Series, Recorder> steady = new EnumMap<>(Series.class);
-  private final Map<Series, Histogram> steadyTotal = new EnumMap<>(Series.class);
-  private final Map<Series, Histogram> recycled = new EnumMap<>(Series.class);
+  private final Track[] tracks =
+      Arrays.stream(Series.values()).map(_ -> new Track()).toArray(Track[]::new);
 
-  public Latencies() {
-    for (var series : Series.values()) {
-      interval.put(series, new Recorder(HIGHEST_MICROS, SIGNIFICANT_DIGITS));
-      steady.put(series, new Recorder(HIGHEST_MICROS, SIGNIFICANT_DIGITS));
-      steadyTotal.put(series, new Histogram(HIGHEST_MICROS, SIGNIFICANT_DIGITS));
-    }
+  /** One series. A value goes to one recorder only, and the reader adds the two up. */
+  private static final class Track {
+    private final Recorder inside = new Recorder(HIGHEST_MICROS, SIGNIFICANT_DIGITS);
+    private final Recorder outside = new Recorder(HIGHEST_MICROS, SIGNIFICANT_DIGITS);
+    private final Histogram steady = new Histogram(HIGHEST_MICROS, SIGNIFICANT_DIGITS);
   }
 
   /** Notes a duration; outside the histogram's range it is clamped. */
-  public void record(Series series, long nanos, boolean inSteady) {
-    long micros = Math.clamp(nanos / 1000, 0, HIGHEST_MICROS);
-    interval.get(series).recordValue(micros);
-    if (inSteady) {
-      steady.get(series).recordValue(micros);
-    }
+  void record(Series series, long nanos, boolean inSteady) {
+    var track = tracks[series.ordinal()];
+    var recorder = inSteady ? track.inside : track.outside;
+    recorder.recordValue(Math.clamp(nanos / 1000, 0, HIGHEST_MICROS));
   }
 
-  /** What was recorded since the last call; valid until the next. */
+  /** The values since the last call of this method or of {@link #steady}. */
   Histogram takeInterval(Series series) {
-    var histogram = interval.get(series).getIntervalHistogram(recycled.get(series));
-    recycled.put(series, histogram);
-    return histogram;
+    var track = tracks[series.ordinal()];
+    var interval = track.inside.getIntervalHistogram();
+    track.steady.add(interval);
+    interval.add(track.outside.getIntervalHistogram());
+    return interval;
   }
 
-  /** Everything of the steady window so far. */
+  /** Everything of the steady window, for the end of a run. */
   public Histogram steady(Series series) {
-    var total = steadyTotal.get(series);
-    total.add(steady.get(series).getIntervalHistogram());
-    return total;
+    takeInterval(series);
+    return tracks[series.ordinal()].steady;
   }
 }

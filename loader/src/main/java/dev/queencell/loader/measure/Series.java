@@ -1,26 +1,22 @@
 package dev.queencell.loader.measure;
 
+import java.util.Locale;
+
 /** What is timed. Counted from the scheduled instant unless it says otherwise. */
 public enum Series {
   /** A push: due to answered. */
-  PUSH("push"),
+  PUSH,
   /** A push: sent to answered. */
-  PUSH_FROM_SEND("push-from-send"),
+  PUSH_FROM_SEND,
   /** A message: due to received by a consumer. */
-  END_TO_END("end-to-end"),
+  END_TO_END,
   /** An ack: sent to answered. */
-  ACK("ack"),
+  ACK,
   /** A push: due to sent, the loader's own lateness. */
-  LATENESS("lateness");
-
-  private final String tag;
-
-  Series(String tag) {
-    this.tag = tag;
-  }
+  LATENESS;
 
   /** Its tag in the histogram log. */
   public String tag() {
-    return tag;
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -5,9 +5,9 @@ package dev.queencell.loader.measure;
  * the load ends. The drain is outside. It can be cut short once, by an interruption.
  */
 public final class Window {
-  private final long runStartNanos;
-  private final long runStartEpochMs;
-  private final long startNanos;
+  public final long runStartNanos;
+  public final long runStartEpochMs;
+  public final long startNanos;
   private volatile long endNanos;
 
   public Window(long runStartNanos, long runStartEpochMs, double rampSeconds, double seconds) {
@@ -28,18 +28,6 @@ public final class Window {
     }
   }
 
-  public long runStartNanos() {
-    return runStartNanos;
-  }
-
-  public long runStartEpochMs() {
-    return runStartEpochMs;
-  }
-
-  public long startNanos() {
-    return startNanos;
-  }
-
   public long endNanos() {
     return endNanos;
   }
@@ -48,11 +36,8 @@ public final class Window {
     return (endNanos - startNanos) / 1e9;
   }
 
-  public long startEpochMs() {
-    return runStartEpochMs + (startNanos - runStartNanos) / 1_000_000;
-  }
-
-  public long endEpochMs() {
-    return runStartEpochMs + (endNanos - runStartNanos) / 1_000_000;
+  /** An instant of the monotonic clock on the wall clock. */
+  public long epochMs(long nanoTime) {
+    return runStartEpochMs + (nanoTime - runStartNanos) / 1_000_000;
   }
 }

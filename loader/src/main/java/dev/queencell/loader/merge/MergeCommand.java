@@ -1,8 +1,10 @@
 package dev.queencell.loader.merge;
 
 import dev.queencell.loader.measure.Reason;
+import dev.queencell.loader.measure.Template;
 import dev.queencell.loader.measure.WholeFile;
 import dev.queencell.loader.options.BadOptionException;
+import dev.queencell.loader.options.Exit;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.record.RecordMerge;
@@ -12,14 +14,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code loader merge A.json B.json …}: one line per run, one for all, and a merged record. */
 public final class MergeCommand {
-  private static final int EXIT_FAILED = 1;
-  private static final int EXIT_VERDICT_FAILED = 3;
   private static final double ENOUGH_OVERLAP = 0.9;
+  private static final String ROW =
+      "{runId:-32s} {offeredPerSec:12.1f} {achievedPushPerSec:12.1f} {deliveredPerSec:12.1f}"
+          + " {latencyMs/p50:10.2f} {latencyMs/p99:10.2f}  {verdict}";
   private static final Option<String> OUT =
       Option.text("out", "merged.json", ".+", "a file", "where the merged record goes");
 
@@ -53,7 +55,7 @@ public final class MergeCommand {
     } catch (IllegalArgumentException e) {
       out.println("merging failed: " + e.getMessage());
     }
-    return EXIT_FAILED;
+    return Exit.SETUP_FAILED;
   }
 
   private static int merge(PrintStream out, List<Path> files, Path target) throws IOException {
@@ -63,17 +65,10 @@ public final class MergeCommand {
     }
     var merged = RecordMerge.merge(records);
     out.printf(
-        Locale.ROOT,
         "%-32s %12s %12s %12s %10s %10s  %s%n",
-        "run",
-        "offered/s",
-        "achieved/s",
-        "delivered/s",
-        "p50 ms",
-        "p99 ms",
-        "verdict");
-    records.forEach(r -> line(out, r.path("runId").asString(), r));
-    line(out, "all", merged);
+        "run", "offered/s", "achieved/s", "delivered/s", "p50 ms", "p99 ms", "verdict");
+    records.forEach(record -> out.println(Template.fill(record, ROW)));
+    out.println(Template.fill(merged.deepCopy().put("runId", "all"), ROW));
     double longest =
         records.stream().mapToDouble(r -> r.path("steadySeconds").asDouble(0)).max().orElse(0);
     double together = merged.path("steadySeconds").asDouble(0);
@@ -92,19 +87,6 @@ public final class MergeCommand {
     out.println("record: " + target);
     var verdict = merged.path("verdict").asString();
     out.println("VERDICT: " + verdict);
-    return verdict.equals("FAIL") ? EXIT_VERDICT_FAILED : 0;
-  }
-
-  private static void line(PrintStream out, String name, JsonNode record) {
-    out.printf(
-        Locale.ROOT,
-        "%-32s %12.1f %12.1f %12.1f %10.2f %10.2f  %s%n",
-        name,
-        record.path("offeredPerSec").asDouble(0),
-        record.path("achievedPushPerSec").asDouble(0),
-        record.path("deliveredPerSec").asDouble(0),
-        record.at("/latencyMs/p50").asDouble(0),
-        record.at("/latencyMs/p99").asDouble(0),
-        record.path("verdict").asString());
+    return verdict.equals("FAIL") ? Exit.VERDICT_FAILED : 0;
   }
 }

@@ -1,6 +1,9 @@
 package dev.queencell.loader.options;
 
 import java.util.Arrays;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -12,16 +15,15 @@ import java.util.function.Predicate;
  * @param fallback the default; null means that the mode finds one itself
  * @param accepts what a value looks like, for the help and for refusals
  * @param text what it is for
- * @param isFlag whether it may stand alone, which means true
- * @param parser throws {@link IllegalArgumentException} for what it doesn't accept
+ * @param parser throws {@link IllegalArgumentException} for text that is no value
  */
 public record Option<T>(
     String name,
     T fallback,
     String accepts,
     String text,
-    boolean isFlag,
-    Function<String, T> parser) {
+    Function<String, T> parser,
+    Predicate<T> accepted) {
 
   /**
    * A whole number.
@@ -30,88 +32,64 @@ public record Option<T>(
    */
   public static Option<Integer> integer(
       String name, int fallback, int min, int max, String unit, String text) {
-    return number("a whole number", name, fallback, min, max, unit, text, Integer::valueOf);
+    var accepts = range("a whole number", min, max, unit);
+    return new Option<>(name, fallback, accepts, text, Integer::valueOf, n -> n >= min && n <= max);
   }
 
   /** A decimal number. */
   public static Option<Double> decimal(
       String name, double fallback, double min, double max, String unit, String text) {
-    return number("a number", name, fallback, min, max, unit, text, Double::valueOf);
+    var accepts = range("a number", min, max, unit);
+    return new Option<>(name, fallback, accepts, text, Double::valueOf, n -> n >= min && n <= max);
   }
 
-  private static <N extends Number> Option<N> number(
-      String kind,
-      String name,
-      N fallback,
-      double min,
-      double max,
-      String unit,
-      String text,
-      Function<String, N> parser) {
+  private static String range(String kind, double min, double max, String unit) {
     var shownUnit = unit.isEmpty() ? "" : " (" + unit + ")";
-    var accepts = "%s from %s to %s%s".formatted(kind, show(min), show(max), shownUnit);
-    return matching(
-        name,
-        fallback,
-        accepts,
-        text,
-        parser,
-        n -> n.doubleValue() >= min && n.doubleValue() <= max);
+    return "%s from %s to %s%s".formatted(kind, show(min), show(max), shownUnit);
   }
 
   /** A switch: alone it means true. */
   public static Option<Boolean> flag(String name, boolean fallback, String text) {
-    return new Option<>(
-        name,
-        fallback,
-        "true or false",
-        text,
-        true,
-        value ->
-            switch (value) {
-              case "true", "1" -> true;
-              case "false", "0" -> false;
-              default -> throw new IllegalArgumentException("no boolean");
-            });
+    var words = Map.of("true", true, "1", true, "false", false, "0", false);
+    return new Option<>(name, fallback, "true or false", text, words::get, _ -> true);
   }
 
   /** One word of a closed choice; the first is the default. */
   public static Option<String> choice(String name, String text, String... words) {
     var accepts = "one of " + String.join(", ", words);
-    return matching(name, words[0], accepts, text, word -> word, Arrays.asList(words)::contains);
+    return new Option<>(
+        name, words[0], accepts, text, word -> word, Arrays.asList(words)::contains);
   }
 
   /** Text that matches a pattern. */
   public static Option<String> text(
       String name, String fallback, String pattern, String accepts, String text) {
-    return matching(name, fallback, accepts, text, word -> word, word -> word.matches(pattern));
+    return new Option<>(name, fallback, accepts, text, word -> word, word -> word.matches(pattern));
   }
 
-  private static <T> Option<T> matching(
-      String name,
-      T fallback,
-      String accepts,
-      String text,
-      Function<String, T> parser,
-      Predicate<T> accepted) {
-    return new Option<>(
-        name,
-        fallback,
-        accepts,
-        text,
-        false,
-        value -> {
-          var parsed = parser.apply(value);
-          if (!accepted.test(parsed)) {
-            throw new IllegalArgumentException("not accepted");
-          }
-          return parsed;
-        });
+  /** The name of a queue, a group or a run. */
+  public static Option<String> name(String name, String fallback, String text) {
+    return text(name, fallback, "[A-Za-z0-9._-]{1,200}", "letters, digits, '.', '_' and '-'", text);
+  }
+
+  /** Any text, without a default. */
+  public static Option<String> any(String name, String accepts, String text) {
+    return text(name, null, ".+", accepts, text);
+  }
+
+  /** A server's address, without a default. */
+  public static Option<String> url(String name, String text) {
+    return text(name, null, "https?://.+", "http://HOST:PORT", text);
+  }
+
+  /** Whether the option may stand alone, which means true. */
+  boolean isFlag() {
+    return fallback instanceof Boolean;
   }
 
   /** The same option with another default, for a mode that wants one. */
   public Option<T> withDefault(T other) {
-    return new Option<>(name, other, accepts, text, isFlag, parser);
+    return new Option<>(name, other, accepts, text, parser, accepted);
   }
 
   /** The help's sentence, with what is accepted and the default. */
@@ -122,8 +100,8 @@ public record Option<T>(
 
   T parse(String value) {
     try {
-      return parser.apply(value);
-    } catch (IllegalArgumentException e) {
+      return Optional.ofNullable(parser.apply(value)).filter(accepted).orElseThrow();
+    } catch (IllegalArgumentException | NoSuchElementException e) {
       throw new BadOptionException("-%s is '%s'; it takes %s".formatted(name, value, accepts));
     }
   }

@@ -37,11 +37,6 @@ public record OptionSet(String command, String summary, String words, List<Optio
     return new OptionSet(command, summary, words, List.copyOf(all));
   }
 
-  /** The names of the options, in the order of the help. */
-  public List<String> names() {
-    return options.stream().map(Option::name).toList();
-  }
-
   private CommandLine commandLine() {
     var spec = CommandSpec.create().name(command);
     spec.usageMessage().description(summary).width(HELP_WIDTH).sortOptions(false);

@@ -1,5 +1,6 @@
 package dev.queencell.loader.options;
 
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,9 +42,18 @@ public final class Options {
     return (T) value(declared.get(option.name()));
   }
 
-  /** As {@link #get(Option)}, with a value for modes that don't have the option. */
-  public <T> T get(Option<T> option, T undeclared) {
-    return declares(option) ? get(option) : undeclared;
+  /** As {@link #get(Option)}, with a value for an option that the mode lacks or leaves open. */
+  public <T> T get(Option<T> option, T otherwise) {
+    var value = declares(option) ? get(option) : null;
+    return value == null ? otherwise : value;
+  }
+
+  /** The same options with another value for one of them. */
+  public <T> Options with(Option<T> option, T value) {
+    var other = new Options(List.copyOf(declared.values()), new HashMap<>(given), words, helpAsked);
+    other.declared.put(option.name(), option);
+    other.given.put(option.name(), value);
+    return other;
   }
 
   /** Whether the mode has this option. */

@@ -6,7 +6,9 @@ package dev.queencell.loader.pace;
  */
 public interface Aim {
   /** The tenant's index. */
-  int tenant(long event);
+  default int tenant(long event) {
+    return 0;
+  }
 
   /** The partition's index, for an event due this long after the schedule's start. */
   int partition(long event, long sinceStartNanos);

@@ -19,11 +19,6 @@ public record MovingWindow(int partitions, int active) implements Aim {
   }
 
   @Override
-  public int tenant(long event) {
-    return 0;
-  }
-
-  @Override
   public int partition(long event, long sinceStartNanos) {
     long start = active == partitions ? 0 : sinceStartNanos / SECOND_NANOS * active;
     return (int) ((start + event % active) % partitions);

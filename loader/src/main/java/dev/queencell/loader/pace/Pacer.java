@@ -1,23 +1,24 @@
 package dev.queencell.loader.pace;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 
 /**
- * Serves a schedule, or every n-th event of one: hands over each event once, in order, never before
- * it is due. It waits for the clock and for nothing else; one that falls behind hands over late
- * what is due and skips nothing. {@link #run} belongs to one thread.
+ * Serves a schedule: hands over each event once, never before it is due. The pacer waits for the
+ * clock and for nothing else; when it falls behind, it hands over late and skips nothing.
+ *
+ * <p>Thread i of n serves the events i, i + n, i + 2n and so on, in order. The schedule is a pure
+ * function, so the threads need no word with each other, and a thread that the kernel holds back
+ * delays its own share only.
  */
 public final class Pacer {
   /** Takes events; must return at once. */
   @FunctionalInterface
   public interface Sink {
-    /**
-     * An event is due.
-     *
-     * @param event its number, from 0
-     * @param dueNanos its instant on the pacer's clock
-     */
+    /** The event with this number, from 0, is due at this instant of the pacer's clock. */
     void offer(long event, long dueNanos);
   }
 
@@ -27,57 +28,67 @@ public final class Pacer {
   /** So that a stop is noticed on a slow schedule. */
   private static final long PARK_MAX_NANOS = 50_000_000;
 
+  /** Events per second that one thread serves within a fraction of a millisecond. */
+  private static final double PER_THREAD = 50_000;
+
+  private static final int THREADS_MAX = 64;
+
   private final Schedule schedule;
-  private final int first;
-  private final int stride;
   private final Ticks ticks;
   private final Sink sink;
-  private final AtomicBoolean stopped = new AtomicBoolean();
-  private final AtomicLong late = new AtomicLong();
+  private final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofPlatform().name("pacer-", 0).daemon().factory());
+  private final LongAdder late = new LongAdder();
+  private volatile boolean stopped;
 
   public Pacer(Schedule schedule, Ticks ticks, Sink sink) {
-    this(schedule, 0, 1, ticks, sink);
-  }
-
-  /** A pacer of the events {@code first}, {@code first + stride}, and so on. */
-  Pacer(Schedule schedule, int first, int stride, Ticks ticks, Sink sink) {
     this.schedule = schedule;
-    this.first = first;
-    this.stride = stride;
     this.ticks = ticks;
     this.sink = sink;
   }
 
-  /**
-   * Serves its events to the schedule's end, unless stopped.
-   *
-   * @param startNanos the schedule's start on the pacer's clock
-   */
-  public void run(long startNanos) {
+  /** One thread for each 50,000 events a second, rounded up. */
+  public static int threadsFor(double perSecond) {
+    return Math.clamp((long) Math.ceil(perSecond / PER_THREAD), 1, THREADS_MAX);
+  }
+
+  /** Starts so many threads on a schedule that begins at this instant of the pacer's clock. */
+  public void start(int count, long startNanos) {
+    IntStream.range(0, count).forEach(i -> threads.execute(() -> serve(i, count, startNanos)));
+    threads.shutdown();
+  }
+
+  /** Serves the events {@code first}, {@code first + stride} and so on, unless stopped. */
+  void serve(int first, int stride, long startNanos) {
     long count = schedule.count();
-    long due = startNanos + schedule.instantNanos(first);
-    for (long event = first; event < count && !stopped.get(); ) {
+    for (long event = first; event < count && !stopped; ) {
+      long due = startNanos + schedule.instantNanos(event);
       long now = ticks.nanoTime();
       if (now - due < 0) {
         ticks.parkUntil(Math.min(due, now + PARK_MAX_NANOS));
         continue;
       }
       if (now - due > LATE_NANOS) {
-        late.lazySet(late.get() + 1);
+        late.increment();
       }
       sink.offer(event, due);
       event += stride;
-      due = startNanos + schedule.instantNanos(event);
     }
   }
 
-  /** Ends {@link #run} early; callable from any thread. */
+  /** Waits for all threads to come to the schedule's end, up to this long. */
+  public void awaitEnd(long timeoutMs) throws InterruptedException {
+    threads.awaitTermination(timeoutMs, TimeUnit.MILLISECONDS);
+  }
+
+  /** Ends all threads and waits for them. */
   public void stop() {
-    stopped.set(true);
+    stopped = true;
+    threads.close();
   }
 
   /** Events handed over more than {@link #LATE_NANOS} after they were due. */
   public long late() {
-    return late.get();
+    return late.sum();
   }
 }

@@ -12,11 +12,6 @@ public record Skew(int partitions, double exponent) implements Aim {
   private static final int FRACTION_BITS = 53;
 
   @Override
-  public int tenant(long event) {
-    return 0;
-  }
-
-  @Override
   public int partition(long event, long sinceStartNanos) {
     return (int) (partitions * Math.pow(uniform(event), exponent));
   }

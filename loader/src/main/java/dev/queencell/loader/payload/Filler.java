@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
  * Text that messages are filled up with. Each message takes its own window, found from its stamp,
  * so that a reader can tell whether it came back unchanged without keeping a copy. Immutable.
  */
-public final class Filler {
+public record Filler(byte[] text) {
   /** Large enough that neighbouring messages don't share text. */
   private static final int WINDOW_STARTS = 1 << 20;
 
@@ -20,12 +20,6 @@ public final class Filler {
   private static final String LETTERS = "etaoinshrdlcumwfgypbvk";
   private static final double NUMBER_SHARE = 0.08;
   private static final long SEED = 20_260_101;
-
-  private final byte[] text;
-
-  private Filler(byte[] text) {
-    this.text = text;
-  }
 
   /** Pseudo-random text of realistic entropy, the same on every run. */
   public static Filler text(int payloadBytesMax) {

@@ -4,7 +4,7 @@ package dev.queencell.loader.payload;
  * Reads stamps back out of payload bytes, in any key order and spacing, without decoding anything
  * else. Thread-safe; the stamp that is filled is the caller's.
  */
-public final class PayloadReader {
+public record PayloadReader(Filler filler, int run) {
   /** What was found. */
   public enum Finding {
     /** A message as this run wrote it. */
@@ -16,14 +16,6 @@ public final class PayloadReader {
   }
 
   private static final int FIELDS = 8;
-
-  private final Filler filler;
-  private final int run;
-
-  public PayloadReader(Filler filler, int run) {
-    this.filler = filler;
-    this.run = run;
-  }
 
   /** Fills the stamp from a payload; what it holds after {@code FOREIGN} means nothing. */
   public Finding read(byte[] source, int offset, int length, Stamp stamp) {

@@ -1,5 +1,7 @@
 package dev.queencell.loader.payload;
 
+import java.util.Arrays;
+
 /**
  * Writes a stamped message of a given size. Not thread-safe; its buffer is overwritten by the next
  * message.
@@ -21,7 +23,7 @@ public final class PayloadWriter {
   public PayloadWriter(Filler filler, int sizeBytes) {
     this.filler = filler;
     this.sizeBytes = sizeBytes;
-    this.buffer = new byte[sizeBytes + STAMP_BYTES_MAX];
+    this.buffer = new byte[Math.max(sizeBytes, STAMP_BYTES_MAX)];
   }
 
   public byte[] buffer() {
@@ -47,6 +49,11 @@ public final class PayloadWriter {
     buffer[length++] = '"';
     buffer[length++] = '}';
     return length;
+  }
+
+  /** Writes a message and returns just its bytes, which may be the buffer itself. */
+  public byte[] writeWhole(Stamp stamp) {
+    return write(stamp) == buffer.length ? buffer : Arrays.copyOf(buffer, length);
   }
 
   private void key(char before, char name) {

@@ -1,6 +1,6 @@
 package dev.queencell.loader.pipeline;
 
-import dev.queencell.loader.options.CellHome;
+import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
@@ -12,10 +12,8 @@ final class CmOptions {
   static final Option<Double> RATE_EVENTS =
       Option.decimal("rate-events", 100, 0.001, 1e7, "events/s", "offered over both flows");
   static final Option<String> LOGDIR =
-      Option.text(
+      Option.any(
           "logdir",
-          null,
-          ".+",
           "a directory",
           "where produced.meta and the stage logs are (RUN-ID-logs in -out)");
   static final Option<Boolean> VERIFY_ONLY =
@@ -54,7 +52,7 @@ final class CmOptions {
               "A channel manager's pipeline: events of many properties enter two queues, are worked"
                   + " on, pushed on to two more and read there by several groups; the order of every"
                   + " property is checked at every stage.")
-          .with(CellHome.HOME, RunOptions.BROKER_URL, PROPERTIES, RATE_EVENTS)
+          .with(Home.HOME, RunOptions.BROKER_URL, PROPERTIES, RATE_EVENTS)
           .with(RunOptions.RAMP_SEC.withDefault(15), RunOptions.DURATION.withDefault(600))
           .with(RunOptions.MAX_INFLIGHT.withDefault(20_000), RunOptions.PACERS)
           .with(RunOptions.POP_BATCH, RunOptions.POP_PARTITIONS.withDefault(10))

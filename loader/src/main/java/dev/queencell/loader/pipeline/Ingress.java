@@ -1,10 +1,12 @@
 package dev.queencell.loader.pipeline;
 
+import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.pace.RoundOfProducers;
+import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.PacedLoad;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The events that enter the pipeline: one message per request, on a fixed schedule. Events of one
@@ -54,40 +56,34 @@ final class Ingress extends PacedLoad {
         try {
           push(dueNanos, readyNanos);
         } finally {
-          ended();
+          inFlight.decrementAndGet();
         }
-        long freeSince = pipeline.bench().now();
+        long freeSince = bench.now();
         dueNanos = next();
         readyNanos = dueNanos == null ? 0 : Math.max(dueNanos, freeSince);
       }
     }
 
-    /** Pushes the property's next event; false when it was not taken. */
-    private boolean push(long dueNanos, long readyNanos) {
-      long sequence = pipeline.bench().ledger().issue(flow, property, 1);
-      boolean taken = Ingress.this.push(flow, property, sequence, dueNanos, readyNanos);
-      var produced = pipeline.produced().get(Topology.ingress(flow));
-      if (taken) {
-        produced.accepted(property, sequence);
+    /** Pushes the property's next event. */
+    private void push(long dueNanos, long readyNanos) {
+      long sequence = bench.ledger.issue(flow, property, 1);
+      if (Ingress.this.push(flow, property, sequence, dueNanos, readyNanos)) {
+        pipeline.entered(flow).accepted(property, sequence);
       } else {
-        produced.failed(property, sequence);
+        pipeline.entered(flow).failed(property, sequence);
       }
-      return taken;
     }
   }
 
-  Ingress(Pipeline pipeline) {
+  Ingress(Bench bench, Pipeline pipeline, int properties) {
     super(
-        pipeline.bench(),
-        pipeline.options(),
-        pipeline.options().get(CmOptions.RATE_EVENTS),
-        new RoundOfProducers(Topology.FLOWS, 1, pipeline.options().get(CmOptions.PROPERTIES)));
+        bench,
+        bench.options.get(CmOptions.RATE_EVENTS),
+        new RoundOfProducers(Pipeline.FLOWS, 1, properties));
     this.pipeline = pipeline;
-    properties = pipeline.options().get(CmOptions.PROPERTIES);
-    chains = new Chain[Topology.FLOWS * properties];
-    for (int i = 0; i < chains.length; i++) {
-      chains[i] = new Chain(i / properties, i % properties);
-    }
+    this.properties = properties;
+    chains = new Chain[Pipeline.FLOWS * properties];
+    Arrays.setAll(chains, i -> new Chain(i / properties, i % properties));
   }
 
   @Override
@@ -96,17 +92,13 @@ final class Ingress extends PacedLoad {
   }
 
   /** One event of every property, in both flows; returns how many were not taken. */
-  int warmUp() {
-    var taken = new AtomicInteger();
+  long warmUp() {
+    long now = bench.now();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var chain : chains) {
-        threads.execute(
-            () -> {
-              long now = pipeline.bench().now();
-              taken.addAndGet(chain.push(now, now) ? 1 : 0);
-            });
+        threads.execute(() -> chain.push(now, now));
       }
     }
-    return chains.length - taken.get();
+    return chains.length - bench.meter().total.get(Counter.ACCEPTED);
   }
 }

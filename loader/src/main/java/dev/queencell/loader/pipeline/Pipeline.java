@@ -2,63 +2,141 @@ package dev.queencell.loader.pipeline;
 
 import dev.queencell.loader.account.Produced;
 import dev.queencell.loader.account.StageAccount;
-import dev.queencell.loader.options.Options;
-import dev.queencell.loader.run.Bench;
+import dev.queencell.loader.measure.LineFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 
 /**
- * What ingress and workers of one run share. The accounts span the warm-up and the load; clocks,
- * counters and latencies are taken anew when the load begins, under the same workers, since a poll
- * that is cut may still take messages with it. Thread-safe.
+ * The stages of a run and the pushes to their queues, warm-up included. The two flows never meet:
+ * {@code cm-avail} → {@code cm-db} → {@code cm-ota-sync} → {@code ota-1..n}, and {@code cm-prices}
+ * → {@code cm-cal} → {@code cm-ota-prices} → {@code otap-1..n}.
+ *
+ * <p>The file {@code produced.meta} beside the stage logs keeps the pushes, one fact a line:
+ *
+ * <pre>
+ * properties N
+ * ota-groups N
+ * causes N
+ * QUEUE PROPERTY FIRST HIGHEST
+ * QUEUE PROPERTY failed SEQUENCE
+ * </pre>
  */
 final class Pipeline {
-  private final Options options;
-  private final Map<String, StageAccount> accounts = new LinkedHashMap<>();
-  private final Map<String, StageLog> logs;
-  private final Map<String, Produced> produced = new LinkedHashMap<>();
-  private volatile Bench bench;
+  static final int FLOWS = 2;
+  static final List<String> QUEUES =
+      List.of("cm-avail", "cm-ota-sync", "cm-prices", "cm-ota-prices");
+  private static final String META = "produced.meta";
+  private static final int PROPERTIES_MAX = 1_000_000;
 
-  Pipeline(Options options, Map<String, StageLog> logs, Bench bench) {
-    this.options = options;
-    this.logs = logs;
-    this.bench = bench;
-    int properties = options.get(CmOptions.PROPERTIES);
-    logs.keySet().forEach(stage -> accounts.put(stage, new StageAccount(properties)));
-    Topology.QUEUES.forEach(queue -> produced.put(queue, new Produced(properties)));
-  }
+  /** Each flow's first stage before its final ones. */
+  final List<Stage> stages = new ArrayList<>();
 
-  /** Goes on with new numbers. */
-  void beginAnew() {
-    bench = bench.anew(options);
-  }
-
-  Options options() {
-    return options;
-  }
-
-  Bench bench() {
-    return bench;
-  }
-
-  StageAccount account(Topology.Stage stage) {
-    return accounts.get(stage.name());
-  }
-
-  Map<String, StageLog> logs() {
-    return logs;
-  }
-
-  /** What was pushed, by queue. */
-  Map<String, Produced> produced() {
-    return produced;
-  }
+  /** The pushes to each queue. */
+  final Map<String, Produced> produced = new LinkedHashMap<>();
 
   /** How many redelivered messages the consumers' mishaps can account for, at most. */
-  long explainable() {
-    return IntStream.range(0, Topology.FLOWS)
-        .mapToLong(flow -> bench.ledger().tenant(flow).causes().counts().explainable())
+  long causes;
+
+  private int properties;
+  private int otaGroups;
+
+  Pipeline(int properties, int otaGroups) {
+    this.otaGroups = otaGroups;
+    openQueues(properties);
+    openStages();
+  }
+
+  /** Reads a run's files, each as a stream. */
+  Pipeline(Path directory) throws IOException {
+    LineFile.read(directory.resolve(META), ", which is not what -mode cm writes", this::readFact);
+    openStages();
+    for (var stage : stages) {
+      LineFile.read(stage.log(directory), "; it takes a property and a sequence", stage::replay);
+    }
+  }
+
+  private void openQueues(int propertyCount) {
+    properties = propertyCount;
+    QUEUES.forEach(queue -> produced.put(queue, new Produced(properties)));
+  }
+
+  private void openStages() {
+    addFlow(0, "cm-avail", "cm-db", "cm-ota-sync", "ota-");
+    addFlow(1, "cm-prices", "cm-cal", "cm-ota-prices", "otap-");
+  }
+
+  private void addFlow(int flow, String queue, String group, String next, String finalGroups) {
+    stages.add(new Stage(flow, queue, group, next, new StageAccount(properties)));
+    for (int i = 1; i <= otaGroups; i++) {
+      stages.add(new Stage(flow, next, finalGroups + i, null, new StageAccount(properties)));
+    }
+  }
+
+  Stage first(int flow) {
+    return stages.get(flow * stages.size() / FLOWS);
+  }
+
+  Produced entered(int flow) {
+    return produced.get(first(flow).queue());
+  }
+
+  /** Deliveries that are owed: an event has to come out of every stage of its flow. */
+  long open() {
+    return stages.stream()
+        .mapToLong(stage -> Math.max(0, entered(stage.flow()).count() - stage.account().unique()))
         .sum();
+  }
+
+  StageTable table() {
+    var sums = new LinkedHashMap<String, StageAccount.Sums>();
+    for (var stage : stages) {
+      var own = produced.get(stage.queue());
+      var first = first(stage.flow()).account();
+      sums.put(stage.name(), stage.account().against(own, entered(stage.flow()), first));
+    }
+    return new StageTable(sums, causes > 0);
+  }
+
+  void write(Path directory) throws IOException {
+    try (var out = Files.newBufferedWriter(directory.resolve(META))) {
+      out.write(
+          "properties %d\nota-groups %d\ncauses %d\n".formatted(properties, otaGroups, causes));
+      for (var queue : QUEUES) {
+        var pushes = produced.get(queue);
+        for (int p = 0; p < properties; p++) {
+          if (pushes.highest(p) >= 0) {
+            out.write(queue + " " + p + " " + pushes.base(p) + " " + pushes.highest(p) + "\n");
+          }
+          for (int sequence : pushes.failed(p)) {
+            out.write(queue + " " + p + " failed " + Integer.toUnsignedString(sequence) + "\n");
+          }
+        }
+      }
+    }
+  }
+
+  private void readFact(String line) {
+    var words = line.split(" ", -1);
+    switch (words[0]) {
+      case "properties" -> openQueues(Math.clamp(Long.parseLong(words[1]), 0, PROPERTIES_MAX));
+      case "ota-groups" -> otaGroups = Integer.parseInt(words[1]);
+      case "causes" -> causes = Long.parseLong(words[1]);
+      default -> readPushes(produced.get(words[0]), words);
+    }
+  }
+
+  private static void readPushes(Produced produced, String... words) {
+    int property = Integer.parseInt(words[1]);
+    if (words[2].equals("failed")) {
+      produced.failed(property, Long.parseLong(words[3]));
+    } else {
+      produced.accepted(property, Long.parseLong(words[2]));
+      produced.accepted(property, Long.parseLong(words[3]));
+    }
   }
 }

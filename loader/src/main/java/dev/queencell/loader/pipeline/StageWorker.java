@@ -7,14 +7,16 @@ import dev.queencell.client.PopResult;
 import dev.queencell.client.PushBatch;
 import dev.queencell.client.PushStatus;
 import dev.queencell.client.QueenException;
+import dev.queencell.http.Interrupts;
+import dev.queencell.loader.account.Cause;
+import dev.queencell.loader.account.Place;
+import dev.queencell.loader.measure.LineFile;
 import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.Member;
 import dev.queencell.loader.run.PollingWorker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One consumer of one stage: pops, and for each property's batch works a while, pushes what follows
@@ -26,37 +28,32 @@ import org.slf4j.LoggerFactory;
  * and the ack.
  */
 final class StageWorker extends PollingWorker {
-  private static final Logger LOG = LoggerFactory.getLogger(StageWorker.class);
   private static final long BACKOFF_MS = 100;
 
   private final Pipeline pipeline;
-  private final Topology.Stage stage;
+  private final Stage stage;
+  private final LineFile log;
   private final AckBatch acks;
   private final PushBatch derived = new PushBatch();
 
   private final boolean gather;
 
   /** What the derived messages are, in their order. */
-  private final List<Event> events = new ArrayList<>();
+  private final List<Place> events = new ArrayList<>();
 
-  private record Event(int property, long sequence) {}
-
-  StageWorker(Pipeline pipeline, Topology.Stage stage, Member member, PopRequest pop) {
-    super(pipeline.bench(), member, pop);
+  StageWorker(
+      Bench bench, Member member, PopRequest pop, Pipeline pipeline, Stage stage, LineFile log) {
+    super(bench, member, pop);
+    this.log = log;
     this.pipeline = pipeline;
     this.stage = stage;
-    gather = pipeline.options().get(CmOptions.GATHER);
+    gather = bench.options.get(CmOptions.GATHER);
     acks = new AckBatch(stage.group());
   }
 
   @Override
-  protected Bench bench() {
-    return pipeline.bench();
-  }
-
-  @Override
   protected void handle(PopResult popped) {
-    long received = bench().now();
+    long received = bench.now();
     int to;
     for (int from = 0; from < popped.size(); from = to) {
       to = gather ? popped.size() : endOfPartition(popped, from);
@@ -72,7 +69,8 @@ final class StageWorker extends PollingWorker {
     for (int i = from; i < to; i++) {
       var message = popped.message(i);
       acks.add(message, AckStatus.COMPLETED);
-      if (!read(message)) {
+      var place = read(message);
+      if (place == null) {
         continue;
       }
       account(received, message.payloadLength());
@@ -80,11 +78,11 @@ final class StageWorker extends PollingWorker {
         derived.add(
             stage.next(),
             member.partitionName(stamp.partition),
-            bench().transactionId(stamp),
+            bench.transactionId(stamp),
             message.payloadBuffer(),
             message.payloadOffset(),
             message.payloadLength());
-        events.add(new Event(stamp.partition, stamp.sequence));
+        events.add(place);
       }
     }
     work(popped, from, to);
@@ -94,32 +92,28 @@ final class StageWorker extends PollingWorker {
   }
 
   private void account(long received, int bytes) {
-    var stageAccount = pipeline.account(stage);
-    if (!stageAccount.accepts(stamp.partition, stamp.sequence)) {
-      bench().counters().error("consumer", "never_issued");
+
+    if (!stage.account().accepts(stamp.partition, stamp.sequence)) {
+      bench.meter().error("consumer", "never_issued");
       return;
     }
-    boolean first = stageAccount.deliver(stamp.partition, stamp.sequence);
-    pipeline.logs().get(stage.name()).delivered(stamp.partition, stamp.sequence);
+    boolean first = stage.account().deliver(stamp.partition, stamp.sequence);
+    log.write(stamp.partition + " " + stamp.sequence);
     if (!first || stage.counts()) {
-      bench().delivered(stamp, first, bytes, received);
+      delivered(first, bytes, received);
     }
   }
 
   /** Each property draws its own time, and the slowest ends the work. */
   private void work(PopResult popped, int from, int to) {
-    int least = pipeline.options().get(CmOptions.WORK_MIN_MS);
-    int most = pipeline.options().get(CmOptions.WORK_MAX_MS);
+    int least = bench.options.get(CmOptions.WORK_MIN_MS);
+    int most = bench.options.get(CmOptions.WORK_MAX_MS);
     long workMs = 0;
     for (int i = from; i < to; i = endOfPartition(popped, i)) {
       long drawn = ThreadLocalRandom.current().nextLong(least, Math.max(least, most) + 1L);
       workMs = Math.max(workMs, drawn);
     }
-    try {
-      Thread.sleep(workMs);
-    } catch (InterruptedException e) {
-      LOG.debug("work was cut");
-    }
+    Interrupts.sleep(workMs);
   }
 
   /** False when the run ended before the batch was taken. */
@@ -133,22 +127,22 @@ final class StageWorker extends PollingWorker {
           all &= there;
           if (there) {
             var event = events.get(i);
-            pipeline.produced().get(stage.next()).accepted(event.property(), event.sequence());
+            pipeline.produced.get(stage.next()).accepted(event.partition(), event.sequence());
           }
         }
         if (all) {
           return true;
         }
-        bench().counters().error("push_on", "status_failed");
+        bench.meter().error("push_on", "status_failed");
       } catch (QueenException e) {
-        bench().counters().error("push_on", e.kind());
-        if (!bench().pushes().transactionIds() && e.outcomeUnknown()) {
+        bench.meter().error("push_on", e.kind());
+        if (!bench.transactionIds && e.outcomeUnknown()) {
           // Without deduplication the next attempt may store it twice.
-          account.causes().ackFailed(events.size());
+          account.caused(Cause.ACKS_FAILED, events.size());
         }
       }
-      if (isStopped()) {
-        account.causes().ackFailed(events.size());
+      if (stopped) {
+        account.caused(Cause.ACKS_FAILED, events.size());
         return false;
       }
       pause(BACKOFF_MS);

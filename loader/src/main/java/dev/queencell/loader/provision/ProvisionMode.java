@@ -4,7 +4,8 @@ import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.loader.options.BadOptionException;
-import dev.queencell.loader.options.CellHome;
+import dev.queencell.loader.options.Exit;
+import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
@@ -34,24 +35,15 @@ public final class ProvisionMode {
       Option.text(
           "cell", null, SLUG, "a cell's slug", "cell of new tenants (the home's, else bench)");
   private static final Option<String> FILE =
-      Option.text(
+      Option.any(
           "file",
-          null,
-          ".+",
           "a file",
           "where the tenants' keys are kept (tenants.json in the home, else here)");
   private static final Option<String> STATE_URL =
-      Option.text(
-          "state-url",
-          null,
-          "https?://.+",
-          "http://HOST:PORT",
-          "the tenant-state service (the home's, else http://127.0.0.1:6720)");
+      Option.url("state-url", "the tenant-state service (the home's, else http://127.0.0.1:6720)");
   private static final Option<String> TOKEN =
-      Option.text(
+      Option.any(
           "token",
-          null,
-          ".+",
           "a token",
           "its admin token (QUEENCELL_ADMIN_TOKEN, else the file that the home names)");
 
@@ -61,10 +53,7 @@ public final class ProvisionMode {
               "provision",
               "Creates tenants through the tenant-state service and keeps their API keys in a file."
                   + " Run again, it creates only what is missing.")
-          .with(CellHome.HOME, TENANTS, PREFIX, PLAN, CELL, FILE, STATE_URL, TOKEN);
-
-  private static final int EXIT_SETUP_FAILED = 1;
-  private static final int EXIT_INTERRUPTED = 130;
+          .with(Home.HOME, TENANTS, PREFIX, PLAN, CELL, FILE, STATE_URL, TOKEN);
 
   private ProvisionMode() {}
 
@@ -74,49 +63,34 @@ public final class ProvisionMode {
       Map<String, String> environment,
       PrintStream out,
       BooleanSupplier interrupted) {
-    var home = CellHome.find(options, environment);
+    var home = Home.find(options, environment);
     var token = token(options, home, environment);
-    var url = given(options, STATE_URL, home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
-    var cell = given(options, CELL, home.get("QUEENCELL_CELL_SLUG", "bench"));
-    var named = options.get(FILE);
-    var file = named == null ? home.file("tenants.json") : Path.of(named);
+    var url = options.get(STATE_URL, home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
+    var cell = options.get(CELL, home.get("QUEENCELL_CELL_SLUG", "bench"));
+    var file = home.tenantsFile(options, FILE);
+    var prefix = options.get(PREFIX);
     try (var transport = new QueenTransport(URI.create(url))) {
+      var control = transport.controlPlane(token);
       var outcome =
-          new Provisioner(
-                  transport.controlPlane(token),
-                  file,
-                  options.get(PREFIX),
-                  options.get(PLAN),
-                  cell,
-                  out::println,
-                  interrupted)
+          new Provisioner(control, file, prefix, options.get(PLAN), cell, out::println, interrupted)
               .provision(options.get(TENANTS));
       out.printf(
           "%s: %d created, %d given a new key, %d kept%n",
           file, outcome.created(), outcome.rekeyed(), outcome.kept());
-      return interrupted.getAsBoolean() ? EXIT_INTERRUPTED : 0;
+      return interrupted.getAsBoolean() ? Exit.INTERRUPTED : 0;
     } catch (IOException e) {
       out.println("provisioning failed: " + Reason.of(e));
-      return EXIT_SETUP_FAILED;
+      return Exit.SETUP_FAILED;
     } catch (QueenException | IllegalStateException e) {
       out.println("provisioning failed: " + e.getMessage());
-      return EXIT_SETUP_FAILED;
+      return Exit.SETUP_FAILED;
     }
   }
 
-  private static String given(Options options, Option<String> option, String fallback) {
-    var value = options.get(option);
-    return value == null ? fallback : value;
-  }
-
-  private static String token(Options options, CellHome home, Map<String, String> environment) {
-    var given = options.get(TOKEN);
-    if (given != null) {
-      return given;
-    }
-    var inEnvironment = environment.get("QUEENCELL_ADMIN_TOKEN");
-    if (inEnvironment != null && !inEnvironment.isBlank()) {
-      return inEnvironment.strip();
+  private static String token(Options options, Home home, Map<String, String> environment) {
+    var token = options.get(TOKEN, environment.getOrDefault("QUEENCELL_ADMIN_TOKEN", "").strip());
+    if (!token.isEmpty()) {
+      return token;
     }
     var file =
         environment.getOrDefault(

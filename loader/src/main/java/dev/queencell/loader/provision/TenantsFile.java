@@ -26,16 +26,13 @@ public final class TenantsFile {
    * @throws IOException when it is there and isn't a tenants file
    */
   public static List<BenchTenant> read(Path file) throws IOException {
-    byte[] bytes;
     try {
-      bytes = Files.readAllBytes(file);
-    } catch (NoSuchFileException e) {
-      return List.of();
-    }
-    try {
-      return List.of(Json.mapper().readValue(bytes, BenchTenant[].class)).stream()
+      return List.of(Json.mapper().readValue(Files.readAllBytes(file), BenchTenant[].class))
+          .stream()
           .sorted(Comparator.comparingInt(BenchTenant::index))
           .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
     } catch (JacksonException | NullPointerException e) {
       throw new IOException(
           "%s is no tenants file%s; it takes what -mode provision writes"

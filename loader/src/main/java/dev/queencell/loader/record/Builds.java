@@ -38,34 +38,23 @@ public final class Builds {
 
   /** A server says it under {@code build} or, where it says little else, at the top. */
   private static JsonNode identity(JsonNode document) {
-    if (document == null || document.has("build")) {
-      return document == null ? null : document.get("build");
-    }
-    return document.has("commit") ? document : null;
+    return document.has("commit") && !document.has("build") ? document : document.get("build");
   }
 
   private static JsonNode postgres(JsonNode broker) {
-    if (broker == null) {
-      return null;
-    }
     var database = broker.path("database");
-    if (!database.has("version")) {
-      return null;
-    }
-    var postgres = Json.object();
-    postgres.set("version", database.get("version"));
-    postgres.set("settings", database.get("settings"));
-    return postgres;
+    var postgres = Json.object().set("version", database.get("version"));
+    return database.has("version") ? postgres.set("settings", database.get("settings")) : null;
   }
 
   private static JsonNode document(String url, String path) {
     if (url == null) {
-      return null;
+      return Json.object();
     }
     try (var transport = new QueenTransport(URI.create(url), QUICK)) {
       return Json.mapper().readTree(transport.client(Caller.ANONYMOUS).get(path));
     } catch (QueenException | JacksonException | IllegalArgumentException e) {
-      return null;
+      return Json.object();
     }
   }
 }

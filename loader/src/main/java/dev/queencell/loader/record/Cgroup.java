@@ -1,12 +1,10 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.http.Json;
-import java.io.IOException;
-import java.nio.file.Files;
+import dev.queencell.cell.kernel.KernelFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import tools.jackson.databind.node.ObjectNode;
+import java.util.stream.Stream;
 
 /**
  * The limits that the kernel puts on this process: the tightest of its control group and the groups
@@ -22,95 +20,48 @@ record Cgroup(String path, Double cpuCores, Long memoryBytes) {
   private static final long UNLIMITED_BYTES = 1L << 60;
 
   static Cgroup ofThisProcess() {
-    try {
-      return of(Files.readAllLines(Path.of("/proc/self/cgroup")), ROOT);
-    } catch (IOException e) {
-      return new Cgroup(null, null, null);
-    }
+    return of(KernelFile.lines(Path.of("/proc/self/cgroup")), ROOT);
   }
 
   /** Reads the limits of the process with these lines in its {@code /proc/PID/cgroup}. */
   static Cgroup of(List<String> lines, Path root) {
     String path = null;
-    Double cpu = null;
-    Long memory = null;
+    var groups = new ArrayList<Path>();
     for (var line : lines) {
       var parts = line.split(":", 3);
-      if (parts.length < 3) {
-        continue;
-      }
-      var controllers = List.of(parts[1].split(","));
-      if (parts[1].isEmpty()) {
-        path = path == null ? parts[2] : path;
-        for (var group : upwards(root, parts[2])) {
-          cpu = tighter(cpu, cpuMax(group.resolve("cpu.max")));
-          memory = tighter(memory, number(group.resolve("memory.max")));
-        }
-      } else if (controllers.contains("cpu")) {
-        path = parts[2];
-        for (var group : upwards(root.resolve("cpu"), parts[2])) {
-          cpu = tighter(cpu, cpuQuota(group));
-        }
-      } else if (controllers.contains("memory")) {
-        for (var group : upwards(root.resolve("memory"), parts[2])) {
-          memory = tighter(memory, number(group.resolve("memory.limit_in_bytes")));
+      // Version 2 names no controller, and has one tree for all.
+      for (var controller : List.of("", "cpu", "memory")) {
+        if (parts.length == 3 && List.of(parts[1].split(",")).contains(controller)) {
+          var top = root.resolve(controller);
+          var own = Path.of(top + parts[2]).normalize();
+          Stream.iterate(own, group -> group.startsWith(top), Path::getParent).forEach(groups::add);
+          if (controller.equals("cpu") || (controller.isEmpty() && path == null)) {
+            path = parts[2];
+          }
         }
       }
     }
-    return new Cgroup(path, cpu, memory);
+    return new Cgroup(
+        path,
+        groups.stream().flatMap(Cgroup::cpuLimit).min(Double::compare).orElse(null),
+        groups.stream().flatMap(Cgroup::memoryLimit).min(Long::compare).orElse(null));
   }
 
-  private static List<Path> upwards(Path root, String path) {
-    var groups = new ArrayList<Path>();
-    var group = root.resolve(path.substring(Math.min(1, path.length()))).normalize();
-    while (group != null && group.startsWith(root)) {
-      groups.add(group);
-      group = group.getParent();
-    }
-    return groups;
+  /** A quota and its period; without a limit the quota is "max" or -1. */
+  private static Stream<Double> cpuLimit(Path group) {
+    var numbers = numbers(group, "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us").toList();
+    return numbers.size() == 2 ? Stream.of(numbers.get(0) / (double) numbers.get(1)) : Stream.of();
   }
 
-  private static Double cpuMax(Path file) {
-    var words = text(file).split(" ", -1);
-    return words.length < 2 || words[0].equals("max")
-        ? null
-        : Double.valueOf(Double.parseDouble(words[0]) / Double.parseDouble(words[1]));
+  private static Stream<Long> memoryLimit(Path group) {
+    return numbers(group, "memory.max", "memory.limit_in_bytes").filter(n -> n < UNLIMITED_BYTES);
   }
 
-  private static Double cpuQuota(Path group) {
-    var quota = number(group.resolve("cpu.cfs_quota_us"));
-    var period = number(group.resolve("cpu.cfs_period_us"));
-    return quota == null || period == null || quota < 0 ? null : quota / (double) period;
-  }
-
-  private static Long number(Path file) {
-    var text = text(file);
-    if (!text.matches("-?\\d+")) {
-      return null;
-    }
-    long value = Long.parseLong(text);
-    return value >= UNLIMITED_BYTES ? null : value;
-  }
-
-  private static String text(Path file) {
-    try {
-      return Files.readString(file).strip();
-    } catch (IOException e) {
-      return "";
-    }
-  }
-
-  private static <T extends Comparable<T>> T tighter(T one, T other) {
-    if (one == null || other == null) {
-      return one == null ? other : one;
-    }
-    return one.compareTo(other) <= 0 ? one : other;
-  }
-
-  ObjectNode describe() {
-    return Json.object()
-        .put("path", path)
-        .put("cpuCores", cpuCores)
-        .put("memoryBytes", memoryBytes);
+  /** The numbers without a sign in those of the files that the group has. */
+  private static Stream<Long> numbers(Path group, String... files) {
+    return Stream.of(files)
+        .flatMap(file -> Stream.of(KernelFile.firstLine(group.resolve(file)).split(" ")))
+        .filter(word -> word.matches("\\d+"))
+        .map(Long::valueOf);
   }
 }

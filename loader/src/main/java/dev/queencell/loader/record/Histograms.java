@@ -1,8 +1,10 @@
 package dev.queencell.loader.record;
 
 import dev.queencell.http.Json;
+import dev.queencell.loader.measure.Series;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.function.Function;
 import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import org.HdrHistogram.Histogram;
@@ -12,8 +14,16 @@ import tools.jackson.databind.node.ObjectNode;
 final class Histograms {
   private Histograms() {}
 
+  /** Sets a record's percentiles from its histograms. */
+  static void setPercentiles(ObjectNode record, Function<Series, Histogram> histograms) {
+    record.set("latencyMs", percentiles(histograms.apply(Series.END_TO_END)));
+    record.set("pushLatencyMs", percentiles(histograms.apply(Series.PUSH)));
+    record.set("pushFromSendLatencyMs", percentiles(histograms.apply(Series.PUSH_FROM_SEND)));
+    record.set("ackLatencyMs", percentiles(histograms.apply(Series.ACK)));
+  }
+
   /** Percentiles in ms of a histogram in µs; null where it is empty. */
-  static ObjectNode percentiles(Histogram micros) {
+  private static ObjectNode percentiles(Histogram micros) {
     var node = Json.object();
     boolean empty = micros.getTotalCount() == 0;
     node.put("mean", empty ? null : micros.getMean() / 1000.0);

@@ -1,9 +1,8 @@
 package dev.queencell.loader.record;
 
+import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.http.Json;
 import dev.queencell.loader.measure.Window;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -49,9 +48,8 @@ public final class HostSampler implements AutoCloseable {
 
   public static HostSampler start() {
     var sampler = new HostSampler(Path.of("/proc"));
-    var _ =
-        sampler.timer.scheduleWithFixedDelay(
-            () -> sampler.sample(System.nanoTime()), 0, 1, TimeUnit.SECONDS);
+    Runnable sample = () -> sampler.sample(System.nanoTime());
+    var _ = sampler.timer.scheduleWithFixedDelay(sample, 0, 1, TimeUnit.SECONDS);
     return sampler;
   }
 
@@ -61,7 +59,7 @@ public final class HostSampler implements AutoCloseable {
     }
     try {
       readings.add(read(nanoTime));
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       LOG.debug("no sample of the host: {}", e.toString());
     }
     if (readings.size() > READINGS_MAX) {
@@ -78,11 +76,8 @@ public final class HostSampler implements AutoCloseable {
     var report = Json.object().set("steady", steady.size() < 2 ? null : use(steady));
     var samples = report.putArray("samples");
     for (int i = 1; i < readings.size(); i++) {
-      long sinceStartMs =
-          TimeUnit.NANOSECONDS.toMillis(readings.get(i).nanoTime() - window.runStartNanos());
-      samples.add(
-          use(readings.subList(i - 1, i + 1))
-              .put("epochMs", window.runStartEpochMs() + sinceStartMs));
+      long epochMs = window.epochMs(readings.get(i).nanoTime());
+      samples.add(use(readings.subList(i - 1, i + 1)).put("epochMs", epochMs));
     }
     return report;
   }
@@ -92,23 +87,19 @@ public final class HostSampler implements AutoCloseable {
     var last = span.getLast();
     double seconds = (last.nanoTime() - first.nanoTime()) / 1e9;
     double ticks = (double) (last.ticks() - first.ticks());
+    long idleTicks = last.idleTicks() - first.idleTicks();
+    long available = span.stream().mapToLong(Reading::availableBytes).min().orElseThrow();
+    long received = Math.max(0, last.receivedBytes() - first.receivedBytes());
+    long sent = Math.max(0, last.sentBytes() - first.sentBytes());
     return Json.object()
-        .put(
-            "cpuBusyShare",
-            ticks <= 0 ? null : Double.valueOf(1 - (last.idleTicks() - first.idleTicks()) / ticks))
-        .put(
-            "memoryAvailableBytes",
-            span.stream().mapToLong(Reading::availableBytes).min().orElseThrow())
-        .put(
-            "receivedBytesPerSec",
-            Math.round(Math.max(0, last.receivedBytes() - first.receivedBytes()) / seconds))
-        .put(
-            "sentBytesPerSec",
-            Math.round(Math.max(0, last.sentBytes() - first.sentBytes()) / seconds));
+        .put("cpuBusyShare", ticks <= 0 ? null : Double.valueOf(1 - idleTicks / ticks))
+        .put("memoryAvailableBytes", available)
+        .put("receivedBytesPerSec", Math.round(received / seconds))
+        .put("sentBytesPerSec", Math.round(sent / seconds));
   }
 
   /** The columns are those of proc(5). */
-  private Reading read(long nanoTime) throws IOException {
+  private Reading read(long nanoTime) {
     var cpu = rows("stat", "cpu ").getFirst();
     var devices = rows("net/dev", " *+(?!lo:)[^:]+:");
     return new Reading(
@@ -121,15 +112,12 @@ public final class HostSampler implements AutoCloseable {
   }
 
   /** The numbers of the lines that begin with a pattern. */
-  private List<long[]> rows(String file, String beginning) throws IOException {
-    return Files.readAllLines(proc.resolve(file)).stream()
+  private List<long[]> rows(String file, String beginning) {
+    return KernelFile.lines(proc.resolve(file)).stream()
         .map(Pattern.compile(beginning + "([ 0-9]+)")::matcher)
         .filter(Matcher::lookingAt)
-        .map(
-            line ->
-                Arrays.stream(line.group(1).strip().split(" +"))
-                    .mapToLong(Long::parseLong)
-                    .toArray())
+        .map(line -> line.group(1).strip().split(" +"))
+        .map(words -> Arrays.stream(words).mapToLong(Long::parseLong).toArray())
         .toList();
   }
 

@@ -1,12 +1,12 @@
 package dev.queencell.loader.record;
 
+import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.http.Json;
 import dev.queencell.loader.measure.Reason;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
@@ -25,35 +25,26 @@ public final class HostShape {
    * @param directory where the disk's sync time is measured
    */
   public static ObjectNode read(Path directory) {
-    var system =
-        ManagementFactory.getPlatformMXBean(com.sun.management.OperatingSystemMXBean.class);
+    var system = ManagementFactory.getOperatingSystemMXBean();
     var shape = Json.object();
-    shape.put("cpuModel", fromProc("/proc/cpuinfo", "model name"));
+    shape.put("cpuModel", cpuModel());
     shape.put("cores", system.getAvailableProcessors());
-    shape.put("memoryBytes", memoryBytes());
+    var memoryKib = KernelFile.keyed(Path.of("/proc/meminfo")).get("MemTotal");
+    shape.put("memoryBytes", memoryKib == null ? null : memoryKib * 1024);
     shape.put("kernel", System.getProperty("os.name") + " " + System.getProperty("os.version"));
     shape.put("architecture", System.getProperty("os.arch"));
     shape.put("loadAverage", system.getSystemLoadAverage());
-    shape.set("cgroup", Cgroup.ofThisProcess().describe());
+    shape.set("cgroup", Json.mapper().valueToTree(Cgroup.ofThisProcess()));
     shape.set("diskSync", diskSync(directory));
     return shape;
   }
 
-  private static String fromProc(String file, String key) {
-    try (var lines = Files.lines(Path.of(file))) {
-      return lines
-          .filter(l -> l.startsWith(key))
-          .map(l -> l.substring(l.indexOf(':') + 1).strip())
-          .findFirst()
-          .orElse(null);
-    } catch (IOException | java.io.UncheckedIOException e) {
-      return null;
-    }
-  }
-
-  private static Long memoryBytes() {
-    var total = fromProc("/proc/meminfo", "MemTotal");
-    return total == null ? null : Long.parseLong(total.replaceAll("\\D", "")) * 1024;
+  private static String cpuModel() {
+    return KernelFile.lines(Path.of("/proc/cpuinfo")).stream()
+        .filter(line -> line.startsWith("model name"))
+        .map(line -> line.substring(line.indexOf(':') + 1).strip())
+        .findFirst()
+        .orElse(null);
   }
 
   /** Times writes of one block each, forced to the disk as PostgreSQL's log is. */

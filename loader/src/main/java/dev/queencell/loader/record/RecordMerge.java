@@ -1,13 +1,19 @@
 package dev.queencell.loader.record;
 
 import dev.queencell.http.Json;
+import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.Verdict;
+import dev.queencell.loader.measure.Template;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.function.LongBinaryOperator;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -28,12 +34,10 @@ public final class RecordMerge {
           "inFlight",
           "deliveredInSteady",
           "loaderCores");
-  private static final List<String> RATES =
-      List.of("offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
+  private static final List<String> NULLABLE_SUMS =
+      List.of("offeredPerSec", "achievedPushPerSec", "deliveredPerSec", "backlog");
   private static final List<String> VERDICTS =
-      List.of("PASS", "PASS (enforced)", "UNVERIFIED", "FAIL");
-  private static final int OFFENDERS_MAX = 10;
-  private static final String WORSE_OF = "latenessP99Micros latenessMaxMicros";
+      Arrays.stream(Verdict.Kind.values()).map(Verdict.Kind::text).toList();
 
   private RecordMerge() {}
 
@@ -45,13 +49,9 @@ public final class RecordMerge {
         return record;
       }
     } catch (JacksonException e) {
-      throw new IOException(
-          "%s is no JSON: line %d: %s"
-              .formatted(
-                  file,
-                  e.getLocation() == null ? 1 : e.getLocation().getLineNr(),
-                  e.getOriginalMessage().lines().findFirst().orElse("")),
-          e);
+      int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
+      var why = e.getOriginalMessage().lines().findFirst().orElse("");
+      throw new IOException("%s is no JSON: line %d: %s".formatted(file, line, why), e);
     }
     throw new IOException(file + " is no run record with histograms");
   }
@@ -62,48 +62,39 @@ public final class RecordMerge {
    * @throws IllegalArgumentException when they are of different modes, or one comes twice
    */
   public static ObjectNode merge(List<ObjectNode> records) {
+    var merged = records.getFirst().deepCopy();
     var ids = new TreeSet<String>();
     for (var record : records) {
       if (!ids.add(record.path("runId").asString())) {
-        throw new IllegalArgumentException(
-            "run %s is given twice".formatted(record.path("runId").asString()));
+        throw new IllegalArgumentException(Template.fill(record, "run {runId} is given twice"));
       }
-      if (!record.path("mode").equals(records.getFirst().path("mode"))) {
+      if (!record.path("mode").equals(merged.path("mode"))) {
         throw new IllegalArgumentException(
-            "%s is a run of mode %s and %s one of mode %s"
-                .formatted(
-                    records.getFirst().path("runId").asString(),
-                    records.getFirst().path("mode").asString(),
-                    record.path("runId").asString(),
-                    record.path("mode").asString()));
+            Template.fill(merged, "{runId} is a run of mode {mode}")
+                + Template.fill(record, " and {runId} one of mode {mode}"));
       }
     }
-    var merged = records.getFirst().deepCopy();
     merged.put("runId", String.join("+", ids));
     merged.set("mergedFrom", Json.mapper().valueToTree(ids));
-    for (var record : records.subList(1, records.size())) {
-      add(merged, record);
-    }
-    window(merged, records);
-    percentiles(merged);
-    merged.put("loaderSaturated", any(records, "loaderSaturated"));
-    merged.put("partial", any(records, "partial"));
+    records.subList(1, records.size()).forEach(record -> add(merged, record));
+    // The time in which all runs were steady, which may be none.
+    long start = merged.path("steadyStartEpochMs").asLong();
+    long end = Math.max(start, merged.path("steadyEndEpochMs").asLong());
+    merged.put("steadyEndEpochMs", end).put("steadySeconds", (end - start) / 1000.0);
     merged.put("verified", records.stream().allMatch(r -> r.path("verified").asBoolean(false)));
+    Histograms.setPercentiles(
+        merged, series -> Histograms.decode(merged.at("/histograms/" + series.tag()).asString()));
     return merged;
   }
 
-  private static boolean any(List<ObjectNode> records, String key) {
-    return records.stream().anyMatch(r -> r.path(key).asBoolean(false));
-  }
-
   private static void add(ObjectNode merged, ObjectNode record) {
-    for (var key : SUMS) {
-      sum(merged, key, record);
+    SUMS.forEach(key -> sum(merged, key, record));
+    NULLABLE_SUMS.forEach(key -> sumOrNull(merged, key, record));
+    join(merged, "steadyStartEpochMs", record, Math::max);
+    join(merged, "steadyEndEpochMs", record, Math::min);
+    for (var key : List.of("loaderSaturated", "partial")) {
+      merged.put(key, merged.path(key).asBoolean(false) || record.path(key).asBoolean(false));
     }
-    for (var key : RATES) {
-      sumOrNull(merged, key, record);
-    }
-    sumOrNull(merged, "backlog", record);
     for (var key : List.of("totals", "steadyTotals", "errors")) {
       sumAll((ObjectNode) merged.get(key), record.path(key));
     }
@@ -112,14 +103,10 @@ public final class RecordMerge {
     }
     var loader = (ObjectNode) merged.get("loader");
     for (var entry : record.path("loader").properties()) {
-      if (entry.getValue().isNumber()) {
-        if (WORSE_OF.contains(entry.getKey())) {
-          loader.put(
-              entry.getKey(),
-              Math.max(loader.path(entry.getKey()).asLong(0), entry.getValue().asLong()));
-        } else {
-          sum(loader, entry.getKey(), record.get("loader"));
-        }
+      if (entry.getKey().startsWith("lateness")) {
+        join(loader, entry.getKey(), record.get("loader"), Math::max);
+      } else if (entry.getValue().isNumber()) {
+        sum(loader, entry.getKey(), record.get("loader"));
       }
     }
     if (loader.path("saturation").asString("").isEmpty()) {
@@ -127,7 +114,7 @@ public final class RecordMerge {
     }
     merged.withArrayProperty("hostUse").addAll(record.path("hostUse").valueStream().toList());
     append(merged, record, "reasons", Integer.MAX_VALUE);
-    append(merged, record, "offenders", OFFENDERS_MAX);
+    append(merged, record, "offenders", Ledger.OFFENDERS_MAX);
     append(merged, record, "tenants", Integer.MAX_VALUE);
     append(merged, record, "stages", Integer.MAX_VALUE);
     append(merged, record, "output", Integer.MAX_VALUE);
@@ -142,6 +129,10 @@ public final class RecordMerge {
       histogram.add(Histograms.decode(entry.getValue().asString()));
       histograms.put(entry.getKey(), Histograms.encode(histogram));
     }
+  }
+
+  private static void join(ObjectNode into, String key, JsonNode from, LongBinaryOperator how) {
+    into.put(key, how.applyAsLong(into.path(key).asLong(0), from.path(key).asLong(0)));
   }
 
   private static void sum(ObjectNode into, String key, JsonNode from) {
@@ -174,36 +165,8 @@ public final class RecordMerge {
   }
 
   private static void append(ObjectNode merged, ObjectNode record, String key, int most) {
-    if (!merged.path(key).isArray()) {
-      return;
+    if (merged.get(key) instanceof ArrayNode list) {
+      record.path(key).valueStream().limit(Math.max(0, most - list.size())).forEach(list::add);
     }
-    var list = merged.withArray(key);
-    for (var item : record.path(key)) {
-      if (list.size() < most) {
-        list.add(item);
-      }
-    }
-  }
-
-  /** The time in which all of them were in their steady window; empty windows are kept apart. */
-  private static void window(ObjectNode merged, List<ObjectNode> records) {
-    long start =
-        records.stream().mapToLong(r -> r.path("steadyStartEpochMs").asLong()).max().orElse(0);
-    long end = records.stream().mapToLong(r -> r.path("steadyEndEpochMs").asLong()).min().orElse(0);
-    merged.put("steadyStartEpochMs", start);
-    merged.put("steadyEndEpochMs", Math.max(start, end));
-    merged.put("steadySeconds", Math.max(0, end - start) / 1000.0);
-  }
-
-  private static void percentiles(ObjectNode merged) {
-    var histograms = merged.path("histograms");
-    merged.set("latencyMs", percentiles(histograms, "end-to-end"));
-    merged.set("pushLatencyMs", percentiles(histograms, "push"));
-    merged.set("pushFromSendLatencyMs", percentiles(histograms, "push-from-send"));
-    merged.set("ackLatencyMs", percentiles(histograms, "ack"));
-  }
-
-  private static ObjectNode percentiles(JsonNode histograms, String tag) {
-    return Histograms.percentiles(Histograms.decode(histograms.path(tag).asString()));
   }
 }

@@ -1,160 +1,76 @@
 package dev.queencell.loader.record;
 
 import dev.queencell.http.Json;
+import dev.queencell.loader.account.Column;
 import dev.queencell.loader.account.TenantTotals;
 import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Counters;
 import dev.queencell.loader.measure.Health;
-import dev.queencell.loader.measure.Latencies;
+import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Series;
-import dev.queencell.loader.measure.Window;
 import java.util.List;
-import java.util.function.ToLongFunction;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The record of one run, {@code RUN-ID.json}. Keys that have no value are null, never absent;
- * {@code run-record.schema.json} beside this class describes it. Built by one thread, written once.
+ * {@code run-record.schema.json} describes the record. Built by one thread, written once.
  */
-public final class RunRecord {
-  private final ObjectNode root = Json.object();
-
-  /**
-   * A pipeline's stages, whose sums take the place of the tenants'.
-   *
-   * @param rows an object per stage
-   */
-  public record Stages(
-      ArrayNode rows, long gaps, long duplicates, long violations, long inFlight) {}
-
-  /** Starts a record with what names the run. */
-  public RunRecord(String runId, String mode, String target, String note, String configLine) {
-    root.put("runId", runId);
-    root.put("mode", mode);
-    root.put("target", target);
-    root.put("note", note);
-    root.put("config", configLine);
-  }
-
+public record RunRecord(ObjectNode json) {
   /** Adds a part that others have described. */
-  public RunRecord set(String key, JsonNode part) {
-    root.set(key, part);
-    return this;
+  public void set(String key, Object part) {
+    json.set(key, Json.mapper().valueToTree(part));
   }
 
-  /**
-   * Adds the judgement and every tenant's account.
-   *
-   * @param verdict its text
-   */
-  public RunRecord verdict(
-      String text, boolean verified, boolean partial, Verdict verdict, List<TenantTotals> tenants) {
-    root.put("verdict", text);
-    root.put("verified", verified);
-    root.put("partial", partial);
-    root.set("reasons", Json.mapper().valueToTree(verdict.reasons()));
-    root.set("offenders", Json.mapper().valueToTree(verdict.offenders()));
-    root.put("missing", sum(tenants, TenantTotals::missing));
-    root.put("duplicate", sum(tenants, TenantTotals::duplicate));
-    root.put("extra", sum(tenants, TenantTotals::extra));
-    root.put("crossTenant", sum(tenants, TenantTotals::cross));
-    root.put("orderViolations", sum(tenants, TenantTotals::outOfOrder));
-    root.put("corrupt", sum(tenants, TenantTotals::corrupt));
-    root.put("foreign", sum(tenants, TenantTotals::foreign));
-    root.put("inFlight", sum(tenants, TenantTotals::inFlight));
+  /** Adds the judgement and every tenant's account. */
+  public void verdict(Verdict verdict, boolean partial, List<TenantTotals> tenants) {
+    boolean verified = verdict.kind() != Verdict.Kind.UNVERIFIED;
+    json.put("verdict", verdict.kind().text()).put("verified", verified).put("partial", partial);
+    set("reasons", verdict.reasons());
+    set("offenders", verdict.offenders());
+    json.put("missing", TenantTotals.sum(tenants, Column.MISSING));
+    json.put("duplicate", TenantTotals.sum(tenants, Column.DUPLICATE));
+    json.put("extra", TenantTotals.sum(tenants, Column.EXTRA));
+    json.put("crossTenant", TenantTotals.sum(tenants, Column.CROSS));
+    json.put("orderViolations", TenantTotals.sum(tenants, Column.OUT_OF_ORDER));
+    json.put("corrupt", TenantTotals.sum(tenants, Column.CORRUPT));
+    json.put("foreign", TenantTotals.sum(tenants, Column.FOREIGN));
+    json.put("inFlight", TenantTotals.sum(tenants, Column.IN_FLIGHT));
     boolean known = tenants.stream().allMatch(TenantTotals::backlogKnown);
-    root.put("backlog", known ? Long.valueOf(sum(tenants, TenantTotals::backlog)) : null);
-    var rows = root.putArray("tenants");
+    json.put("backlog", known ? Long.valueOf(TenantTotals.sum(tenants, Column.BACKLOG)) : null);
+    var rows = json.putArray("tenants");
     for (var tenant : tenants) {
-      ObjectNode row = Json.mapper().valueToTree(tenant);
-      row.put("verdict", verified ? Verdict.of(tenant).kind().text() : text);
-      rows.add(row);
+      var row = rows.addObject().put("tenant", tenant.tenant()).setAll(tenant.counts().json());
+      row.put("backlogKnown", tenant.backlogKnown()).set("causes", tenant.causes().json());
+      row.set("offences", Json.mapper().valueToTree(tenant.offences()));
+      row.put("verdict", (verified ? Verdict.of(tenant) : verdict).kind().text());
     }
-    return this;
+    json.putNull("stages");
   }
 
-  /** Adds the stages of a pipeline; null where there is none. */
-  public RunRecord stages(Stages stages) {
-    root.set("stages", stages == null ? null : stages.rows());
-    if (stages != null) {
-      root.put("missing", stages.gaps());
-      root.put("duplicate", stages.duplicates());
-      root.put("orderViolations", stages.violations());
-      root.put("inFlight", stages.inFlight());
-    }
-    return this;
-  }
-
-  private static long sum(List<TenantTotals> tenants, ToLongFunction<TenantTotals> count) {
-    return tenants.stream().mapToLong(count).sum();
-  }
-
-  /** Adds rates, counts and errors. */
-  public RunRecord counts(Counters counters, Window window) {
-    double seconds = window.seconds();
-    root.put("steadySeconds", seconds);
-    root.put("steadyStartEpochMs", window.startEpochMs());
-    root.put("steadyEndEpochMs", window.endEpochMs());
-    root.put("offeredPerSec", rate(counters.steady(Counter.OFFERED), seconds));
-    root.put("achievedPushPerSec", rate(counters.steady(Counter.ACCEPTED), seconds));
-    root.put("deliveredPerSec", rate(counters.steady(Counter.DELIVERED), seconds));
-    root.put("deliveredInSteady", counters.steady(Counter.DELIVERED));
-    root.set("totals", counts(counters::total));
-    root.set("steadyTotals", counts(counters::steady));
-    root.set("errors", Json.mapper().valueToTree(counters.errors()));
-    return this;
-  }
-
-  private static ObjectNode counts(ToLongFunction<Counter> count) {
-    var node = Json.object();
-    for (var counter : Counter.values()) {
-      node.put(camelCase(counter.name()), count.applyAsLong(counter));
-    }
-    return node;
-  }
-
-  private static String camelCase(String constant) {
-    var name = new StringBuilder();
-    for (var word : constant.split("_", -1)) {
-      var lower = word.toLowerCase(java.util.Locale.ROOT);
-      name.append(
-          name.isEmpty() ? lower : Character.toUpperCase(lower.charAt(0)) + lower.substring(1));
-    }
-    return name.toString();
-  }
-
-  private static Double rate(long count, double seconds) {
-    return seconds <= 0 ? null : Double.valueOf(count / seconds);
-  }
-
-  /** Adds latencies of what was scheduled in the steady window. */
-  public RunRecord latencies(Latencies latencies) {
-    root.set("latencyMs", Histograms.percentiles(latencies.steady(Series.END_TO_END)));
-    root.set("pushLatencyMs", Histograms.percentiles(latencies.steady(Series.PUSH)));
-    root.set(
-        "pushFromSendLatencyMs", Histograms.percentiles(latencies.steady(Series.PUSH_FROM_SEND)));
-    root.set("ackLatencyMs", Histograms.percentiles(latencies.steady(Series.ACK)));
-    var histograms = root.putObject("histograms");
+  /** Adds rates, counts, errors, latencies, and the loader's watch over itself. */
+  public void numbers(Meter meter, Health health) {
+    json.put("steadySeconds", meter.window.seconds());
+    json.put("steadyStartEpochMs", meter.window.epochMs(meter.window.startNanos));
+    json.put("steadyEndEpochMs", meter.window.epochMs(meter.window.endNanos()));
+    json.put("offeredPerSec", rate(meter, Counter.OFFERED));
+    json.put("achievedPushPerSec", rate(meter, Counter.ACCEPTED));
+    json.put("deliveredPerSec", rate(meter, Counter.DELIVERED));
+    json.put("deliveredInSteady", meter.steady.get(Counter.DELIVERED));
+    json.set("totals", meter.total.json());
+    json.set("steadyTotals", meter.steady.json());
+    set("errors", meter.errors());
+    Histograms.setPercentiles(json, meter.latencies::steady);
+    var histograms = json.putObject("histograms");
     for (var series : Series.values()) {
-      histograms.put(series.tag(), Histograms.encode(latencies.steady(series)));
+      histograms.put(series.tag(), Histograms.encode(meter.latencies.steady(series)));
     }
-    return this;
+    json.put("loaderCores", health.cores()).put("loaderSaturated", health.saturated());
+    set("loader", health);
+    json.withObjectProperty("loader").put("saturation", health.saturation());
   }
 
-  /** Adds the loader's watch over itself. */
-  public RunRecord health(Health health) {
-    root.put("loaderCores", health.cores());
-    root.put("loaderSaturated", health.saturated());
-    ObjectNode detail = Json.mapper().valueToTree(health);
-    root.set("loader", detail.put("saturation", health.saturation()));
-    return this;
-  }
-
-  /** The finished document. */
-  public ObjectNode json() {
-    return root;
+  private static Double rate(Meter meter, Counter counter) {
+    double seconds = meter.window.seconds();
+    return seconds <= 0 ? null : Double.valueOf(meter.steady.get(counter) / seconds);
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.loader.run;
 
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenStatusException;
+import dev.queencell.http.Interrupts;
 import dev.queencell.loader.account.Backlog;
 import java.util.HashMap;
 import java.util.List;
@@ -41,15 +42,9 @@ final class Backlogs {
       try {
         return askOnce(member);
       } catch (QueenException e) {
-        if (System.nanoTime() - deadline > 0) {
+        if (System.nanoTime() - deadline > 0 || !Interrupts.sleep(PAUSE_MS)) {
           return Backlog.UNKNOWN;
         }
-      }
-      try {
-        Thread.sleep(PAUSE_MS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return Backlog.UNKNOWN;
       }
     }
   }
@@ -59,15 +54,10 @@ final class Backlogs {
     try {
       var depth = member.client().depth(member.queue(), group);
       var byPartition = new HashMap<Integer, Long>();
-      depth
-          .pendingByPartition()
-          .forEach(
-              (name, pending) -> {
-                int partition = member.partitionIndex(name);
-                if (partition >= 0) {
-                  byPartition.put(partition, pending);
-                }
-              });
+      for (var pending : depth.pendingByPartition().entrySet()) {
+        byPartition.put(member.partitionIndex(pending.getKey()), pending.getValue());
+      }
+      byPartition.remove(-1);
       return new Backlog(true, depth.pending(), byPartition);
     } catch (QueenStatusException e) {
       if (e.status() != 404 && e.status() != 403) {

@@ -1,10 +1,7 @@
 package dev.queencell.loader.run;
 
-import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.pace.Aim;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -12,66 +9,49 @@ import java.util.concurrent.atomic.AtomicLong;
  * say nothing of how it fares under a given load, since a slow server slows them down. A push is
  * due when it is sent.
  */
-public final class ClosedLoad implements Load {
-  private final Bench bench;
-  private final Sender sender;
-  private final Aim aim;
+public final class ClosedLoad extends Load {
+  private final int partitions;
   private final int producers;
   private final long pushesMax;
   private final AtomicLong nextEvent = new AtomicLong();
-  private final AtomicInteger inFlight = new AtomicInteger();
-  private final List<Thread> threads = new ArrayList<>();
-  private final AtomicInteger running = new AtomicInteger();
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private volatile boolean stopped;
 
   /**
-   * Prepares the producers.
+   * Prepares producers that go round the partitions of the bench's one member.
    *
-   * @param pushesMax requests after which they end by themselves; 0 for no end
-   * @param retries further attempts of a push after any failure
+   * @param messages after which they end by themselves, rounded up to whole pushes; 0 for no end
    */
-  public ClosedLoad(Bench bench, Aim aim, int producers, long pushesMax, int retries) {
-    this.bench = bench;
-    this.aim = aim;
+  public ClosedLoad(Bench bench, int producers, int messages, int retries) {
+    super(bench, retries);
     this.producers = producers;
-    this.pushesMax = pushesMax == 0 ? Long.MAX_VALUE : pushesMax;
-    sender = new Sender(bench, retries);
+    partitions = bench.options.get(RunOptions.PARTITIONS);
+    pushesMax = messages == 0 ? Long.MAX_VALUE : Math.ceilDiv(messages, bench.batch);
   }
 
   @Override
-  public void start() {
-    running.set(producers);
+  void start() {
     for (int i = 0; i < producers; i++) {
-      threads.add(Thread.ofVirtual().name("producer-" + i).start(this::produce));
+      threads.execute(this::produce);
     }
+    threads.shutdown();
   }
 
   private void produce() {
-    try {
-      while (bench.now() - bench.window().runStartNanos() < 0) {
-        bench.ticks().parkUntil(bench.window().runStartNanos());
+    while (bench.now() - bench.meter.window.runStartNanos < 0) {
+      bench.ticks.parkUntil(bench.meter.window.runStartNanos);
+    }
+    long event;
+    while (!stopped && (event = nextEvent.getAndIncrement()) < pushesMax) {
+      long now = bench.now();
+      int partition = (int) (event % partitions);
+      offered(0, now);
+      inFlight.incrementAndGet();
+      try {
+        push(0, partition, bench.ledger.issue(0, partition, bench.batch), now, now);
+      } finally {
+        inFlight.decrementAndGet();
       }
-      while (!stopped) {
-        long event = nextEvent.getAndIncrement();
-        if (event >= pushesMax) {
-          return;
-        }
-        long now = bench.now();
-        int tenant = aim.tenant(event);
-        int partition = aim.partition(event, now - bench.window().runStartNanos());
-        int batch = bench.pushes().batch();
-        bench.counters().add(Counter.OFFERED, batch, bench.window().contains(now));
-        bench.ledger().tenant(tenant).offered(batch);
-        inFlight.incrementAndGet();
-        try {
-          long base = bench.ledger().issue(tenant, partition, batch);
-          sender.push(tenant, partition, base, now, now);
-        } finally {
-          inFlight.decrementAndGet();
-        }
-      }
-    } finally {
-      running.decrementAndGet();
     }
   }
 
@@ -82,17 +62,7 @@ public final class ClosedLoad implements Load {
   }
 
   @Override
-  public int inFlight() {
-    return inFlight.get();
-  }
-
-  @Override
-  public boolean finished() {
-    return !threads.isEmpty() && running.get() == 0;
-  }
-
-  @Override
-  public long late() {
-    return 0;
+  boolean finished() {
+    return threads.isTerminated();
   }
 }

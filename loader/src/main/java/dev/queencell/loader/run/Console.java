@@ -1,12 +1,11 @@
 package dev.queencell.loader.run;
 
-import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Counters;
-import dev.queencell.loader.measure.IntervalFiles;
+import dev.queencell.loader.measure.Meter;
+import dev.queencell.loader.measure.Template;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What a run says while it runs: on a terminal one live line that is written over, elsewhere one
@@ -21,10 +20,20 @@ public final class Console {
   /** The rest of the line is blank, and texts wrap again. */
   private static final String LIVE_END = "\u001b[K\u001b[?7h";
 
+  private static final String INTERVAL =
+      "{seconds:6.0f}s offered {rate/offered:.0f}/s accepted {rate/accepted:.0f}/s"
+          + " delivered {rate/delivered:.0f}/s shed {rate/shed:.0f}/s open {open}"
+          + " inflight {inFlight} push-p99 {pushP99Ms:.1f}ms e2e-p99 {endToEndP99Ms:.1f}ms"
+          + " errors {errors} | loader {loaderCores:.2f} cores, late-p99 {latenessP99Ms:.1f}ms";
+  private static final String RATES =
+      " in {rate/accepted:.0f}/s out {rate/delivered:.0f}/s p99 {endToEndP99Ms:.1f}ms";
+  private static final String TOTALS =
+      " pushed {accepted} delivered {delivered} lag {open} shed {shed} errors {errors}";
+
   private final PrintStream out;
   private final boolean terminal;
   private final List<String> lines = new ArrayList<>();
-  private IntervalFiles.Row last;
+  private String lastRates = "";
 
   public Console(PrintStream out, boolean terminal) {
     this.out = out;
@@ -48,25 +57,9 @@ public final class Console {
   }
 
   /** A report interval: a plain line, or only kept when there is a live line. */
-  public void interval(IntervalFiles.Row row, long open) {
-    last = row;
-    var text =
-        String.format(
-            Locale.ROOT,
-            "%6.0fs offered %.0f/s accepted %.0f/s delivered %.0f/s shed %.0f/s open %d inflight %d"
-                + " push-p99 %.1fms e2e-p99 %.1fms errors %d | loader %.2f cores, late-p99 %.1fms",
-            row.seconds(),
-            row.perSecond().get(Counter.OFFERED),
-            row.perSecond().get(Counter.ACCEPTED),
-            row.perSecond().get(Counter.DELIVERED),
-            row.perSecond().get(Counter.SHED),
-            open,
-            row.inFlight(),
-            row.pushP99Ms(),
-            row.endToEndP99Ms(),
-            row.errors(),
-            row.loaderCores(),
-            row.latenessP99Ms());
+  public void interval(ObjectNode row, long open) {
+    lastRates = Template.fill(row, RATES);
+    var text = Template.fill(row.put("open", open), INTERVAL);
     if (terminal) {
       lines.add(text);
     } else {
@@ -79,34 +72,13 @@ public final class Console {
    *
    * @param total length of the load in s; 0 for no end
    */
-  public void live(String phase, double seconds, double total, Counters counters, long open) {
-    if (!terminal) {
-      return;
+  public void live(String phase, double seconds, int total, Meter meter, long open) {
+    if (terminal) {
+      var time = " " + Math.round(seconds) + (total > 0 ? "/" + total : "") + "s";
+      var totals = meter.total.json().put("open", open).put("errors", meter.errorCount());
+      out.print(LIVE_BEGIN + phase + time + lastRates + Template.fill(totals, TOTALS) + LIVE_END);
+      out.flush();
     }
-    var rates =
-        last == null
-            ? ""
-            : String.format(
-                Locale.ROOT,
-                " in %.0f/s out %.0f/s p99 %.1fms",
-                last.perSecond().get(Counter.ACCEPTED),
-                last.perSecond().get(Counter.DELIVERED),
-                last.endToEndP99Ms());
-    var text =
-        String.format(
-            Locale.ROOT,
-            "%s %.0f%ss%s pushed %d delivered %d lag %d shed %d errors %d",
-            phase,
-            seconds,
-            total > 0 ? String.format(Locale.ROOT, "/%.0f", total) : "",
-            rates,
-            counters.total(Counter.ACCEPTED),
-            counters.total(Counter.DELIVERED),
-            open,
-            counters.total(Counter.SHED),
-            counters.errorCount());
-    out.print(LIVE_BEGIN + text + LIVE_END);
-    out.flush();
   }
 
   /** Everything said so far, live lines left out. */

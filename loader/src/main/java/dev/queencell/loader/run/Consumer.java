@@ -1,69 +1,131 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.client.AckBatch;
+import dev.queencell.client.AckResult;
+import dev.queencell.client.AckStatus;
 import dev.queencell.client.PopRequest;
 import dev.queencell.client.PopResult;
+import dev.queencell.client.QueenException;
+import dev.queencell.client.QueenStatusException;
+import dev.queencell.http.Interrupts;
+import dev.queencell.loader.account.Cause;
+import dev.queencell.loader.account.Place;
 import dev.queencell.loader.fault.Judge;
 import dev.queencell.loader.measure.Counter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 
-/** One consumer of one tenant: pops, accounts for every message, acks. */
+/**
+ * One consumer of one tenant: pops, accounts for every message, and acks each pop in one request.
+ * With {@code -ack-async}, threads of their own send the acks while the consumer goes on.
+ */
 public final class Consumer extends PollingWorker {
-  private final Acks acks;
+  private static final long RETRY_AFTER_MS = 20;
 
-  /** A consumer of any partitions of the member's queue. */
-  public Consumer(Bench bench, Member member) {
-    this(bench, member, bench.pops().fromQueue(member));
-  }
+  private final boolean async;
+  private final int retries;
+  private final int acksMax;
+  private final Semaphore free;
+  private final ConcurrentLinkedQueue<AckBatch> idle = new ConcurrentLinkedQueue<>();
 
-  /**
-   * A consumer that asks by name.
-   *
-   * @param pops one for each partition, asked in turn
-   */
+  /** A consumer that asks these pops in turn. */
   public Consumer(Bench bench, Member member, PopRequest... pops) {
     super(bench, member, pops);
-    acks = new Acks(bench, member);
+    async = bench.options.get(RunOptions.ACK_ASYNC, false);
+    retries = bench.options.get(RunOptions.RETRIES, 0);
+    acksMax = bench.options.get(RunOptions.ACK_INFLIGHT, 1);
+    free = new Semaphore(acksMax);
   }
 
+  /** Waits for the acks under way too; each ends by its own timeout at the latest. */
   @Override
-  protected boolean mayCutPolls() {
-    return !bench().pops().autoAck();
-  }
-
-  @Override
-  protected void ended() {
-    acks.awaitAll();
+  void join() throws InterruptedException {
+    super.join();
+    free.acquire(acksMax);
   }
 
   @Override
   protected void handle(PopResult popped) {
-    var bench = bench();
     long received = bench.now();
-    boolean steady = bench.window().contains(received);
+    var places = new ArrayList<Place>(popped.size());
     int untouchedTail = 0;
     long bytes = 0;
     long first = 0;
-    acks.open();
     for (int i = 0; i < popped.size(); i++) {
       var message = popped.message(i);
       bytes += message.payloadLength();
-      if (!read(message)) {
-        untouchedTail = 0;
-        acks.add(-1, -1);
-        continue;
-      }
-      var fate = bench.judge().deliver(member.index(), stamp);
+      var place = read(message);
+      var fate = place == null ? Judge.Fate.REPEATED : bench.judge.deliver(member.index(), stamp);
       if (fate != Judge.Fate.REPEATED) {
-        bench.arrived(stamp, received);
+        arrived(received);
         first++;
       }
-      boolean samePartition = i > 0 && message.samePartition(popped.message(i - 1));
-      untouchedTail = fate == Judge.Fate.FIRST ? (samePartition ? untouchedTail : 0) + 1 : 0;
-      acks.add(stamp.partition, stamp.sequence);
+      if (untouchedTail > 0 && places.getLast().partition() != stamp.partition) {
+        untouchedTail = 0;
+      }
+      untouchedTail = fate == Judge.Fate.FIRST ? untouchedTail + 1 : 0;
+      places.add(place);
     }
-    bench.counters().add(Counter.DELIVERED, first, steady);
-    bench.counters().add(Counter.REPEATED, popped.size() - first, steady);
-    bench.counters().add(Counter.PAYLOAD_BYTES_DELIVERED, bytes, steady);
-    int dropped = bench.judge().takeDroppedAcks(member.index(), untouchedTail);
-    acks.send(popped, popped.size() - dropped);
+    bench.meter.count(Counter.DELIVERED, first, received);
+    bench.meter.count(Counter.REPEATED, popped.size() - first, received);
+    bench.meter.count(Counter.PAYLOAD_BYTES_DELIVERED, bytes, received);
+    int count = popped.size() - bench.judge.takeDroppedAcks(member.index(), untouchedTail);
+    if (bench.autoAck) {
+      completed(places);
+    } else if (count > 0) {
+      ackFirst(popped, places.subList(0, count));
+    }
+  }
+
+  /** Acks the first messages of the pop, which have these places; the rest is left to its lease. */
+  private void ackFirst(PopResult popped, List<Place> places) {
+    var kept = idle.poll();
+    var acks = kept == null ? new AckBatch(member.group()) : kept.clear();
+    for (int i = 0; i < places.size(); i++) {
+      acks.add(popped.message(i), AckStatus.COMPLETED);
+    }
+    int popSize = popped.size();
+    free.acquireUninterruptibly();
+    if (async) {
+      Thread.ofVirtual().name("ack").start(() -> request(acks, places, popSize));
+    } else {
+      request(acks, places, popSize);
+    }
+  }
+
+  private void request(AckBatch acks, List<Place> places, int popSize) {
+    try {
+      for (var refused : sendWithRetries(acks, popSize).refused()) {
+        bench.meter.error("ack", expired(refused) ? "lease_expired" : "refused");
+        places.set(refused.index(), null);
+      }
+      completed(places);
+    } catch (QueenException e) {
+      account.caused(Cause.ACKS_FAILED, popSize);
+      if (e.outcomeUnknown()) {
+        completed(places);
+      }
+    } finally {
+      idle.offer(acks);
+      free.release();
+    }
+  }
+
+  private AckResult sendWithRetries(AckBatch acks, int popSize) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return send(acks, popSize);
+      } catch (QueenException e) {
+        bench.meter.error("ack", e.kind());
+        boolean isFinal =
+            e instanceof QueenStatusException s && s.status() < 500 && s.status() != 429;
+        if (isFinal || attempt > retries) {
+          throw e;
+        }
+        Interrupts.sleep(RETRY_AFTER_MS << Math.min(attempt, 5));
+      }
+    }
   }
 }

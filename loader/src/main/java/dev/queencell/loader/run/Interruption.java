@@ -18,14 +18,8 @@ public final class Interruption {
   }
 
   /** Waits until that instant on the monotonic clock; true as soon as an end is asked for. */
-  public boolean awaitUntil(long nanoTime) {
-    try {
-      return wished.await(nanoTime - System.nanoTime(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      raise();
-      return true;
-    }
+  public boolean awaitUntil(long nanoTime) throws InterruptedException {
+    return wished.await(nanoTime - System.nanoTime(), TimeUnit.NANOSECONDS);
   }
 
   /** The run has ended and left its record. */

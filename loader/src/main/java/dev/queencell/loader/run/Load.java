@@ -1,23 +1,68 @@
 package dev.queencell.loader.run;
 
-/** What makes a run's pushes. */
-public interface Load {
+import dev.queencell.client.QueenClient;
+import dev.queencell.client.RetryOn429;
+import dev.queencell.loader.account.Column;
+import dev.queencell.loader.measure.Counter;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The source of a run's pushes. */
+public abstract class Load {
+  protected final Bench bench;
+
+  /** Pushes under way. */
+  protected final AtomicInteger inFlight = new AtomicInteger();
+
+  private final int retries;
+  private final List<QueenClient> clients;
+  private final ConcurrentLinkedQueue<Sender> idle = new ConcurrentLinkedQueue<>();
+
+  /** Prepares a load whose pushes get so many further attempts after any failure. */
+  Load(Bench bench, int retries) {
+    this.bench = bench;
+    this.retries = retries;
+    var retry = new RetryOn429(bench.options.get(RunOptions.RETRY429_ATTEMPTS, 1));
+    clients = bench.members.stream().map(member -> member.client().retrying(retry)).toList();
+  }
+
   /** Begins; returns at once. */
-  void start();
+  abstract void start();
 
   /**
    * Begins no push that is not due yet; returns when none can begin any more.
    *
    * @param atOnce leaves out also what is due and late
    */
-  void stop(boolean atOnce) throws InterruptedException;
-
-  /** Requests underway. */
-  int inFlight();
+  abstract void stop(boolean atOnce) throws InterruptedException;
 
   /** Whether all that was to be pushed has been, before the time was up. */
-  boolean finished();
+  boolean finished() {
+    return false;
+  }
 
   /** Pushes that began more than 5 ms after they were due. */
-  long late();
+  long late() {
+    return 0;
+  }
+
+  final void offered(int tenant, long dueNanos) {
+    bench.meter.count(Counter.OFFERED, bench.batch, dueNanos);
+    bench.ledger.tenant(tenant).counts.add(Column.OFFERED, bench.batch);
+  }
+
+  /** Makes a {@link Push} and waits for the answer; true when all of it was taken. */
+  protected final boolean push(
+      int tenant, int partition, long base, long dueNanos, long readyNanos) {
+    var kept = idle.poll();
+    var sender = kept == null ? new Sender(bench) : kept;
+    try {
+      var push = new Push(bench, tenant, partition, base, dueNanos, bench.now());
+      return sender.send(clients.get(tenant), push, readyNanos, retries);
+    } finally {
+      bench.ledger.conclude(tenant, partition, base, bench.batch);
+      idle.offer(sender);
+    }
+  }
 }

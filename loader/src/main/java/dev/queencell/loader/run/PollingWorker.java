@@ -6,10 +6,16 @@ import dev.queencell.client.PopRequest;
 import dev.queencell.client.PopResult;
 import dev.queencell.client.PoppedMessage;
 import dev.queencell.client.QueenException;
+import dev.queencell.http.Interrupts;
+import dev.queencell.loader.account.Cause;
+import dev.queencell.loader.account.Column;
+import dev.queencell.loader.account.Place;
 import dev.queencell.loader.account.TenantAccount;
 import dev.queencell.loader.measure.Counter;
+import dev.queencell.loader.measure.Series;
 import dev.queencell.loader.payload.PayloadReader;
 import dev.queencell.loader.payload.Stamp;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,53 +30,36 @@ public abstract class PollingWorker {
   private static final long FIRST_BACKOFF_MS = 20;
   private static final long BACKOFF_MAX_MS = 1_000;
 
-  /** Whose queue is read, for which group. */
+  protected final Bench bench;
   protected final Member member;
-
   protected final TenantAccount account;
 
   /** What the last message that was {@link #read} says of itself. */
   protected final Stamp stamp = new Stamp();
 
-  private final Bench bench;
+  protected volatile boolean stopped;
   private final PayloadReader reader;
   private final PopRequest[] pops;
-  private Thread thread;
+  private final int popBatch;
+  private final int emptySleepMs;
+  private volatile Thread thread;
   private int turn;
   private boolean parked;
-  private volatile boolean stopped;
 
-  /**
-   * Makes a worker that is not started yet.
-   *
-   * @param pops asked in turn
-   */
+  /** Makes a worker that is not started yet, and that asks these pops in turn. */
   protected PollingWorker(Bench bench, Member member, PopRequest... pops) {
     this.bench = bench;
     this.member = member;
     this.pops = pops;
-    account = bench.ledger().tenant(member.index());
-    reader = new PayloadReader(bench.filler(), bench.run());
-  }
-
-  /** The run's numbers. */
-  protected Bench bench() {
-    return bench;
+    account = bench.ledger.tenant(member.index());
+    reader = new PayloadReader(bench.filler, bench.run);
+    popBatch = bench.options.get(RunOptions.POP_BATCH);
+    int sleepMs = bench.options.get(RunOptions.EMPTY_SLEEP);
+    emptySleepMs = bench.options.get(RunOptions.POP_WAIT) ? 0 : sleepMs;
   }
 
   /** Deals with a pop that is not empty. */
   protected abstract void handle(PopResult popped);
-
-  /**
-   * Whether a poll may be cut while it waits: what it takes at that moment comes again when its
-   * lease ends. One that acks itself has to come home.
-   */
-  protected boolean mayCutPolls() {
-    return true;
-  }
-
-  /** Called once after the last pop. */
-  protected void ended() {}
 
   /** Begins, if it hasn't; returns at once. */
   public final synchronized void start() {
@@ -79,29 +68,17 @@ public abstract class PollingWorker {
     }
   }
 
-  /** Asks it to end after what it has in hand; returns at once. */
-  public final void stop() {
+  /** Asks the worker to end after the pop that it has in hand; returns at once. */
+  public final synchronized void stop() {
     stopped = true;
-    synchronized (this) {
-      if (parked) {
-        thread.interrupt();
-      }
+    if (parked) {
+      thread.interrupt();
     }
   }
 
-  /** Waits for its end. */
-  final void join() throws InterruptedException {
-    Thread started;
-    synchronized (this) {
-      started = thread;
-    }
-    if (started != null) {
-      started.join();
-    }
-  }
-
-  protected final boolean isStopped() {
-    return stopped;
+  /** Waits for the end of a worker that was started. */
+  void join() throws InterruptedException {
+    thread.join();
   }
 
   private void run() {
@@ -111,11 +88,10 @@ public abstract class PollingWorker {
       } catch (RuntimeException | OutOfMemoryError e) {
         // Anything but a failed request is a fault of the loader; the run goes on and says so.
         LOG.error("a consumer of {} starts again", member.name(), e);
-        bench().counters().error("consumer", "restart");
-        account.causes().consumerRestarted(bench.pops().batch());
+        bench.meter.error("consumer", "restart");
+        account.caused(Cause.CONSUMER_RESTARTS, popBatch);
       }
     }
-    ended();
   }
 
   private void consume() {
@@ -134,30 +110,29 @@ public abstract class PollingWorker {
         handle(popped);
       } else if (++emptyInTurn >= pops.length) {
         emptyInTurn = 0;
-        pause(bench.pops().waitMs() > 0 ? 0 : bench.pops().emptySleepMs());
+        pause(emptySleepMs);
       }
     }
   }
 
   /** Null when the request failed. */
   private PopResult pop() {
-    if (!park(mayCutPolls())) {
+    // The messages of a cut poll come again when their lease ends, unless the poll acks itself.
+    if (!park(!bench.autoAck)) {
       return PopResult.EMPTY;
     }
     try {
-      turn = turn + 1 >= pops.length ? 0 : turn + 1;
+      turn = (turn + 1) % pops.length;
       var popped = member.client().pop(pops[turn]);
-      boolean steady = bench().window().contains(bench.now());
-      bench().counters().add(Counter.POP_REQUESTS, 1, steady);
-      if (popped.isEmpty()) {
-        bench().counters().add(Counter.EMPTY_POPS, 1, steady);
-      }
+      long now = bench.now();
+      bench.meter.count(Counter.POP_REQUESTS, 1, now);
+      bench.meter.count(Counter.EMPTY_POPS, popped.isEmpty() ? 1 : 0, now);
       return popped;
     } catch (QueenException e) {
       if (!stopped) {
-        bench().counters().error("pop", e.kind());
+        bench.meter.error("pop", e.kind());
         if (e.outcomeUnknown()) {
-          account.causes().popLost(bench.pops().batch());
+          account.caused(Cause.POPS_LOST, popBatch);
         }
       }
       return null;
@@ -181,14 +156,8 @@ public abstract class PollingWorker {
 
   /** Sleeps, unless stopped. */
   protected final void pause(long waitMs) {
-    if (waitMs == 0 || !park(true)) {
-      return;
-    }
-    try {
-      Thread.sleep(waitMs);
-    } catch (InterruptedException e) {
-      LOG.debug("stopped while pausing");
-    } finally {
+    if (waitMs > 0 && park(true)) {
+      Interrupts.sleep(waitMs);
       unpark();
     }
   }
@@ -202,44 +171,78 @@ public abstract class PollingWorker {
     return to;
   }
 
-  /** Reads what a message says of itself; false for one that is none of this run's. */
-  protected final boolean read(PoppedMessage message) {
+  /** Reads a message's {@link #stamp}; returns its place, or null for another run's message. */
+  protected final Place read(PoppedMessage message) {
     if (message.deliveryAttempt() > 1) {
-      account.causes().redelivered();
+      account.causes.add(Cause.REDELIVERIES, 1);
     }
-    var finding =
-        reader.read(
-            message.payloadBuffer(), message.payloadOffset(), message.payloadLength(), stamp);
+    var bytes = message.payloadBuffer();
+    var finding = reader.read(bytes, message.payloadOffset(), message.payloadLength(), stamp);
     if (finding == PayloadReader.Finding.FOREIGN) {
-      account.foreign();
-      return false;
+      account.counts.add(Column.FOREIGN, 1);
+      return null;
     }
     if (finding == PayloadReader.Finding.CORRUPT) {
-      account.corrupt(stamp.partition, stamp.sequence);
+      account.offended(Column.CORRUPT, stamp);
     }
-    return true;
+    return new Place(stamp.partition, stamp.sequence);
   }
 
-  /**
-   * Acks once; null when the request failed or an ack was refused, which is noted as a cause of
-   * redeliveries.
-   *
-   * @param messages how many may come again then
-   */
+  /** Notes how long after it was due the message of the stamp came. */
+  final void arrived(long receivedNanos) {
+    var meter = bench.meter;
+    long due = meter.window.runStartNanos + stamp.scheduledMicros * 1000;
+    meter.time(Series.END_TO_END, receivedNanos - due, due);
+  }
+
+  /** Counts the delivery of the stamp's message, and times a first delivery. */
+  protected final void delivered(boolean isFirst, int payloadBytes, long receivedNanos) {
+    bench.meter.count(isFirst ? Counter.DELIVERED : Counter.REPEATED, 1, receivedNanos);
+    if (isFirst) {
+      bench.meter.count(Counter.PAYLOAD_BYTES_DELIVERED, payloadBytes, receivedNanos);
+      arrived(receivedNanos);
+    }
+  }
+
+  /** Tells the ledger that the broker need not hold these messages; skips nulls. */
+  protected final void completed(List<Place> places) {
+    for (var place : places) {
+      if (place != null) {
+        bench.ledger.complete(member.index(), place.partition(), place.sequence());
+      }
+    }
+  }
+
+  /** Sends acks once, and counts and times the request. A refusal may bring so many back. */
+  final AckResult send(AckBatch acks, int messages) {
+    long sent = bench.now();
+    bench.meter.count(Counter.ACK_REQUESTS, 1, sent);
+    var result = member.client().ack(acks);
+    bench.meter.time(Series.ACK, bench.now() - sent, sent);
+    bench.meter.count(Counter.ACKED, result.succeeded(), sent);
+    for (var refused : result.refused()) {
+      account.causes.add(expired(refused) ? Cause.LEASES_EXPIRED : Cause.ACKS_REFUSED, 1);
+    }
+    account.causes.add(Cause.EXPLAINABLE, result.allSucceeded() ? 0 : messages);
+    return result;
+  }
+
+  static boolean expired(AckResult.Refused refused) {
+    return refused.error().equals(AckResult.LEASE_EXPIRED);
+  }
+
+  /** As {@link #send}; null and one error when the request failed or an ack was refused. */
   protected final AckResult ack(AckBatch acks, int messages) {
     try {
-      var result = bench().ack(member, acks);
+      var result = send(acks, messages);
       if (result.allSucceeded()) {
         return result;
       }
-      var refused = result.refused();
-      long expired =
-          refused.stream().filter(r -> r.error().equals(AckResult.LEASE_EXPIRED)).count();
-      bench().counters().error("ack", expired > 0 ? "lease_expired" : "refused");
-      account.causes().acksRefused(refused.size(), (int) expired, messages);
+      boolean expired = result.refused().stream().anyMatch(PollingWorker::expired);
+      bench.meter.error("ack", expired ? "lease_expired" : "refused");
     } catch (QueenException e) {
-      bench().counters().error("ack", e.kind());
-      account.causes().ackFailed(messages);
+      bench.meter.error("ack", e.kind());
+      account.caused(Cause.ACKS_FAILED, messages);
     }
     return null;
   }

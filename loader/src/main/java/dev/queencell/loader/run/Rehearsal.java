@@ -4,17 +4,12 @@ import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.account.Ledger;
 import dev.queencell.loader.fault.FaultPlan;
-import dev.queencell.loader.fault.Judge;
 import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Counters;
-import dev.queencell.loader.measure.Latencies;
+import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Usage;
 import dev.queencell.loader.measure.Window;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.MovingWindow;
-import dev.queencell.loader.pace.Schedule;
-import dev.queencell.loader.pace.Ticks;
-import dev.queencell.loader.payload.Filler;
 import java.io.IOException;
 import java.util.List;
 
@@ -36,53 +31,35 @@ final class Rehearsal {
   private Rehearsal() {}
 
   /** Pushes, pops and acks in the way that the options say; returns the rehearsal's counts. */
-  static Counters run(Options options) throws IOException {
+  static Meter run(Options real) throws IOException, InterruptedException {
+    var options =
+        real.with(RunOptions.PUSH_BATCH, BATCH)
+            .with(RunOptions.PAYLOAD, PAYLOAD_BYTES)
+            .with(RunOptions.PAYLOAD_FILL, "constant")
+            .with(RunOptions.MAX_INFLIGHT, IN_FLIGHT_MAX)
+            .with(RunOptions.FAULT, FaultPlan.NONE)
+            .with(RunOptions.RAMP_SEC, 0);
     try (var server = new EchoServer();
         var transport = new QueenTransport(server.url())) {
       var member = new Member(0, "rehearsal", transport.client(Caller.ANONYMOUS), "q", "g");
-      var bench = bench(options, member);
-      try {
-        play(bench, options, new Consumer(bench, member));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+      var bench = new Bench(options, List.of(member), new Ledger(1, 1, true));
+      var consumer = new Consumer(bench, member, bench.pop(member));
+      var load = PacedLoad.of(bench, PUSHES_PER_SECOND * BATCH, new MovingWindow(1, 1));
+      // The first reading of the usage loads many classes.
+      bench.meter = new Meter(new Window(Usage.now().nanoTime(), 0, 0, SECONDS_MAX));
+      consumer.start();
+      load.start();
+      while (bench.meter.total.get(Counter.DELIVERED) < PUSHES * BATCH
+          && bench.meter.window.contains(bench.now())) {
+        Thread.sleep(LOOK_EVERY_MS);
       }
-      return bench.counters();
+      load.stop(true);
+      while (load.inFlight.get() > 0) {
+        Thread.sleep(LOOK_EVERY_MS);
+      }
+      consumer.stop();
+      consumer.join();
+      return bench.meter;
     }
-  }
-
-  private static void play(Bench bench, Options options, Consumer consumer)
-      throws InterruptedException {
-    var schedule = new Schedule(PUSHES_PER_SECOND, 0, SECONDS_MAX);
-    var load = SendLoad.ifAsked(bench, options, schedule, new MovingWindow(1, 1));
-    consumer.start();
-    load.start();
-    while (bench.counters().total(Counter.DELIVERED) < PUSHES * BATCH
-        && bench.window().contains(bench.now())) {
-      Thread.sleep(LOOK_EVERY_MS);
-    }
-    load.stop(true);
-    while (load.inFlight() > 0) {
-      Thread.sleep(LOOK_EVERY_MS);
-    }
-    consumer.stop();
-    consumer.join();
-  }
-
-  private static Bench bench(Options options, Member member) {
-    var ledger = new Ledger(1, 1, true);
-    var real = PushPlan.of(options);
-    return new Bench(
-        1,
-        List.of(member),
-        new PushPlan(BATCH, PAYLOAD_BYTES, IN_FLIGHT_MAX, real.transactionIds(), 1),
-        PopPlan.of(options),
-        ledger,
-        new Judge(ledger, 1, FaultPlan.NONE),
-        new Counters(),
-        new Latencies(),
-        // The first reading of the usage loads many classes.
-        new Window(Usage.now().nanoTime(), System.currentTimeMillis(), 0, SECONDS_MAX),
-        Filler.constant(PAYLOAD_BYTES),
-        Ticks.system());
   }
 }

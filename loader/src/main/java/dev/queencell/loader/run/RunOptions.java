@@ -2,6 +2,7 @@ package dev.queencell.loader.run;
 
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.fault.FaultPlan;
+import dev.queencell.loader.fault.Judge;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.Options;
@@ -11,27 +12,15 @@ public final class RunOptions {
   public static final int DAY_SECONDS = 86_400;
   public static final int YEAR_SECONDS = 365 * DAY_SECONDS;
 
-  /** What names of queues, groups and runs look like. */
-  public static final String NAME = "[A-Za-z0-9._-]{1,200}";
-
-  public static final String NAME_ACCEPTS = "letters, digits, '.', '_' and '-'";
-
   private static final int PAYLOAD_MAX_BYTES = 1 << 20;
   private static final int REHEARSED_SECONDS_MIN = 5;
 
   public static final Option<String> TARGET =
       Option.choice("target", "where the load goes", "proxy", "broker");
   public static final Option<String> BROKER_URL =
-      Option.text(
-          "url",
-          null,
-          "https?://.+",
-          "http://HOST:PORT",
-          "the broker's address (the home's, else http://127.0.0.1:6632)");
-  public static final Option<String> QUEUE =
-      Option.text("queue", "orders", NAME, NAME_ACCEPTS, "queue name");
-  public static final Option<String> GROUP =
-      Option.text("group", "workers", NAME, NAME_ACCEPTS, "consumer group");
+      Option.url("url", "the broker's address (the home's, else http://127.0.0.1:6632)");
+  public static final Option<String> QUEUE = Option.name("queue", "orders", "queue name");
+  public static final Option<String> GROUP = Option.name("group", "workers", "consumer group");
   public static final Option<Integer> PARTITIONS =
       Option.integer("partitions", 100, 1, 1_000_000, "", "partitions of the queue");
   public static final Option<Integer> RAMP_SEC =
@@ -118,22 +107,22 @@ public final class RunOptions {
       new Option<>(
           "fault",
           FaultPlan.NONE,
-          FaultPlan.ACCEPTS,
+          "none, or a list such as dup-push=N,lose-msg=N,drop-ack=N,swap=N,cross=N",
           "deliberate discrepancies, each to be found by the checker",
-          false,
-          FaultPlan::parse);
+          FaultPlan::parse,
+          _ -> true);
   public static final Option<Integer> FAULT_TENANT =
       Option.integer(
           "fault-tenant",
-          FaultPlan.ANY_TENANT,
-          FaultPlan.ANY_TENANT,
+          Judge.ANY_TENANT,
+          Judge.ANY_TENANT,
           100_000,
           "",
           "number of the tenant whose messages -fault hits; -1 = any");
   public static final Option<String> OUT =
       Option.text("out", ".", ".+", "a directory", "where the record goes");
   public static final Option<String> RUN_ID =
-      Option.text("run-id", null, NAME, NAME_ACCEPTS, "names the record (MODE-UNIXTIME)");
+      Option.name("run-id", null, "names the record (MODE-UNIXTIME)");
   public static final Option<String> NOTE =
       Option.text("note", "", "(?s).{0,1000}", "up to 1000 characters", "kept in the record");
 

@@ -2,48 +2,42 @@ package dev.queencell.loader.run;
 
 import dev.queencell.client.Producer;
 import dev.queencell.client.ProducerOptions;
-import dev.queencell.client.PushStatus;
-import dev.queencell.client.QueenException;
 import dev.queencell.client.Receipt;
 import dev.queencell.client.SendException;
 import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Series;
-import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.Aim;
-import dev.queencell.loader.pace.Schedule;
 import dev.queencell.loader.payload.PayloadWriter;
 import dev.queencell.loader.payload.Stamp;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 
 /**
  * A paced load whose messages go one by one through the client's {@link Producer}, one producer for
  * each tenant. Each message claims that all earlier ones of its partition come before it, so the
  * ledger checks the order of the sends.
  */
-public final class SendLoad extends PacedLoad {
-  private final Bench bench;
+final class SendLoad extends PacedLoad {
   private final List<Source> sources;
 
-  private SendLoad(Bench bench, Options options, Schedule schedule, Aim aim) {
-    super(bench, schedule, aim, options.get(RunOptions.PACERS));
-    this.bench = bench;
+  /** Each name is made once, which also spares the producer its hash code. */
+  private final String[] partitionNames;
+
+  SendLoad(Bench bench, double messagesPerSecond, Aim aim) {
+    super(bench, messagesPerSecond, aim);
+    long timeoutMs = ProducerOptions.DEFAULTS.lingerMs() + bench.options.get(RunOptions.TIMEOUT);
     // The cap on sends in flight bounds the memory, so that a pacer never waits for the buffer.
     var settings =
-        ProducerOptions.DEFAULTS
-            .withBufferBytes(Long.MAX_VALUE)
-            .withDeliveryTimeoutMs(
-                ProducerOptions.DEFAULTS.lingerMs() + options.get(RunOptions.TIMEOUT));
-    sources = bench.members().stream().map(member -> new Source(member, settings)).toList();
+        ProducerOptions.DEFAULTS.withBufferBytes(Long.MAX_VALUE).withDeliveryTimeoutMs(timeoutMs);
+    sources = bench.members.stream().map(member -> new Source(member, settings)).toList();
+    partitionNames = new String[bench.options.get(RunOptions.PARTITIONS)];
   }
 
-  /** The paced load that the options ask for: of single sends, or of plain pushes. */
-  public static PacedLoad ifAsked(Bench bench, Options options, Schedule schedule, Aim aim) {
-    return options.get(RunOptions.SEND, false)
-        ? new SendLoad(bench, options, schedule, aim)
-        : new PacedLoad(bench, schedule, aim, options.get(RunOptions.PACERS));
+  /** More threads than producers would only wait for each other. */
+  @Override
+  int pacerThreads() {
+    return Math.min(sources.size(), super.pacerThreads());
   }
 
   @Override
@@ -56,7 +50,8 @@ public final class SendLoad extends PacedLoad {
   }
 
   @Override
-  protected void stopped() {
+  void stop(boolean atOnce) throws InterruptedException {
+    super.stop(atOnce);
     sources.forEach(source -> Thread.startVirtualThread(source.producer::close));
   }
 
@@ -64,83 +59,59 @@ public final class SendLoad extends PacedLoad {
   private final class Source {
     private final Member member;
     private final Producer producer;
+    private final PayloadWriter writer;
     private final Stamp stamp = new Stamp();
-    private final PayloadWriter writer =
-        new PayloadWriter(bench.filler(), bench.pushes().payloadBytes());
     private final AtomicLong countedRequests = new AtomicLong();
 
     Source(Member member, ProducerOptions settings) {
       this.member = member;
       producer = member.client().producer(settings);
-      stamp.run = bench.run();
-      stamp.tenant = member.index();
+      writer = new PayloadWriter(bench.filler, bench.options.get(RunOptions.PAYLOAD));
     }
 
     /** Synchronized, so that several pacers send in the order of the sequences. */
     synchronized void send(int partition, long dueNanos) throws InterruptedException {
-      boolean steady = bench.window().contains(dueNanos);
-      long sent = bench.now();
-      bench.latencies().record(Series.LATENESS, sent - dueNanos, steady);
-      stamp.partition = partition;
-      stamp.base = bench.ledger().issue(member.index(), partition, bench.pushes().batch());
-      stamp.scheduledMicros = bench.micros(dueNanos);
-      stamp.sentMicros = bench.micros(sent);
-      var name = member.partitionName(partition);
-      long last = stamp.base + bench.pushes().batch() - 1;
-      for (stamp.sequence = stamp.base; stamp.sequence <= last; stamp.sequence++) {
-        long sequence = stamp.sequence;
-        stamp.answered = sequence - 1;
-        var payload = Arrays.copyOf(writer.buffer(), writer.write(stamp));
-        bench.counters().add(Counter.PAYLOAD_BYTES_PUSHED, payload.length, steady);
-        var _ =
-            producer
-                .send(member.queue(), name, payload)
-                .whenComplete(
-                    (receipt, failure) -> {
-                      if (failure instanceof SendException e) {
-                        failed(name, e);
-                      } else {
-                        accepted(partition, sequence, receipt, dueNanos, sent);
-                      }
-                      if (sequence == last) {
-                        countRequests(steady);
-                        ended();
-                      }
-                    });
+      long base = bench.ledger.issue(member.index(), partition, bench.batch);
+      var push = new Push(bench, member.index(), partition, base, dueNanos, bench.now());
+      push.leave(dueNanos, stamp);
+      if (partitionNames[partition] == null) {
+        partitionNames[partition] = member.partitionName(partition);
+      }
+      for (stamp.sequence = base; stamp.sequence < base + bench.batch; stamp.sequence++) {
+        stamp.answered = stamp.sequence - 1;
+        var payload = writer.writeWhole(stamp);
+        bench.meter.count(Counter.PAYLOAD_BYTES_PUSHED, payload.length, dueNanos);
+        var sent = producer.send(member.queue(), partitionNames[partition], payload);
+        var _ = sent.whenComplete(new Callback(this, push, stamp.sequence));
       }
     }
 
-    private void accepted(int partition, long sequence, Receipt receipt, long due, long sent) {
-      long now = bench.now();
-      boolean steady = bench.window().contains(due);
-      bench.latencies().record(Series.PUSH, now - due, steady);
-      bench.latencies().record(Series.PUSH_FROM_SEND, now - sent, steady);
-      bench.ledger().accept(member.index(), partition, sequence);
-      bench.counters().add(Counter.ACCEPTED, 1, bench.window().contains(now));
-      if (receipt.status() == PushStatus.BUFFERED) {
-        bench.ledger().tenant(member.index()).buffered(1);
-      }
-    }
-
-    private void failed(String partition, SendException e) {
-      bench.counters().error("send", e.reason().name().toLowerCase(Locale.ROOT));
-      bench.counters().add(Counter.PUSH_FAILED, 1, bench.window().contains(bench.now()));
-      var account = bench.ledger().tenant(member.index());
-      var first = e.getCause() instanceof SendException earlier ? earlier : e;
-      if (first.getCause() instanceof QueenException cause && Sender.isRefusal(cause)) {
-        account.refused(1);
+    void answered(Push push, long sequence, Receipt receipt, Throwable failure) {
+      if (failure instanceof SendException e) {
+        bench.meter.error("send", e.reason().name().toLowerCase(Locale.ROOT));
+        var first = e.getCause() instanceof SendException earlier ? earlier : e;
+        push.failed(1, first.getCause());
+        producer.resume(member.queue(), partitionNames[push.partition()]);
       } else {
-        account.failed(1);
+        push.accepted(sequence, receipt.status(), push.answered());
       }
-      producer.resume(member.queue(), partition);
+      if (sequence == push.base() + bench.batch - 1) {
+        long counted = countedRequests.get();
+        long requests = producer.requests();
+        if (requests > counted && countedRequests.compareAndSet(counted, requests)) {
+          bench.meter.count(Counter.PUSH_REQUESTS, requests - counted, push.dueNanos());
+        }
+        inFlight.decrementAndGet();
+      }
     }
+  }
 
-    private void countRequests(boolean steady) {
-      long counted = countedRequests.get();
-      long requests = producer.requests();
-      if (requests > counted && countedRequests.compareAndSet(counted, requests)) {
-        bench.counters().add(Counter.PUSH_REQUESTS, requests - counted, steady);
-      }
+  /** No lambda, which the quick compiler allocates by a call into the JVM. */
+  private record Callback(Source source, Push push, long sequence)
+      implements BiConsumer<Receipt, Throwable> {
+    @Override
+    public void accept(Receipt receipt, Throwable failure) {
+      source.answered(push, sequence, receipt, failure);
     }
   }
 }

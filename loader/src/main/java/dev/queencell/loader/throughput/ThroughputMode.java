@@ -1,12 +1,11 @@
 package dev.queencell.loader.throughput;
 
-import dev.queencell.client.Caller;
 import dev.queencell.client.PopRequest;
 import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.Tally;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.fault.FaultPlan;
 import dev.queencell.loader.measure.Counter;
-import dev.queencell.loader.measure.Counters;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
@@ -20,8 +19,6 @@ import dev.queencell.loader.run.Member;
 import dev.queencell.loader.run.PacedLoad;
 import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
-import dev.queencell.loader.run.SendLoad;
-import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -37,9 +34,6 @@ public final class ThroughputMode {
   public static final OptionSet OPENLOOP_OPTIONS = ThroughputOptions.OPENLOOP;
   public static final OptionSet ORDER_OPTIONS = ThroughputOptions.ORDER;
 
-  /** Connections for depth queries and the like, beside pushes, pops and acks. */
-  private static final int SPARE_CONNECTIONS = 8;
-
   private final RunFrame frame;
   private final Options options;
   private final boolean paced;
@@ -49,7 +43,7 @@ public final class ThroughputMode {
 
   private ThroughputMode(RunFrame frame) {
     this.frame = frame;
-    options = frame.options();
+    options = frame.options;
     paced = options.declares(ThroughputOptions.RATE);
     oneProducer = options.declares(ThroughputOptions.MESSAGES);
     partitions = options.get(RunOptions.PARTITIONS);
@@ -61,24 +55,19 @@ public final class ThroughputMode {
     return RunFrame.run(invocation, frame -> new ThroughputMode(frame).run());
   }
 
-  private int run() throws SetupException, IOException, InterruptedException {
+  private int run() throws IOException, InterruptedException {
     check();
-    try (var transport = frame.openBroker(connections())) {
-      var client = transport.client(Caller.ANONYMOUS);
-      var queue = options.get(RunOptions.QUEUE);
-      RunFrame.configure(client, queue, frame.queueOptions());
-      var ledger =
-          hasOrder()
-              ? new Ledger(1, partitions, verified())
-              : Ledger.withoutOrder(1, partitions, verified());
-      var member = new Member(0, "broker", client, queue, options.get(RunOptions.GROUP, ""));
-      var bench = Bench.of(options, List.of(member), ledger);
-      var run = frame.run(bench, load(bench), consumers(bench, member));
-      if (oneProducer) {
-        frame.console().line(batching(bench.counters()));
-      }
-      return frame.conclude(run, verified());
+    var client = frame.openBroker(connections());
+    var queue = options.get(RunOptions.QUEUE);
+    client.configure(queue, frame.queueOptions());
+    var ledger = new Ledger(1, partitions, verified(), 1, hasOrder());
+    var member = new Member(0, "broker", client, queue, options.get(RunOptions.GROUP, ""));
+    var bench = new Bench(options, List.of(member), ledger);
+    frame.load(load(bench), consumers(bench, member));
+    if (oneProducer) {
+      frame.console.line(batching(bench.meter().total));
     }
+    return frame.conclude(verified());
   }
 
   private void check() {
@@ -125,28 +114,25 @@ public final class ThroughputMode {
         options.get(RunOptions.ACK_ASYNC, false)
             ? Math.min(100_000, consumers * options.get(RunOptions.ACK_INFLIGHT))
             : 0;
-    return consumers + pushes + acks + SPARE_CONNECTIONS;
+    return consumers + pushes + acks;
   }
 
   private Load load(Bench bench) {
     if (paced) {
       int active = options.get(ThroughputOptions.ACTIVE_PARTITIONS);
       var aim = new MovingWindow(partitions, active == 0 ? partitions : active);
-      var schedule = PacedLoad.schedule(bench, options, options.get(ThroughputOptions.RATE));
-      return SendLoad.ifAsked(bench, options, schedule, aim);
+      return PacedLoad.of(bench, options.get(ThroughputOptions.RATE), aim);
     }
-    int batch = bench.pushes().batch();
-    return new ClosedLoad(
-        bench,
-        new MovingWindow(partitions, partitions),
-        options.get(ThroughputOptions.PRODUCERS, 1),
-        (options.get(ThroughputOptions.MESSAGES, 0) + batch - 1L) / batch,
-        oneProducer ? 0 : options.get(RunOptions.RETRIES));
+    return oneProducer
+        ? new ClosedLoad(bench, 1, options.get(ThroughputOptions.MESSAGES), 0)
+        : new ClosedLoad(
+            bench, options.get(ThroughputOptions.PRODUCERS), 0, options.get(RunOptions.RETRIES));
   }
 
   private List<Consumer> consumers(Bench bench, Member member) {
     if (options.get(ThroughputOptions.POP_WILDCARD, true)) {
-      return IntStream.range(0, consumers).mapToObj(_ -> new Consumer(bench, member)).toList();
+      var pop = bench.pop(member);
+      return IntStream.range(0, consumers).mapToObj(_ -> new Consumer(bench, member, pop)).toList();
     }
     return IntStream.range(0, Math.min(consumers, partitions))
         .mapToObj(number -> new Consumer(bench, member, shareOfPartitions(bench, member, number)))
@@ -155,22 +141,21 @@ public final class ThroughputMode {
 
   /** One consumer's pops: of every n-th partition, where n is the number of consumers. */
   private PopRequest[] shareOfPartitions(Bench bench, Member member, int number) {
-    return IntStream.range(0, partitions)
-        .filter(partition -> partition % consumers == number)
-        .mapToObj(partition -> bench.pops().fromPartition(member, partition))
+    return IntStream.iterate(number, p -> p < partitions, p -> p + consumers)
+        .mapToObj(partition -> bench.pop(member, partition))
         .toArray(PopRequest[]::new);
   }
 
   /** How full the batches were. */
-  private static String batching(Counters counters) {
-    long full = counters.total(Counter.POP_REQUESTS) - counters.total(Counter.EMPTY_POPS);
-    long messages = counters.total(Counter.DELIVERED) + counters.total(Counter.REPEATED);
+  private static String batching(Tally<Counter> totals) {
+    long full = totals.get(Counter.POP_REQUESTS) - totals.get(Counter.EMPTY_POPS);
+    long messages = totals.get(Counter.DELIVERED) + totals.get(Counter.REPEATED);
     return String.format(
         Locale.ROOT,
         "batching: %d messages in %d pops, %.1f each; %d pops came back empty",
         messages,
         full,
         full == 0 ? 0.0 : messages / (double) full,
-        counters.total(Counter.EMPTY_POPS));
+        totals.get(Counter.EMPTY_POPS));
   }
 }

@@ -1,6 +1,6 @@
 package dev.queencell.loader.throughput;
 
-import dev.queencell.loader.options.CellHome;
+import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
@@ -70,7 +70,7 @@ final class ThroughputOptions {
               "order",
               "One producer pushes message after message, many consumers pop and ack them: order,"
                   + " loss, duplication and batching together.")
-          .with(CellHome.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("orderq"))
+          .with(Home.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("orderq"))
           .with(RunOptions.GROUP.withDefault("order"), RunOptions.PARTITIONS.withDefault(10))
           .with(MESSAGES, RunOptions.DURATION.withDefault(600), RunOptions.PUSH_BATCH)
           .with(RACING_CONSUMERS, RunOptions.POP_BATCH, RunOptions.POP_PARTITIONS)
@@ -86,7 +86,7 @@ final class ThroughputOptions {
   /** What {@code max} and {@code openloop} have in common. */
   private static OptionSet ofBoth(String mode, String summary) {
     return OptionSet.ofMode(mode, summary)
-        .with(CellHome.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("benchq"))
+        .with(Home.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("benchq"))
         .with(RunOptions.PARTITIONS, CONSUMERS, RunOptions.PUSH_BATCH.withDefault(10))
         .with(RunOptions.POP_BATCH.withDefault(200), POP_WILDCARD, RunOptions.POP_PARTITIONS)
         .with(RunOptions.POP_WAIT.withDefault(false), RunOptions.POP_TIMEOUT.withDefault(2000))

@@ -81,12 +81,12 @@ class LedgerTest {
       }
     }
     var totals = ledger.totals(_ -> Backlog.UNKNOWN);
-    assertEquals(reference.missing(), totals.stream().mapToLong(TenantTotals::missing).sum());
+    assertEquals(reference.missing(), TenantTotals.sum(totals, Column.MISSING));
     assertEquals(reference.missing(), ledger.undelivered());
-    assertEquals(reference.extra(), totals.stream().mapToLong(TenantTotals::extra).sum());
+    assertEquals(reference.extra(), TenantTotals.sum(totals, Column.EXTRA));
     assertEquals(reference.duplicate, ledger.duplicates());
-    assertEquals(reference.cross, totals.stream().mapToLong(TenantTotals::cross).sum());
-    assertEquals(reference.outOfOrder, totals.stream().mapToLong(TenantTotals::outOfOrder).sum());
+    assertEquals(reference.cross, TenantTotals.sum(totals, Column.CROSS));
+    assertEquals(reference.outOfOrder, TenantTotals.sum(totals, Column.OUT_OF_ORDER));
   }
 
   /** One request of a few messages; some are refused, and some requests overlap the next. */
@@ -125,39 +125,39 @@ class LedgerTest {
     ledger.issue(0, 0, 1);
     ledger.accept(0, 0, 0);
     ledger.accept(0, 0, 1);
-    assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(1, -1, 1)));
-    assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(1, -1, 1)));
+    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(0, -1, 0)));
   }
 
   @Test
   void messagesOfOneRequestHaveTheOrderOfTheRequest() {
     var ledger = new Ledger(1, 1, true);
     ledger.issue(0, 0, 3);
-    assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(0, -1, 0)));
-    assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(2, -1, 0)));
-    assertEquals(Judgement.OUT_OF_ORDER, ledger.deliver(0, stamp(1, -1, 0)));
+    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(2, -1, 0)));
+    assertEquals(Column.OUT_OF_ORDER, ledger.deliver(0, stamp(1, -1, 0)));
   }
 
   @Test
   void messagesThatLeaveAsTheyArePoppedHaveNoOrderButAreCountedAllTheSame() {
-    var ledger = Ledger.withoutOrder(1, 1, true);
+    var ledger = new Ledger(1, 1, true, 1, false);
     ledger.issue(0, 0, 3);
-    assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(2, -1, 0)));
-    assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(1, -1, 0)));
-    assertEquals(Judgement.DUPLICATE, ledger.deliver(0, stamp(1, -1, 0)));
-    assertEquals(0, ledger.totals(_ -> Backlog.UNKNOWN).getFirst().outOfOrder());
+    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(2, -1, 0)));
+    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(1, -1, 0)));
+    assertEquals(Column.DUPLICATE, ledger.deliver(0, stamp(1, -1, 0)));
+    assertEquals(0, ledger.totals(_ -> Backlog.UNKNOWN).getFirst().get(Column.OUT_OF_ORDER));
   }
 
   @Test
   void aStampIsBelievedInNothing() {
     var ledger = new Ledger(1, 1, true);
-    assertEquals(Judgement.NEVER_ISSUED, ledger.deliver(0, stamp(0, -1, 0)));
-    assertEquals(Judgement.NEVER_ISSUED, ledger.deliver(0, stamp(-5, -1, 0)));
+    assertEquals(Column.NEVER_ISSUED, ledger.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.NEVER_ISSUED, ledger.deliver(0, stamp(-5, -1, 0)));
     var elsewhere = stamp(0, -1, 0);
     elsewhere.partition = 7;
-    assertEquals(Judgement.NEVER_ISSUED, ledger.deliver(0, elsewhere));
+    assertEquals(Column.NEVER_ISSUED, ledger.deliver(0, elsewhere));
     elsewhere.tenant = 99;
-    assertEquals(Judgement.CROSS_TENANT, ledger.deliver(0, elsewhere));
+    assertEquals(Column.CROSS, ledger.deliver(0, elsewhere));
   }
 
   @Test
@@ -170,8 +170,9 @@ class LedgerTest {
       }
     }
     var totals = ledger.totals(_ -> new Backlog(true, 12, Map.of(0, 12L, 1, 0L))).getFirst();
-    assertEquals(10, totals.backlog(), "a partition can't hold more for us than it owes us");
-    assertEquals(10, totals.missing());
+    assertEquals(
+        10, totals.get(Column.BACKLOG), "a partition can't hold more for us than it owes us");
+    assertEquals(10, totals.get(Column.MISSING));
     assertEquals(
         List.of(new Offence("missing", 0, 1, 0), new Offence("missing", 0, 1, 1)),
         totals.offences().subList(0, 2));
@@ -183,10 +184,10 @@ class LedgerTest {
     for (int s = 0; s < 3; s++) {
       ledger.issue(0, 0, 1);
       ledger.accept(0, 0, s);
-      assertEquals(Judgement.FIRST, ledger.deliver(0, stamp(s, s - 1, s)));
+      assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(s, s - 1, s)));
     }
-    assertEquals(Judgement.DUPLICATE, ledger.deliver(0, stamp(0, -1, 0)));
-    assertEquals(Judgement.DUPLICATE, ledger.deliver(0, stamp(1, 0, 1)));
+    assertEquals(Column.DUPLICATE, ledger.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.DUPLICATE, ledger.deliver(0, stamp(1, 0, 1)));
   }
 
   @Test
@@ -201,11 +202,12 @@ class LedgerTest {
     }
     ledger.complete(0, 0, 0);
     // Three delivered ones are unacked, six were never delivered: the broker counts nine.
-    assertEquals(6, ledger.totals(_ -> new Backlog(true, 9, Map.of(0, 9L))).getFirst().backlog());
+    assertEquals(
+        6, ledger.totals(_ -> new Backlog(true, 9, Map.of(0, 9L))).getFirst().get(Column.BACKLOG));
     // It lost one of the six.
     var totals = ledger.totals(_ -> new Backlog(true, 8, Map.of(0, 8L))).getFirst();
-    assertEquals(5, totals.backlog());
-    assertEquals(1, totals.missing());
+    assertEquals(5, totals.get(Column.BACKLOG));
+    assertEquals(1, totals.get(Column.MISSING));
     assertEquals(Verdict.Kind.FAIL, Verdict.of(totals).kind());
   }
 
@@ -239,6 +241,6 @@ class LedgerTest {
     ledger.issue(0, 999_999, 1);
     ledger.accept(0, 999_999, 0);
     assertEquals(1, ledger.undelivered());
-    assertEquals(1, ledger.totals(_ -> Backlog.UNKNOWN).getFirst().missing());
+    assertEquals(1, ledger.totals(_ -> Backlog.UNKNOWN).getFirst().get(Column.MISSING));
   }
 }

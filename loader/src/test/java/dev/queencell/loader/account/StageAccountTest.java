@@ -29,7 +29,7 @@ class StageAccountTest {
       long highest = -1;
       for (var d : deliveries.stream().filter(d -> d.property() == property).toList()) {
         if (seen.add(d.sequence())) {
-          boolean owed = !produced.failed(p).contains(d.sequence());
+          boolean owed = !produced.failed(p).contains((int) d.sequence());
           violations += owed && d.sequence() < highest ? 1 : 0;
           highest = Math.max(highest, d.sequence());
         }
@@ -37,7 +37,7 @@ class StageAccountTest {
       long base = produced.base(p);
       long gap = 0;
       for (long s = base; s <= highest; s++) {
-        gap += seen.contains(s) || produced.failed(p).contains(s) ? 0 : 1;
+        gap += seen.contains(s) || produced.failed(p).contains((int) s) ? 0 : 1;
       }
       unique += seen.size();
       gaps += gap;
@@ -73,7 +73,7 @@ class StageAccountTest {
         account.deliver(delivery.property(), delivery.sequence());
       }
     }
-    assertEquals(reference(deliveries, produced), account.against(produced));
+    assertEquals(reference(deliveries, produced), account.against(produced, produced, account));
   }
 
   @Test
@@ -93,7 +93,7 @@ class StageAccountTest {
         account.deliver(1, s);
       }
     }
-    assertEquals(1, account.against(produced).gaps());
+    assertEquals(1, account.against(produced, produced, account).gaps());
   }
 
   @Test
@@ -107,7 +107,7 @@ class StageAccountTest {
     for (long s : new long[] {0, 1, 2, 4}) {
       account.deliver(0, s);
     }
-    assertEquals(1, account.against(produced).gaps());
+    assertEquals(1, account.against(produced, produced, account).gaps());
   }
 
   @Test
@@ -131,7 +131,7 @@ class StageAccountTest {
     for (long s : new long[] {0, 2, 4, 5}) {
       last.deliver(0, s);
     }
-    assertEquals(0, before.against(entered).gaps());
+    assertEquals(0, before.against(entered, entered, before).gaps());
     assertEquals(1, last.against(pushedOn, entered, before).gaps());
   }
 
@@ -144,7 +144,7 @@ class StageAccountTest {
       assertTrue(account.deliver(0, s));
     }
     assertFalse(account.deliver(0, 0));
-    var sums = account.against(produced);
+    var sums = account.against(produced, produced, account);
     assertEquals(1, sums.duplicates());
     assertEquals(0, sums.violations());
     assertTrue(sums.failed(false), "nothing explains it");
@@ -160,10 +160,10 @@ class StageAccountTest {
     }
     account.deliver(0, 0);
     account.deliver(0, 1);
-    assertEquals(3, account.against(produced).inFlight());
-    assertFalse(account.against(produced).failed(false));
+    assertEquals(3, account.against(produced, produced, account).inFlight());
+    assertFalse(account.against(produced, produced, account).failed(false));
     account.deliver(0, 3);
-    assertEquals(1, account.against(produced).gaps());
-    assertTrue(account.against(produced).failed(true));
+    assertEquals(1, account.against(produced, produced, account).gaps());
+    assertTrue(account.against(produced, produced, account).failed(true));
   }
 }

@@ -11,36 +11,27 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 class VerdictTest {
-  private static final Causes.Counts NO_CAUSE = new Causes().counts();
+  private static final Tally<Cause> NO_CAUSE = new Tally<>(Cause.class);
 
-  private static Causes.Counts ackOfTenFailed() {
-    var causes = new Causes();
-    causes.ackFailed(10);
-    return causes.counts();
+  private static Tally<Cause> ackOfTenFailed() {
+    var account = new TenantAccount(0, 1, true);
+    account.caused(Cause.ACKS_FAILED, 10);
+    return account.causes;
   }
 
   /** A tenant with these counts and 100 delivered messages. */
   private static TenantTotals tenant(
-      long missing, long duplicate, long cross, long order, long refused, Causes.Counts causes) {
+      long missing, long duplicate, long cross, long order, long refused, Tally<Cause> causes) {
+    var counts = new Tally<>(Column.class);
+    counts.add(Column.DELIVERED, 100);
+    counts.add(Column.MISSING, missing);
+    counts.add(Column.DUPLICATE, duplicate);
+    counts.add(Column.CROSS, cross);
+    counts.add(Column.OUT_OF_ORDER, order);
+    counts.add(Column.REFUSED, refused);
     return new TenantTotals(
         0,
-        100,
-        0,
-        100,
-        0,
-        refused,
-        0,
-        100,
-        missing,
-        0,
-        duplicate,
-        0,
-        cross,
-        order,
-        0,
-        0,
-        0,
-        0,
+        counts,
         true,
         causes,
         List.of(new Offence("missing", 0, 0, 7), new Offence("duplicate", 0, 0, 8)));
@@ -76,9 +67,9 @@ class VerdictTest {
 
   @Test
   void anAnnouncedRedeliveryIsNoCause() {
-    var causes = new Causes();
-    causes.redelivered();
-    assertEquals(Verdict.Kind.FAIL, kind(tenant(0, 1, 0, 0, 0, causes.counts())));
+    var account = new TenantAccount(0, 1, true);
+    account.causes.add(Cause.REDELIVERIES, 1);
+    assertEquals(Verdict.Kind.FAIL, kind(tenant(0, 1, 0, 0, 0, account.causes)));
   }
 
   @Test

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class PacerTest {
   /** A clock that stalls for a random while, now and then, as a busy machine does. */
-  private static final class StallingTicks implements Ticks {
+  private static final class StallingTicks extends Ticks {
     private final Random random;
     private final long stallMaxNanos;
     private long now = 1_000_000_000_000L;
@@ -56,7 +56,7 @@ class PacerTest {
               assertTrue(ticks.now >= due, "served early");
               served.add(event);
             });
-    pacer.run(start);
+    pacer.serve(0, 1, start);
 
     assertEquals(schedule.count(), served.size());
     for (int i = 0; i < served.size(); i++) {
@@ -79,7 +79,7 @@ class PacerTest {
                 ticks.now += 200_000_000;
               }
             });
-    pacer.run(start);
+    pacer.serve(0, 1, start);
 
     assertEquals(100, served.size());
     assertTrue(served.get(30) - served.get(11) < 1_000_000, "events 11 to 30 were due at once");
@@ -101,7 +101,7 @@ class PacerTest {
                 pacer[0].stop();
               }
             });
-    pacer[0].run(ticks.now);
+    pacer[0].serve(0, 1, ticks.now);
     assertEquals(6, served.size());
   }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class PacersTest {
   /** A clock that is always past everything: whatever is due is due now. */
-  private static final class LateTicks implements Ticks {
+  private static final class LateTicks extends Ticks {
     private final AtomicLong now = new AtomicLong(Long.MAX_VALUE / 2);
 
     @Override
@@ -34,15 +34,14 @@ class PacersTest {
     var served = new AtomicIntegerArray((int) schedule.count());
     long start = 1_000;
     var pacers =
-        new Pacers(
-            threads,
+        new Pacer(
             schedule,
             new LateTicks(),
             (event, due) -> {
               assertEquals(start + schedule.instantNanos(event), due);
               served.incrementAndGet((int) event);
             });
-    pacers.start(start);
+    pacers.start(threads, start);
     pacers.awaitEnd(60_000);
     pacers.stop();
     for (int i = 0; i < served.length(); i++) {
@@ -52,16 +51,16 @@ class PacersTest {
 
   @Test
   void threadsGrowWithTheRate() {
-    assertEquals(1, Pacers.threadsFor(1));
-    assertEquals(1, Pacers.threadsFor(50_000));
-    assertEquals(2, Pacers.threadsFor(100_000));
-    assertEquals(64, Pacers.threadsFor(1e9));
+    assertEquals(1, Pacer.threadsFor(1));
+    assertEquals(1, Pacer.threadsFor(50_000));
+    assertEquals(2, Pacer.threadsFor(100_000));
+    assertEquals(64, Pacer.threadsFor(1e9));
   }
 
   @Test
   void whatIsServedLateIsCountedOverAllThreads() throws InterruptedException {
-    var pacers = new Pacers(3, new Schedule(1_000, 0, 1), new LateTicks(), (_, _) -> {});
-    pacers.start(0);
+    var pacers = new Pacer(new Schedule(1_000, 0, 1), new LateTicks(), (_, _) -> {});
+    pacers.start(3, 0);
     pacers.awaitEnd(60_000);
     assertEquals(1_000, pacers.late(), "all were due long ago");
   }

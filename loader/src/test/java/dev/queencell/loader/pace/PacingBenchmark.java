@@ -27,11 +27,10 @@ final class PacingBenchmark {
     var served = new ConcurrentHistogram(60_000_000_000L, 3);
     var sent = new ConcurrentHistogram(60_000_000_000L, 3);
     var done = new LongAdder();
-    var ticks = Ticks.system();
+    var ticks = new Ticks();
     var pushes = Thread.ofVirtual().factory();
     var pacers =
-        new Pacers(
-            threads,
+        new Pacer(
             new Schedule(rate, 0, seconds),
             ticks,
             (_, due) -> {
@@ -44,7 +43,8 @@ final class PacingBenchmark {
                       })
                   .start();
             });
-    pacers.start(ticks.nanoTime() + 100_000_000);
+    int count = threads == 0 ? Pacer.threadsFor(rate) : threads;
+    pacers.start(count, ticks.nanoTime() + 100_000_000);
     pacers.awaitEnd(seconds * 10_000L);
     System.out.printf(
         Locale.ROOT,
@@ -52,7 +52,7 @@ final class PacingBenchmark {
             + " began p50 %.3f ms p99 %.3f ms; %d of %d%n",
         rate,
         seconds,
-        threads == 0 ? Pacers.threadsFor(rate) : threads,
+        count,
         served.getValueAtPercentile(50) / 1e6,
         served.getValueAtPercentile(99) / 1e6,
         served.getMaxValue() / 1e6,

@@ -5,17 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.account.Ledger;
-import dev.queencell.loader.fault.FaultPlan;
-import dev.queencell.loader.fault.Judge;
+import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.fixture.FixtureServer;
-import dev.queencell.loader.measure.Counters;
-import dev.queencell.loader.measure.Latencies;
+import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Series;
 import dev.queencell.loader.measure.Window;
 import dev.queencell.loader.pace.MovingWindow;
 import dev.queencell.loader.pace.Schedule;
 import dev.queencell.loader.pace.Ticks;
-import dev.queencell.loader.payload.Filler;
 import dev.queencell.testsupport.Await;
 import java.util.Arrays;
 import java.util.List;
@@ -35,7 +32,7 @@ class KnownDelayTest {
   private static final long START = 1_000_000_000_000L;
 
   /** Time stands still but for what the server spends. */
-  private static final class ServersTicks implements Ticks {
+  private static final class ServersTicks extends Ticks {
     private final AtomicLong now = new AtomicLong(START);
 
     @Override
@@ -71,35 +68,27 @@ class KnownDelayTest {
         var transport = new QueenTransport(server.url())) {
       server.onPush(() -> ticks.now.addAndGet(delays[(int) served.getAndIncrement()]));
       var bench = bench(ticks, transport);
-      var load = new PacedLoad(bench, schedule, new MovingWindow(3, 3), 1);
+      var load = PacedLoad.of(bench, schedule.perSecond(), new MovingWindow(3, 3));
       for (int event = 0; event < EVENTS; event++) {
         long due = START + schedule.instantNanos(event);
         ticks.parkUntil(due);
         long sent = ticks.nanoTime();
         load.offer(event, due);
-        Await.until("answered", () -> load.inFlight() == 0);
+        Await.until("answered", () -> load.inFlight.get() == 0);
         fromSend[event] = delays[event];
         fromSchedule[event] = sent - due + delays[event];
       }
-      assertPercentiles(fromSend, bench.latencies().steady(Series.PUSH_FROM_SEND));
-      assertPercentiles(fromSchedule, bench.latencies().steady(Series.PUSH));
+      assertPercentiles(fromSend, bench.meter.latencies.steady(Series.PUSH_FROM_SEND));
+      assertPercentiles(fromSchedule, bench.meter.latencies.steady(Series.PUSH));
     }
   }
 
   private static Bench bench(Ticks ticks, QueenTransport transport) {
-    var ledger = new Ledger(1, 3, true);
-    return new Bench(
-        7,
-        List.of(new Member(0, "t", transport.client(Caller.ANONYMOUS), "q", "")),
-        new PushPlan(1, 200, 10, false, 1),
-        new PopPlan(10, 1, 0, false, 1, 1, 0),
-        ledger,
-        new Judge(ledger, 1, FaultPlan.NONE),
-        new Counters(),
-        new Latencies(),
-        new Window(START, 0, 0, 1_000_000),
-        Filler.constant(200),
-        ticks);
+    var member = new Member(0, "t", transport.client(Caller.ANONYMOUS), "q", "");
+    var bench =
+        new Bench(CloudMode.OPTIONS.parse(), List.of(member), new Ledger(1, 3, true), ticks);
+    bench.meter = new Meter(new Window(START, 0, 0, 1_000_000));
+    return bench;
   }
 
   /** Within 2% or 100 µs, as the loader promises. */

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.measure.Counter;
-import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -13,10 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RehearsalTest {
   @ParameterizedTest
   @ValueSource(strings = {"-send=false", "-send=true"})
-  void theClientUnderstandsEveryAnswerOfTheRehearsal(String option) throws IOException {
+  void theClientUnderstandsEveryAnswerOfTheRehearsal(String option) throws Exception {
     var counters = Rehearsal.run(CloudMode.OPTIONS.parse(option));
     assertEquals(Map.of(), counters.errors());
-    assertTrue(counters.total(Counter.ACCEPTED) > 0);
-    assertEquals(counters.total(Counter.DELIVERED), counters.total(Counter.ACKED));
+    assertTrue(counters.total.get(Counter.ACCEPTED) > 0);
+    assertEquals(counters.total.get(Counter.DELIVERED), counters.total.get(Counter.ACKED));
   }
 }

@@ -31,7 +31,7 @@ public class AccountBench {
   }
 
   @Benchmark
-  public Judgement oneMessage() {
+  public Column oneMessage() {
     stamp.answered = ledger.answeredThrough(0, 0);
     stamp.sequence = ledger.issue(0, 0, 1);
     stamp.base = stamp.sequence;

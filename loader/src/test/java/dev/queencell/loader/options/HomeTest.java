@@ -10,8 +10,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class CellHomeTest {
-  private static final OptionSet SET = OptionSet.ofMode("test", "Tests.").with(CellHome.HOME);
+class HomeTest {
+  private static final OptionSet SET = OptionSet.ofMode("test", "Tests.").with(Home.HOME);
   @TempDir private Path home;
 
   @Test
@@ -19,7 +19,7 @@ class CellHomeTest {
     Files.writeString(
         home.resolve("cell.env"),
         "# a cell\nA='http://127.0.0.1:1'\nexport B=plain\nC='it'\\''s'\nD=\"two words\"\nE=''\n");
-    var cell = CellHome.find(SET.parse("-home", home.toString()), Map.of());
+    var cell = Home.find(SET.parse("-home", home.toString()), Map.of());
     assertEquals("http://127.0.0.1:1", cell.get("A", null));
     assertEquals("plain", cell.get("B", null));
     assertEquals("it's", cell.get("C", null));
@@ -32,15 +32,14 @@ class CellHomeTest {
   void theEnvironmentNamesTheHomeWhereNoOptionDoes() throws IOException {
     Files.writeString(home.resolve("cell.env"), "A='1'\n");
     assertEquals(
-        "1", CellHome.find(SET.parse(), Map.of("QUEENCELL_HOME", home.toString())).get("A", null));
+        "1", Home.find(SET.parse(), Map.of("QUEENCELL_HOME", home.toString())).get("A", null));
     assertEquals(
-        "none",
-        CellHome.find(SET.parse(), Map.of("QUEENCELL_HOME", "/nonexistent")).get("A", "none"));
+        "none", Home.find(SET.parse(), Map.of("QUEENCELL_HOME", "/nonexistent")).get("A", "none"));
   }
 
   @Test
   void aNamedHomeWithoutACellIsRefused() {
     var options = SET.parse("-home", home.toString());
-    assertThrows(BadOptionException.class, () -> CellHome.find(options, Map.of()));
+    assertThrows(BadOptionException.class, () -> Home.find(options, Map.of()));
   }
 }

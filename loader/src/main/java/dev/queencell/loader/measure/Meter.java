@@ -1,34 +1,40 @@
 package dev.queencell.loader.measure;
 
-import java.util.EnumMap;
+import dev.queencell.loader.account.Tally;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts over the run and within its steady window, and errors by kind. Thread-safe. */
-public final class Counters {
+/**
+ * Counts and latencies, over a run and within its steady window, and errors by kind. The instant of
+ * an event says whether the event is steady. Thread-safe.
+ */
+public final class Meter {
+
   /** Kinds come from servers, so their number is bounded. */
   private static final int ERROR_KINDS_MAX = 200;
 
-  private final Map<Counter, LongAdder> total = new EnumMap<>(Counter.class);
-  private final Map<Counter, LongAdder> steady = new EnumMap<>(Counter.class);
-  private final ConcurrentMap<String, LongAdder> errors = new ConcurrentHashMap<>();
+  public final Window window;
+  public final Tally<Counter> total = new Tally<>(Counter.class);
+  public final Tally<Counter> steady = new Tally<>(Counter.class);
+  public final Latencies latencies = new Latencies();
+  private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
 
-  public Counters() {
-    for (var counter : Counter.values()) {
-      total.put(counter, new LongAdder());
-      steady.put(counter, new LongAdder());
+  public Meter(Window window) {
+    this.window = window;
+  }
+
+  public void count(Counter counter, long count, long atNanos) {
+    total.add(counter, count);
+    if (window.contains(atNanos)) {
+      steady.add(counter, count);
     }
   }
 
-  public void add(Counter counter, long count, boolean inSteady) {
-    total.get(counter).add(count);
-    if (inSteady) {
-      steady.get(counter).add(count);
-    }
+  public void time(Series series, long nanos, long atNanos) {
+    latencies.record(series, nanos, window.contains(atNanos));
   }
 
   /** Counts an error, as {@code push.429.rate_limited}. */
@@ -38,14 +44,6 @@ public final class Counters {
       name = operation + ".other";
     }
     errors.computeIfAbsent(name, _ -> new LongAdder()).increment();
-  }
-
-  public long total(Counter counter) {
-    return total.get(counter).sum();
-  }
-
-  public long steady(Counter counter) {
-    return steady.get(counter).sum();
   }
 
   public SortedMap<String, Long> errors() {
