@@ -44,7 +44,7 @@ class ModuleDirectionsTest {
           "proxy",
           List.of("http", "console"),
           "loader",
-          List.of("client", "http"),
+          List.of("cell", "client", "http"),
           "measure",
           List.of("cell"));
 
