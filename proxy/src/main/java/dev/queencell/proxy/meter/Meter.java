@@ -1,6 +1,8 @@
 package dev.queencell.proxy.meter;
 
+import dev.queencell.http.Interrupts;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -80,7 +82,9 @@ public final class Meter implements AutoCloseable {
         }
         var full = current;
         current = spool.next();
-        spool.seal(full);
+        if (!full.isEmpty()) {
+          spool.seal(full);
+        }
         current.add(clusterId, minute, usageClass, requests, messages, bytesIn, bytesOut);
       }
       if (closed) {
@@ -114,21 +118,18 @@ public final class Meter implements AutoCloseable {
   @Override
   public void close() {
     closing.countDown();
-    try {
-      thread.join(Math.max(1, drainMs));
-      thread.interrupt();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Interrupts.await(() -> thread.join(Duration.ofMillis(Math.max(1, drainMs))));
     synchronized (this) {
       closed = true;
       if (current.isEmpty()) {
         spool.discard(current);
-        current = UsageFile.inMemory(BATCH_ROWS_MAX);
+        // A batch without room for a row: a straggler begins a new file on disk.
+        current = UsageFile.inMemory(0);
       } else {
         current.force();
       }
     }
+    thread.interrupt();
   }
 
   private void run(long intervalMs) {
@@ -171,7 +172,7 @@ public final class Meter implements AutoCloseable {
     }
   }
 
-  /** What was filled until now; null, and nothing replaced, when there is nothing to send of it. */
+  /** Swaps the current file and returns the old one; null, and no swap, if empty or closed. */
   private synchronized UsageFile replaceBy(UsageFile next) {
     if (closed || current.isEmpty()) {
       return null;

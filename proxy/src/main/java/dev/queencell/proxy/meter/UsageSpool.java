@@ -78,11 +78,17 @@ final class UsageSpool {
     var name =
         "%s%013d-%06d%s"
             .formatted(PREFIX, System.currentTimeMillis(), sequence.getAndIncrement(), SUFFIX);
+    // An interrupt would close the channel, and a stop interrupts the threads of requests.
+    boolean interrupted = Thread.interrupted();
     try {
       return UsageFile.create(folder.resolve(name), batchRows);
     } catch (IOException e) {
       LOG.error("usage is counted in memory only, and lost with the process: {}", e.toString());
       return UsageFile.inMemory(batchRows);
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
@@ -113,21 +119,21 @@ final class UsageSpool {
     return Optional.ofNullable(waiting.peekFirst());
   }
 
-  /** One was taken. */
+  /** Deletes a batch that the tenant state took. */
   synchronized void taken(Waiting one) {
     waiting.remove(one);
     delete(one.path());
   }
 
-  /** One waits on, behind all others. */
+  /** Puts a batch behind all others. */
   synchronized void postpone(Waiting one) {
     waiting.remove(one);
     waiting.addLast(one);
   }
 
   /**
-   * One that was refused whole is sent row by row. Its file tells so before the first row goes out:
-   * were it sent whole again later, and taken, its rows would count twice.
+   * A batch that was refused whole is sent row by row. Its file tells so before the first row goes
+   * out: were it sent whole again later, and taken, its rows would count twice.
    *
    * @return false, and nothing is changed, when the disk doesn't take that
    */
@@ -147,8 +153,8 @@ final class UsageSpool {
   }
 
   /**
-   * One waits no more: what is refused of it goes into a file that people can read, one batch a
-   * line with the reason, each line a body that {@code POST /api/edge/usage} takes.
+   * Gives up a batch: its refused parts go into a file that people can read, one batch a line with
+   * the reason, each line a body that {@code POST /api/edge/usage} takes.
    */
   synchronized void reject(Waiting one, Map<UsageBatch, String> refused) {
     waiting.remove(one);
@@ -178,7 +184,7 @@ final class UsageSpool {
     }
   }
 
-  /** An empty file is worth nothing. */
+  /** Deletes an empty file. */
   void discard(UsageFile empty) {
     delete(empty.path());
   }

@@ -20,6 +20,8 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MeterTest {
   private static final UUID CLUSTER = new UUID(1, 2);
@@ -93,6 +95,24 @@ class MeterTest {
             new UsageRow(new UUID(9, 9), minute, UsageClass.PUSH, 1, 1, 0, 0)),
         rows);
     assertEquals(List.of(), files(), "what was taken is off the disk");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void usageAfterTheCloseIsSentByTheNextProcess(boolean interrupted) {
+    var ledger = new Ledger();
+    var stopped = meter(ledger, NEVER_MS);
+    stopped.close();
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    push(stopped, 3);
+    push(stopped, 4);
+    assertEquals(interrupted, Thread.interrupted());
+    try (var next = meter(ledger, NEVER_MS)) {
+      Await.until("the batch is taken", () -> next.taken() == 1);
+    }
+    assertEquals(7, ledger.messages());
   }
 
   @Test
