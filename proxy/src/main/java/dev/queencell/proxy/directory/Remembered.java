@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
  * left alone as {@link Absence} says.
  *
  * <p>{@link #forget} drops an answer at once, whether yes or no, and outruns a question that is
- * under way: what that one brings is used once and not kept. {@link #doubtAll} has everything asked
- * again while keeping it for the grace.
+ * under way: its answer reaches only those who asked before, and is not kept. {@link #doubtAll} has
+ * everything asked again while keeping it for the grace.
  *
  * <p>Thread-safe.
  */
@@ -44,13 +45,7 @@ final class Remembered<V> {
   /** An answer. A restored one came from an earlier process, and only stands in. */
   private record Entry<V>(Optional<V> value, long loadedAtNs, boolean restored) {}
 
-  /** A question under way, which others may wait for. */
-  private static final class Question<V> extends CompletableFuture<Optional<V>> {
-    /** Its key was forgotten meanwhile: the answer may be older than the reason for that. */
-    volatile boolean outrun;
-  }
-
-  /** Who was refused may have been made since. */
+  /** "There is none" is kept only briefly: the cluster or key may have been made since. */
   private static final long ABSENT_TTL_MS = 10_000;
 
   private final Directory.Times times;
@@ -58,7 +53,8 @@ final class Remembered<V> {
   private final Absence absence;
   private final Listener listener;
   private final Cache<String, Entry<V>> entries;
-  private final ConcurrentMap<String, Question<V>> running = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, CompletableFuture<Optional<V>>> running =
+      new ConcurrentHashMap<>();
 
   /** Entries from before are doubted. */
   private volatile long trustedSinceNs;
@@ -108,10 +104,7 @@ final class Remembered<V> {
 
   /** Drops what is remembered of a key; true if something was. */
   boolean forget(String key) {
-    var question = running.get(key);
-    if (question != null) {
-      question.outrun = true;
-    }
+    running.remove(key);
     return entries.asMap().remove(key) != null;
   }
 
@@ -163,14 +156,15 @@ final class Remembered<V> {
     return TimeUnit.NANOSECONDS.toMillis(clock.read() - entry.loadedAtNs);
   }
 
+  @SuppressWarnings("ReferenceEquality") // A question is known by its identity.
   private Optional<V> ask(String key, Function<String, Optional<V>> source) {
-    var mine = new Question<V>();
+    var mine = new CompletableFuture<Optional<V>>();
     var others = running.putIfAbsent(key, mine);
     if (others != null) {
       return await(others);
     }
     try {
-      var value = load(key, source, mine);
+      var value = load(key, source, () -> running.get(key) == mine);
       mine.complete(value);
       return value;
     } catch (RuntimeException e) {
@@ -181,7 +175,8 @@ final class Remembered<V> {
     }
   }
 
-  private Optional<V> load(String key, Function<String, Optional<V>> source, Question<V> question) {
+  private Optional<V> load(
+      String key, Function<String, Optional<V>> source, BooleanSupplier isCurrent) {
     var known = entries.getIfPresent(key);
     if (known != null && isFresh(known)) {
       return known.value;
@@ -190,10 +185,10 @@ final class Remembered<V> {
     try {
       var value = source.apply(key);
       absence.ended();
-      entries.put(key, new Entry<>(value, askedAtNs, false));
-      if (question.outrun) {
-        entries.invalidate(key);
-      } else {
+      var loaded = new Entry<>(value, askedAtNs, false);
+      // One step, so that nobody sees the answer of a question that was outrun.
+      var kept = entries.asMap().compute(key, (_, old) -> isCurrent.getAsBoolean() ? loaded : old);
+      if (loaded.equals(kept)) {
         tell(known, value);
       }
       return value;
@@ -215,7 +210,7 @@ final class Remembered<V> {
     }
   }
 
-  private Optional<V> await(Question<V> others) {
+  private Optional<V> await(CompletableFuture<Optional<V>> others) {
     try {
       return others.join();
     } catch (CompletionException e) {

@@ -266,6 +266,25 @@ class RememberedTest {
     assertEquals(List.of("other"), remembered.known().map(Remembered.Known::key).toList());
   }
 
+  @Test
+  void aCallerAfterARevocationDoesNotJoinAnOlderQuestion() throws Exception {
+    truth.put("k", "live");
+    hold = new CountDownLatch(1);
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var before = threads.submit(() -> get("k"));
+      Await.until("the question is asked", () -> questions.get() == 1);
+      remembered.forget("k");
+      var after = threads.submit(() -> remembered.get("k", _ -> Optional.empty()));
+      try {
+        assertEquals(Optional.empty(), after.get(30, TimeUnit.SECONDS));
+      } finally {
+        hold.countDown();
+      }
+      assertEquals(Optional.of("live"), before.get(30, TimeUnit.SECONDS));
+    }
+    assertEquals(Optional.empty(), remembered.remembered("k"));
+  }
+
   private Optional<String> get(String key) {
     return remembered.get(key, this::ask);
   }
