@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -53,6 +54,7 @@ public final class QueueRegistry {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, Queue> queues = new HashMap<>();
+  private final AtomicBoolean doubted = new AtomicBoolean();
   private boolean listed;
 
   /** Gone from the broker, and yet to be taken out of {@link #queues}. */
@@ -67,7 +69,8 @@ public final class QueueRegistry {
       if (isKnown(queueName, partition, limits)) {
         return Verdict.ADMITTED;
       }
-      if (!listed) {
+      if (doubted.getAndSet(false) || !listed) {
+        listed = false;
         inventory.queues(cluster).ifPresent(this::take);
       }
       boolean capsPartitions = limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
@@ -131,14 +134,14 @@ public final class QueueRegistry {
     }
   }
 
-  /** With the lock, before anybody looks. */
+  /** Drops the deleted queues. The caller holds the lock. */
   private void forgetGone() {
     for (var queue = gone.poll(); queue != null; queue = gone.poll()) {
       queues.remove(queue);
     }
   }
 
-  /** What the broker lists now, all of it. */
+  /** Takes in the broker's complete list of queues. */
   void take(Inventory.Queues found) {
     lock.lock();
     try {
@@ -154,14 +157,9 @@ public final class QueueRegistry {
     }
   }
 
-  /** Something changed: the broker is asked again before the next name that is not known. */
+  /** Has the broker asked before the next unknown name. Never waits: the change feed calls it. */
   void doubt() {
-    lock.lock();
-    try {
-      listed = false;
-    } finally {
-      lock.unlock();
-    }
+    doubted.set(true);
   }
 
   private void take(String name, long stored, long now) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -194,5 +195,30 @@ class QueueRegistryTest {
       thread.join();
     }
     assertEquals(cap, admitted.get());
+  }
+
+  @Test
+  void aChangeDoesNotWaitForASlowBrokerAndIsNotLost() {
+    var known = new QueueRegistry();
+    var lists = new AtomicInteger();
+    var slow =
+        new Inventory() {
+          @Override
+          public Optional<Queues> queues(ClusterView cluster) {
+            lists.incrementAndGet();
+            var feed = Thread.startVirtualThread(known::doubt);
+            Await.until("the change feed goes on", () -> !feed.isAlive());
+            return Optional.of(new Queues(Map.of(), 0));
+          }
+
+          @Override
+          public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
+            return Optional.empty();
+          }
+        };
+    var capped = TestClusters.of("a", TestClusters.capped(2, 2));
+    known.admit("a", "p", capped, slow);
+    known.admit("b", "p", capped, slow);
+    assertEquals(2, lists.get());
   }
 }
