@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
  * of these are parts of a name, which {@link #resplit} looks at as other readers might.
  */
 final class PathSegments {
-  private static final Pattern AMBIGUOUS = Pattern.compile("[/\\\\;\\p{Cntrl}]");
   private static final Pattern SLASHES = Pattern.compile("[/\\\\]");
   private static final Pattern DROPPED = Pattern.compile(";.*|\\p{Cntrl}", Pattern.DOTALL);
 
@@ -50,7 +49,16 @@ final class PathSegments {
 
   /** True where a segment holds what other readers take for more than a part of it. */
   static boolean areAmbiguous(List<String> segments) {
-    return segments.stream().anyMatch(AMBIGUOUS.asPredicate());
+    // No regular expression: every pop of a queue with an escape in its name comes here.
+    for (var segment : segments) {
+      for (int i = 0; i < segment.length(); i++) {
+        char c = segment.charAt(i);
+        if (c < ' ' || c == 0x7f || c == '/' || c == '\\' || c == ';') {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /**
