@@ -1,13 +1,11 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Json;
 import dev.queencell.proxy.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A cluster as the edge applies it.
@@ -16,6 +14,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param blocks the quotas that are used up
  * @param brokers of its cell
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
+ * @param json the tenant state's own text, for the snapshot; holds the cell's secret
  */
 public record ClusterView(
     String id,
@@ -27,9 +26,8 @@ public record ClusterView(
     Blocks blocks,
     String cellSlug,
     CellBrokers brokers,
-    String cellAuthorization) {
-
-  private static final String SCHEME = "Bearer ";
+    String cellAuthorization,
+    String json) {
 
   /**
    * The quotas that stop pushes, as the tenant state has them.
@@ -53,7 +51,8 @@ public record ClusterView(
             view.at("/blocks/monthly").asBoolean(false)),
         view.at("/cell/slug").stringValue(),
         CellBrokers.read(view.path("cell")),
-        secret.isString() ? SCHEME + secret.stringValue() : null);
+        secret.isString() ? "Bearer " + secret.stringValue() : null,
+        view.toString());
   }
 
   /** Gives the headers by which a broker knows the tenant and trusts the proxy. */
@@ -64,27 +63,6 @@ public record ClusterView(
     if (cellAuthorization != null) {
       header.accept("Authorization", cellAuthorization);
     }
-  }
-
-  /** The same view as the tenant state words it. */
-  ObjectNode json() {
-    var view =
-        Json.object()
-            .put("id", id)
-            .put("slug", slug)
-            .put("broker_tenant_uuid", brokerTenantUuid)
-            .put("status", status.wireName());
-    view.set("limits", limits.json());
-    var flags = view.putObject("features");
-    features.forEach(feature -> flags.put(feature.wireName(), true));
-    view.putObject("blocks").put("storage", blocks.storage()).put("monthly", blocks.monthly());
-    brokers
-        .writeTo(view.putObject("cell"))
-        .put("slug", cellSlug)
-        .put(
-            "secret",
-            cellAuthorization == null ? null : cellAuthorization.substring(SCHEME.length()));
-    return view;
   }
 
   @Override

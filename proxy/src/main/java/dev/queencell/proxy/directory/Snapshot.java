@@ -22,6 +22,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.util.RawValue;
 
 /**
  * What the directory knows, on disk, so that a proxy which is restarted while the tenant state is
@@ -30,7 +31,7 @@ import tools.jackson.core.JacksonException;
  * token, which also makes a file that somebody changed worthless.
  *
  * <p>It is written as soon as the feed changed something or a cluster or key was learnt: whoever
- * was let in may expect to be let in by the next process. That it is still as it was is kept less
+ * was let in may expect to be let in by the next process. A mere confirmation is written less
  * often, and nothing is written where nothing happens. Requests never wait for it.
  *
  * <p>Nothing of it is trusted: while the tenant state answers, everything is asked again.
@@ -41,13 +42,13 @@ public final class Snapshot implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Snapshot.class);
   private static final String FILE = "directory.snapshot";
 
-  /** How long it may wait that what was known was said again: its grace begins anew. */
+  /** Longest delay of a write when an entry was only confirmed, which renews its grace. */
   private static final long CONFIRMED_MS = 10_000;
 
-  /** Between two writes, however much changes. */
+  /** Shortest pause between two writes, however much changes. */
   private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** And so many times as long as a write took: it is never most of what a large proxy does. */
+  /** A pause also lasts so many times as long as the write, which bounds the cost of writing. */
   private static final long PAUSE_WRITES = 9;
 
   private static final long NOTHING_DUE = Long.MAX_VALUE;
@@ -135,7 +136,8 @@ public final class Snapshot implements AutoCloseable {
     var clusters = document.putArray("clusters");
     var known = Stream.concat(directory.bySlug.known(), directory.byId.known());
     for (var cluster : known.limit(ENTRIES_MAX).toList()) {
-      clusters.addObject().put("age_ms", cluster.ageMs()).set("view", cluster.value().json());
+      var view = new RawValue(cluster.value().json());
+      clusters.addObject().put("age_ms", cluster.ageMs()).putRawValue("view", view);
     }
     var keys = document.putArray("keys");
     for (var key : directory.keys.known().limit(ENTRIES_MAX).toList()) {

@@ -3,7 +3,6 @@ package dev.queencell.proxy.upstream;
 import java.util.List;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The brokers of one cell, as the tenant state lists them. Any of them may be the owner.
@@ -18,12 +17,5 @@ public record CellBrokers(List<BrokerAddress> all) {
         Stream.concat(Stream.of(cell.path("base_url")), cell.path("standby_urls").valueStream())
             .map(url -> BrokerAddress.ofUrl(url.stringValue()))
             .toList());
-  }
-
-  /** Writes the fields that {@link #read} reads. */
-  public ObjectNode writeTo(ObjectNode cell) {
-    var standbys = cell.put("base_url", all.getFirst().url("").toString()).putArray("standby_urls");
-    all.stream().skip(1).forEach(standby -> standbys.add(standby.url("").toString()));
-    return cell;
   }
 }

@@ -191,6 +191,7 @@ class ShadowModeTest {
         new ClusterView.Blocks(false, false),
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
-        null);
+        null,
+        "{}");
   }
 }

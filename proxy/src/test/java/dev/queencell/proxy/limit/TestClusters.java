@@ -25,7 +25,8 @@ final class TestClusters {
         new ClusterView.Blocks(false, false),
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
-        null);
+        null,
+        "{}");
   }
 
   /** No limits but on the number of queues and partitions. */
