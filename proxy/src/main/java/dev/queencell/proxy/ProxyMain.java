@@ -166,7 +166,7 @@ public final class ProxyMain implements AutoCloseable {
   }
 
   private SharedLimits share(StateClient state, int replicas, EdgeMetrics metrics) {
-    var shared = opened(new SharedLimits(state, TimeMeter.SYSTEM_NANOTIME, replicas));
+    var shared = opened(new SharedLimits(state, replicas));
     metrics.gauge("shared_limit_calls", "Calls for reserves", shared::roundTrips);
     metrics.gauge(
         "shared_limit_fallbacks", "Decisions without the tenant state", shared::fallbacks);

@@ -20,11 +20,11 @@ public final class CellUse {
   private static final long IDLE_NS = TimeUnit.MINUTES.toNanos(10);
   private static final long SWEEP_INTERVAL_NS = TimeUnit.MINUTES.toNanos(2);
 
-  private final TimeMeter clock;
-  private final SharedLimits shared;
-  private final AtomicInteger parked = new AtomicInteger();
-  private final AtomicInteger over = new AtomicInteger();
+  final TimeMeter clock;
+  final AtomicInteger parked = new AtomicInteger();
+  final AtomicInteger over = new AtomicInteger();
   private final ConcurrentMap<String, ClusterUse> clusters = new ConcurrentHashMap<>();
+  private final SharedLimits shared;
   private final AtomicLong lastSweepNs;
 
   /**
@@ -41,9 +41,7 @@ public final class CellUse {
     sweepNowAndThen();
     var use = clusters.get(cluster.id());
     if (use == null) {
-      use =
-          clusters.computeIfAbsent(
-              cluster.id(), ignored -> new ClusterUse(cluster, clock, parked, over, shared));
+      use = clusters.computeIfAbsent(cluster.id(), _ -> new ClusterUse(cluster, this));
     }
     use.use(cluster);
     return use;
@@ -83,6 +81,12 @@ public final class CellUse {
   /** Clusters that are remembered. */
   public int clusters() {
     return clusters.size();
+  }
+
+  Limit newLimit(String clusterId, String bucket, Limit.Rate rate) {
+    return shared == null
+        ? new TokenBucket(rate, clock)
+        : new SharedLimit(shared, clock, clusterId, bucket, rate);
   }
 
   private void sweepNowAndThen() {

@@ -2,7 +2,6 @@ package dev.queencell.proxy.limit;
 
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
-import io.github.bucket4j.TimeMeter;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -16,14 +15,11 @@ public final class ClusterUse {
   /** What {@link #takeRequest} and {@link #takeMessages} answer when they grant. */
   public static final int GRANTED = Limit.GRANTED;
 
-  private final TimeMeter clock;
-  private final AtomicInteger cellParked;
-  private final AtomicInteger cellOver;
+  private final CellUse cell;
   private final AtomicInteger parked = new AtomicInteger();
   private final AtomicInteger over = new AtomicInteger();
   private final QueueRegistry queues = new QueueRegistry();
   private final StorageUse storage = new StorageUse();
-  private final SharedLimits shared;
   private final UUID uuid;
   private volatile ClusterView cluster;
   private volatile ClusterLimits limits;
@@ -32,28 +28,15 @@ public final class ClusterUse {
   private volatile String policy;
   private volatile long lastUsedNs;
 
-  /**
-   * @param shared where several proxies share their limits, or null when this one is alone
-   */
-  ClusterUse(
-      ClusterView cluster,
-      TimeMeter clock,
-      AtomicInteger cellParked,
-      AtomicInteger cellOver,
-      SharedLimits shared) {
-    this.cluster = cluster;
-    this.shared = shared;
+  ClusterUse(ClusterView cluster, CellUse cell) {
+    this.cell = cell;
     this.uuid = UUID.fromString(cluster.id());
-    this.clock = clock;
-    this.cellParked = cellParked;
-    this.cellOver = cellOver;
-    this.lastUsedNs = clock.currentTimeNanos();
-    apply(cluster.limits());
+    use(cluster);
   }
 
   /** Notes a use and brings the buckets to the limits in force. */
   void use(ClusterView current) {
-    lastUsedNs = clock.currentTimeNanos();
+    lastUsedNs = cell.clock.currentTimeNanos();
     cluster = current;
     if (!current.limits().equals(limits)) {
       apply(current.limits());
@@ -92,7 +75,7 @@ public final class ClusterUse {
     if (!increase(parked, max == ClusterLimits.UNLIMITED ? Integer.MAX_VALUE : max)) {
       return false;
     }
-    if (!increase(cellParked, cellMax)) {
+    if (!increase(cell.parked, cellMax)) {
       parked.decrementAndGet();
       return false;
     }
@@ -102,7 +85,7 @@ public final class ClusterUse {
   /** A pop is parked that has no slot; it counts for no cap. */
   public void parkOver() {
     over.incrementAndGet();
-    cellOver.incrementAndGet();
+    cell.over.incrementAndGet();
   }
 
   /**
@@ -112,7 +95,7 @@ public final class ClusterUse {
    */
   public void unpark(boolean own) {
     (own ? parked : over).decrementAndGet();
-    (own ? cellParked : cellOver).decrementAndGet();
+    (own ? cell.parked : cell.over).decrementAndGet();
   }
 
   public QueueRegistry queues() {
@@ -123,7 +106,7 @@ public final class ClusterUse {
     return storage;
   }
 
-  /** What the broker has of the cluster. */
+  /** Takes in the queues and bytes that the broker reports. */
   public void take(Inventory.Queues found) {
     queues.take(found);
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
@@ -138,12 +121,12 @@ public final class ClusterUse {
     return policy;
   }
 
-  /** What is left of them as the header {@code RateLimit} words it, or null without any. */
+  /** The remaining tokens as the header {@code RateLimit} words it, or null without any. */
   public String rateLeft() {
     return header(ClusterUse::appendLeft);
   }
 
-  /** What usage is kept under. */
+  /** The cluster's id in usage rows. */
   public UUID clusterUuid() {
     return uuid;
   }
@@ -183,7 +166,7 @@ public final class ClusterUse {
       return null;
     }
     if (bucket == null) {
-      return shared == null ? new TokenBucket(rate, clock) : shared.limit(cluster.id(), name, rate);
+      return cell.newLimit(cluster.id(), name, rate);
     }
     bucket.change(rate);
     return bucket;

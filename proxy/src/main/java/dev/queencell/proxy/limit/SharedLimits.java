@@ -5,7 +5,6 @@ import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
-import io.github.bucket4j.TimeMeter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,16 +26,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class SharedLimits implements AutoCloseable {
   /**
-   * A wish to the tenant state.
+   * A request for tokens of one bucket.
    *
-   * @param need none at all is better than less
-   * @param want as much is welcome
-   * @param debit taken whatever is there
+   * @param need the fewest tokens that are of use
+   * @param want the most tokens to grant
+   * @param debit tokens to take even below zero
    */
   record Ask(String clusterId, String bucket, long need, long want, long giveBack, long debit) {}
 
   /**
-   * Its answer.
+   * The tenant state's answer to an {@link Ask}.
    *
    * @param granted -1 when the bucket has no limit
    */
@@ -55,7 +54,6 @@ public final class SharedLimits implements AutoCloseable {
   private static final long ANSWER_MS = 500;
 
   private final StateClient client;
-  private final TimeMeter clock;
   private final int proxies;
   private final Set<SharedLimit> limits = ConcurrentHashMap.newKeySet();
   private final AtomicLong fallbacks = new AtomicLong();
@@ -67,9 +65,8 @@ public final class SharedLimits implements AutoCloseable {
    * @param proxies how many there are: what each may let pass alone while the tenant state is away
    *     is one share of so many
    */
-  public SharedLimits(StateClient client, TimeMeter clock, int proxies) {
+  public SharedLimits(StateClient client, int proxies) {
     this.client = client;
-    this.clock = clock;
     this.proxies = proxies;
     settling.every("settle shared limits", SETTLE_MS, SETTLE_MS, () -> settle(false));
   }
@@ -91,10 +88,6 @@ public final class SharedLimits implements AutoCloseable {
     // A tenant state that hangs must not hold up the stop.
     var last = Thread.startVirtualThread(() -> settle(true));
     Interrupts.await(() -> last.join(Duration.ofSeconds(2)));
-  }
-
-  SharedLimit limit(String clusterId, String bucket, Limit.Rate rate) {
-    return new SharedLimit(this, clock, clusterId, bucket, rate);
   }
 
   /** One share of a limit, at least of a token. */
@@ -122,17 +115,7 @@ public final class SharedLimits implements AutoCloseable {
    * @throws StateAwayException when nobody answers
    */
   List<Grant> ask(Collection<Ask> asks) {
-    var body = Json.object();
-    var list = body.putArray("asks");
-    for (var ask : asks) {
-      list.addObject()
-          .put("cluster_id", ask.clusterId())
-          .put("bucket", ask.bucket())
-          .put("need", ask.need())
-          .put("want", ask.want())
-          .put("give_back", ask.giveBack())
-          .put("debit", ask.debit());
-    }
+    var body = Json.object().set("asks", Json.snakeCase().valueToTree(asks));
     roundTrips.incrementAndGet();
     try {
       var answer = client.require("POST", "/api/edge/reservations", body, ANSWER_MS);
