@@ -103,8 +103,7 @@ final class Admission {
   }
 
   /**
-   * Does on the caller's thread what may wait for somebody, and goes on where the connection is
-   * served.
+   * Runs checks that may block on the caller's thread, then forwards on the selector's.
    *
    * @param inspecting gives the body; null when nothing of it was read
    */
@@ -213,13 +212,9 @@ final class Admission {
   }
 
   private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
+    long capBytes = exchange.cluster().limits().retainedBytes();
     boolean cyclePasses =
-        shape == PushScan.Shape.CYCLE
-            && !exchange
-                .limits
-                .use
-                .storage()
-                .isFarOver(exchange.cluster().limits().retainedBytes());
+        shape == PushScan.Shape.CYCLE && !exchange.limits.use.storage().isFarOver(capBytes);
     return found != null
         && found.items() == 0
         && !found.state().grows()

@@ -29,15 +29,12 @@ final class CallGate {
   private final LongSupplier nanoTime;
   private final Executor afterInterval;
 
-  /** Guards what follows. */
-  private final Object lock = new Object();
-
   private final Queue<Waiter> pushes = new ArrayDeque<>();
   private final Queue<Waiter> others = new ArrayDeque<>();
   private int running;
   private boolean sweeping;
 
-  /** Who waits, since when, and what it does with its permit. */
+  /** A call that waits for a permit. */
   private record Waiter(long sinceNanos, Runnable permitted, Runnable late) {}
 
   CallGate() {
@@ -58,26 +55,24 @@ final class CallGate {
    * @param late is called instead when the longest wait is over
    * @return true when the permit is there, and neither is called
    */
-  boolean enter(boolean isPush, Runnable permitted, Runnable late) {
-    synchronized (lock) {
-      if (running < CALLS_MAX) {
-        running++;
-        return true;
-      }
-      (isPush ? pushes : others).add(new Waiter(nanoTime.getAsLong(), permitted, late));
-      if (!sweeping) {
-        afterInterval.execute(this::sweep);
-        sweeping = true;
-      }
-      return false;
+  synchronized boolean enter(boolean isPush, Runnable permitted, Runnable late) {
+    if (running < CALLS_MAX) {
+      running++;
+      return true;
     }
+    (isPush ? pushes : others).add(new Waiter(nanoTime.getAsLong(), permitted, late));
+    if (!sweeping) {
+      afterInterval.execute(this::sweep);
+      sweeping = true;
+    }
+    return false;
   }
 
   /** Gives the permit to who is next. */
   void leave() {
     while (true) {
       Waiter next;
-      synchronized (lock) {
+      synchronized (this) {
         next = others.isEmpty() ? pushes.poll() : others.poll();
         if (next == null) {
           running--;
@@ -94,7 +89,7 @@ final class CallGate {
 
   private void sweep() {
     var late = new ArrayList<Waiter>();
-    synchronized (lock) {
+    synchronized (this) {
       for (var line : List.of(others, pushes)) {
         while (!line.isEmpty() && isLate(line.peek())) {
           late.add(line.poll());
@@ -113,16 +108,12 @@ final class CallGate {
   }
 
   /** Calls that run. */
-  int running() {
-    synchronized (lock) {
-      return running;
-    }
+  synchronized int running() {
+    return running;
   }
 
   /** Calls that wait for a permit. */
-  int waiting() {
-    synchronized (lock) {
-      return pushes.size() + others.size();
-    }
+  synchronized int waiting() {
+    return pushes.size() + others.size();
   }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * <p>One thread sends; the counts are for all.
  */
 final class UsageSender {
-  /** What is known of a batch that failed. */
+  /** A batch's failures. A failure counts only if another batch was taken since the last one. */
   private record Doubt(long takenBefore, int failures) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageSender.class);
@@ -49,12 +49,12 @@ final class UsageSender {
     return rejected.get();
   }
 
-  /** Whether nobody was there at the last attempt. */
+  /** Whether the tenant state was away at the last attempt. */
   boolean isAway() {
     return away;
   }
 
-  /** Sends each batch once, or until nobody is there. */
+  /** Sends each batch once, or until the tenant state is away. */
   void sendAll() {
     var failed = new HashSet<UUID>();
     for (var oldest = spool.oldest(); oldest.isPresent(); oldest = spool.oldest()) {
@@ -111,12 +111,11 @@ final class UsageSender {
 
   private void doubt(UsageSpool.Waiting waiting, String reason) {
     long now = taken.get();
-    var doubt =
-        doubts.merge(
-            waiting.batch().id(),
-            new Doubt(now, 0),
-            (before, first) ->
-                now > before.takenBefore() ? new Doubt(now, before.failures() + 1) : before);
+    var doubt = doubts.getOrDefault(waiting.batch().id(), new Doubt(now, 0));
+    if (now > doubt.takenBefore()) {
+      doubt = new Doubt(now, doubt.failures() + 1);
+    }
+    doubts.put(waiting.batch().id(), doubt);
     if (doubt.failures() < FAILURES_MAX) {
       spool.postpone(waiting);
       return;

@@ -43,14 +43,8 @@ public final class AdminApi {
 
   private static void health(Context ctx, BuildIdentity identity, WarmUp warmUp)
       throws IOException {
-    HttpServer.json(
-        ctx,
-        200,
-        Json.bytes(
-            warmUp
-                .addTo(Json.object())
-                .put("status", "ok")
-                .put("version", identity.version())
-                .put("commit", identity.commit())));
+    var health = warmUp.addTo(Json.object()).put("status", "ok");
+    health.put("version", identity.version()).put("commit", identity.commit());
+    HttpServer.json(ctx, 200, Json.bytes(health));
   }
 }

@@ -67,28 +67,13 @@ public final class EdgeMetrics implements AutoCloseable {
 
   /** A refusal with one of the contract's codes. */
   public void refused(String code) {
-    refusals
-        .computeIfAbsent(
-            code,
-            key ->
-                Counter.builder("queencell_proxy_refusals")
-                    .description("Requests refused by the proxy, by code")
-                    .tag("code", key)
-                    .register(registry))
-        .increment();
+    count(refusals, "refusals", "Requests refused by the proxy, by code", "code", code);
   }
 
   /** A limit that was passed over because limits are not enforced. */
   public void wouldBlock(String limit) {
-    wouldBlock
-        .computeIfAbsent(
-            limit,
-            key ->
-                Counter.builder("queencell_proxy_would_block")
-                    .description("Requests over a limit that shadow mode let through")
-                    .tag("limit", key)
-                    .register(registry))
-        .increment();
+    var description = "Requests over a limit that shadow mode let through";
+    count(wouldBlock, "would_block", description, "limit", limit);
   }
 
   /** The client left. */
@@ -118,6 +103,16 @@ public final class EdgeMetrics implements AutoCloseable {
   public void close() {
     gc.close();
     registry.close();
+  }
+
+  private void count(Map<String, Counter> known, String name, String help, String tag, String key) {
+    var counter = known.get(key);
+    if (counter == null) {
+      var builder = Counter.builder("queencell_proxy_" + name).description(help).tag(tag, key);
+      counter = builder.register(registry);
+      known.put(key, counter);
+    }
+    counter.increment();
   }
 
   private Timer timer(Outcome outcome) {
