@@ -17,7 +17,7 @@ public record SessionQuestion(String token, String clusterId, String actCluster,
     return "SessionQuestion[" + clusterId + "]";
   }
 
-  /** What an answer is kept under: the token itself is kept nowhere. */
+  /** The cache key of the answer: the token itself is kept nowhere. */
   String hash() {
     return Sha256.hex(body().toString());
   }

@@ -68,8 +68,9 @@ final class Attempts {
   }
 
   /**
-   * Whether it is dropped when its client leaves while its broker is away: what is sent anew then
-   * must not come twice. An acknowledgement does no harm, and spares others the wait for a lease.
+   * Whether the request is dropped when its client leaves while its broker is away: what is sent
+   * anew then must not come twice. An acknowledgement does no harm, and spares others the wait for
+   * a lease.
    */
   boolean endsWithClient() {
     return !uploads() && !Harmless.isAcknowledgement(exchange);
@@ -85,7 +86,7 @@ final class Attempts {
   }
 
   /**
-   * What the next try asks for: a pop that has waited for its broker waits no longer in all, and a
+   * The target of the next try: a pop that has waited for its broker waits no longer in all, and a
    * push says that it may have been stored.
    */
   private String pathAndQuery() {
@@ -154,7 +155,7 @@ final class Attempts {
   }
 
   /**
-   * Whether it may be sent again.
+   * Whether the request may be sent again.
    *
    * @param trouble null for an answer that is none of these
    */

@@ -51,7 +51,7 @@ final class Bill {
     }
   }
 
-  /** The whole answer is here, or what there will be of it. */
+  /** Closes the bill when the answer has ended or broken off. Idempotent. */
   void settle() {
     if (settled) {
       return;

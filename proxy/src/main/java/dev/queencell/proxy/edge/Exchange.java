@@ -10,7 +10,7 @@ import org.eclipse.jetty.http.HttpURI;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
 final class Exchange {
-  /** What is not worth streaming, either way. */
+  /** The largest body of a request or an answer that is not streamed. */
   static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
   final HttpExchange http;
@@ -20,13 +20,13 @@ final class Exchange {
   final Credential credential;
   final long startedNs = System.nanoTime();
 
-  /** As the client spelled it. */
+  /** Path and query as the client spelled them. */
   final HttpURI uri;
 
   /** 0 for no body, -1 for one that comes in chunks. */
   final long bodyLength;
 
-  /** Of the memory for bodies; {@link Reply} gives it back. */
+  /** The request's share of the memory for bodies; {@link Reply} gives it back. */
   final BodyMemory.Share share;
 
   /** Null until the request is admitted. */

@@ -13,10 +13,10 @@ import org.eclipse.jetty.http.HttpHeader;
  */
 final class ForwardedHeaders {
 
-  /** What the lease of a pop is to be called. */
+  /** The header that gives a pop's lease its id. */
   static final String LEASE = "x-queen-lease";
 
-  /** Ends at the connection, both ways, or is said anew by who sends the message. */
+  /** Headers that end at the connection, both ways, or that each sender writes anew. */
   private static final Set<String> CONNECTION_ONLY =
       Set.of(
           "connection",
@@ -49,7 +49,7 @@ final class ForwardedHeaders {
 
   private ForwardedHeaders() {}
 
-  /** Puts on the request to the broker what it may know. */
+  /** Copies the client's headers that the broker may see. */
   static void toBroker(HttpFields client, RequestBytes broker) {
     var named = client.getField(HttpHeader.CONNECTION);
     for (HttpField field : client) {
@@ -60,7 +60,7 @@ final class ForwardedHeaders {
     }
   }
 
-  /** Puts on the answer to the client what the broker said. */
+  /** Copies the broker's headers that the client may see. */
   static void toClient(HttpFields broker, HttpFields.Mutable client) {
     var named = broker.getField(HttpHeader.CONNECTION);
     for (HttpField field : broker) {

@@ -30,7 +30,7 @@ final class LateAcknowledgement implements AnswerReceiver {
     this.attempts = attempts;
   }
 
-  /** Without room for it, or at its end, the lease's end does what is left to do. */
+  /** Waits for the broker. Without room, or after the deadline, the lease is left to expire. */
   void await() {
     if (System.nanoTime() - deadlineNanos < 0) {
       long bytes = REQUEST_BYTES + attempts.bytesInMemory();

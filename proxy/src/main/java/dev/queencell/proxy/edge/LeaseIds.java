@@ -5,9 +5,9 @@ import java.security.SecureRandom;
 import java.util.UUID;
 
 /**
- * What leases are to be called: every try of a pop names the same id, so that its broker gives back
- * what it leased for an answer that got lost. Unique among all proxies, and cheap. Not counted up:
- * from the ids of its own leases a tenant could read how much all others pop. Thread-safe.
+ * The ids of leases: every try of a pop names the same id, so that its broker gives back what it
+ * leased for an answer that got lost. Unique among all proxies, and cheap. Not counted up: from the
+ * ids of its own leases a tenant could read how much all others pop. Thread-safe.
  */
 final class LeaseIds {
   private static final int DRAWN_AT_ONCE = 256;

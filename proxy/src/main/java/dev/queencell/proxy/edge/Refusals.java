@@ -15,7 +15,7 @@ final class Refusals {
 
   private Refusals() {}
 
-  /** What passes by itself, in words on which clients go on. */
+  /** A temporary refusal, worded so that client libraries keep consuming. */
   static HttpProblem passing(int status, String text, String code, int retryAfterSeconds) {
     return new HttpProblem(
         status,

@@ -26,7 +26,7 @@ final class Relay {
   private byte[] piece;
   private int filled;
 
-  /** Waits for the next piece, or the end, where the count is known only then; null for none. */
+  /** The piece that is held back because the bill needs the end of the answer; null for none. */
   private ByteBuffer held;
 
   private boolean begun;
@@ -47,17 +47,17 @@ final class Relay {
     return status;
   }
 
-  /** Whether the client sees nothing of it before all of it is here. */
+  /** Whether the answer is read whole before the client sees any of it. */
   boolean isInOnePiece() {
     return inOnePiece;
   }
 
-  /** Whether the client has seen some of it. */
+  /** Whether the client has seen a part of the answer. */
   boolean isBegun() {
     return begun;
   }
 
-  /** No more comes at once than a piece holds. */
+  /** Appends bytes of the answer. No more come at once than a piece holds. */
   void take(ByteBuffer bytes) {
     int length = bytes.remaining();
     bytes.get(piece, filled, length);
@@ -103,18 +103,18 @@ final class Relay {
     return !met.compareAndSet(false, true);
   }
 
-  /** Counts all of it. */
+  /** Bills the complete answer. */
   void settle() {
     bill.feed(piece, filled);
     bill.settle();
   }
 
-  /** There is no more of it, and not all has come. */
+  /** Bills an answer that broke off, as far as it was counted. */
   void settleBroken() {
     bill.settle();
   }
 
-  /** Sends what is left of it. */
+  /** Sends the rest of the answer. */
   void end(Runnable onLeft) {
     writeHead();
     var rest = filled == 0 ? null : ByteBuffer.wrap(piece, 0, filled);
@@ -125,7 +125,7 @@ final class Relay {
     http.write(rest, true, () -> {}, onLeft);
   }
 
-  /** What a broker says that can't decide now. */
+  /** Reads the answer as a broker's refusal. */
   BrokerRefusal refusal() {
     return BrokerRefusal.of(
         status, headers.get(HttpProblem.DONE_HEADER), headers.get(HttpHeader.RETRY_AFTER), piece);

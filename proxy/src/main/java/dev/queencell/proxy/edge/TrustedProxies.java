@@ -59,7 +59,7 @@ public final class TrustedProxies {
   }
 
   /**
-   * Who is there.
+   * The client's address.
    *
    * @param peer who holds the connection
    * @param forwardedFor all values of {@code X-Forwarded-For}, in their order

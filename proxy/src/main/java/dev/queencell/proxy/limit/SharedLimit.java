@@ -41,7 +41,7 @@ final class SharedLimit implements Limit {
   /** Handed out, and yet to be taken off reserve and debt. */
   private final AtomicLong delivered = new AtomicLong();
 
-  /** As it was seen last. */
+  /** The remaining tokens as last seen under the lock. */
   private volatile long remaining;
 
   private long lastTakenNs;
@@ -90,7 +90,7 @@ final class SharedLimit implements Limit {
     shared.inUse(this);
   }
 
-  /** With the lock, before anybody looks. */
+  /** Takes delivered messages off the reserve, and owes the rest. The caller holds the lock. */
   private void takeDelivered() {
     long tokens = delivered.getAndSet(0);
     long fromReserve = Math.min(reserve, tokens);

@@ -27,7 +27,7 @@ public final class StorageUse {
    */
   private long stateBytes;
 
-  /** What the broker keeps for the cluster, as it says. */
+  /** Takes in the bytes that the broker reports for the cluster. */
   public synchronized void measured(long bytes, long capBytes) {
     stateBytes = 0;
     if (bytes != measuredBytes) {
@@ -57,7 +57,7 @@ public final class StorageUse {
     }
   }
 
-  /** What was taken and then not stored. */
+  /** Gives back the room of messages that were not stored. */
   public synchronized void giveBack(long bytes) {
     inFlightBytes = Math.max(0, inFlightBytes - bytes);
   }

@@ -101,7 +101,7 @@ final class UsageFile {
   }
 
   /**
-   * What an earlier process left in a file.
+   * Reads the batch that an earlier process left in a file.
    *
    * @return null when it holds no batch: its process ended while making it
    * @throws IOException when it holds something else, or can't be read
@@ -167,7 +167,7 @@ final class UsageFile {
     return new UsageBatch(batchId, rows(longs));
   }
 
-  /** Where it is; null for one in memory. */
+  /** The file's path; null for a batch in memory. */
   Path path() {
     return path;
   }

@@ -6,7 +6,7 @@ import java.net.URI;
 public record BrokerAddress(String host, int port) {
   private static final int HTTP_PORT = 80;
 
-  /** What to ask there. */
+  /** The URL of a path at this broker. */
   public URI url(String pathAndQuery) {
     return URI.create("http://%s:%d%s".formatted(host, port, pathAndQuery));
   }

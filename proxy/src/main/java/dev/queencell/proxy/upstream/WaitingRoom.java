@@ -224,7 +224,7 @@ public final class WaitingRoom implements AutoCloseable {
     return crowds.get(cell) == crowd;
   }
 
-  /** How the owner is, wherever it is. */
+  /** Asks for the state of the cell's owner, and notes whether the cell is gone. */
   private Owners.State look(CellBrokers cell) {
     var state = owners.look(cell);
     if (state == Owners.State.AWAY) {
