@@ -25,7 +25,7 @@ record Neighbours(
 
   private static final int NAMED_MAX = 5;
 
-  /** What is less than this is not worth a name. */
+  /** A process that uses fewer CPUs than this is not named. */
   private static final double NAMED_CPUS_MIN = 0.02;
 
   private static final String POINT_SCRIPT = "runpt.sh";

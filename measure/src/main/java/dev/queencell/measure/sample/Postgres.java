@@ -126,7 +126,7 @@ final class Postgres implements AutoCloseable {
     return session;
   }
 
-  /** What is asked here is no statement of the broker's; only a superuser may say so. */
+  /** Keeps the session's queries out of pg_stat_statements; only a superuser may do so. */
   private void leaveStatements(Connection connection) {
     commitsInside++;
     try (var statement = connection.createStatement()) {

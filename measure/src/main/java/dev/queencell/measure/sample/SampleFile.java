@@ -14,7 +14,10 @@ import java.util.stream.Collectors;
  * holds the increase over the line's span, one of a state the value at the line's instant.
  */
 public record SampleFile(String suffix, List<String> labels, List<String> numbers) {
-  /** One line per unit and second. {@code GroupUsage} explains the kernel's numbers. */
+  /**
+   * One line per unit and second. Its source is {@code cgroup1}, {@code cgroup2}, {@code proc}, or
+   * the {@code sum} of the units. {@code GroupUsage} explains the kernel's numbers.
+   */
   public static final SampleFile USAGE =
       new SampleFile(
           ".cpu.csv",

@@ -28,7 +28,7 @@ final class Sampling {
   private final AtomicLong taken = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
 
-  /** What takes one sample and writes it. */
+  /** A probe takes one sample and writes it. */
   interface Probe extends AutoCloseable {
     void sample(Clock.Instant now) throws IOException, SQLException, InterruptedException;
 

@@ -8,7 +8,8 @@ import java.util.function.Function;
 
 /**
  * One unit's usage from sample to sample: takes a reading from a control group or from processes,
- * and gives the columns of {@link SampleFile#USAGE}. Not thread-safe.
+ * and gives the columns of {@link SampleFile#USAGE}. When a sample fails halfway, its increases and
+ * its restart go into the next line, whose span covers both. Not thread-safe.
  */
 final class UnitMeter {
   private final String unit;
@@ -59,6 +60,7 @@ final class UnitMeter {
   /** Adds up the readings of other units, before their lines are taken. */
   void readSum(List<UnitMeter> parts) {
     source = "sum";
+    values.clear();
     for (var part : parts) {
       part.values.forEach((column, value) -> values.merge(column, value, Long::sum));
     }
@@ -69,7 +71,7 @@ final class UnitMeter {
     this.source = source;
     this.generation = generation;
     count("cpuMicros", cpuMicros);
-    state("restarted", 0);
+    values.putIfAbsent("restarted", 0L);
   }
 
   /**
@@ -96,7 +98,9 @@ final class UnitMeter {
 
   /** Marks the line as restarted when another process does the unit's work than before. */
   void servedBy(String process) {
-    state("restarted", service.isEmpty() || service.equals(process) ? 0 : 1);
+    if (!service.isEmpty() && !service.equals(process)) {
+      state("restarted", 1);
+    }
     service = process;
   }
 
@@ -105,7 +109,8 @@ final class UnitMeter {
   }
 
   private void count(String column, long total) {
-    counters.increase(column, generation, total).ifPresent(more -> values.put(column, more));
+    var increase = counters.increase(column, generation, total);
+    increase.ifPresent(more -> values.merge(column, more, Long::sum));
   }
 
   /** Ends the reading. Without one the line has no numbers, and the next span covers the gap. */

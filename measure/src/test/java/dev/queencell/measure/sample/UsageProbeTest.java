@@ -1,6 +1,7 @@
 package dev.queencell.measure.sample;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.cgroup.Caps;
@@ -64,6 +65,29 @@ class UsageProbeTest {
             SAMPLER_PID,
             sessions,
             SampleFile.USAGE.create(folder.resolve("out"), "r1"));
+  }
+
+  @Test
+  void aSampleThatFailsHalfwayLosesNothingAndCountsNothingTwice() throws IOException {
+    open();
+    machine.process(20, 1, 5, 900);
+    pid("broker", 20);
+    sample(0);
+    machine.process(21, 1, 30, 950);
+    pid("broker", 21);
+    Files.writeString(machine.proc().resolve("stat"), "cpu broken\n");
+    assertThrows(NumberFormatException.class, () -> sample(1_000));
+    machine.machine(0, 0, 0);
+    machine.process(21, 1, 40, 950);
+    sample(2_000);
+    var lines = SampleFile.USAGE.read(folder.resolve("out"), "r1");
+    for (var unit : List.of("broker", "slice")) {
+      var line = lines.stream().filter(one -> one.label("unit").equals(unit)).toList().getLast();
+      assertEquals(2_000, line.spanMs());
+      assertEquals(400_000, line.value("cpuMicros"));
+      assertEquals(1, line.value("processes"));
+      assertEquals(1, line.value("restarted"));
+    }
   }
 
   @Test
