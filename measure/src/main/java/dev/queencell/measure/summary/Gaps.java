@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where the sampler was silent inside the window.
+ * The seconds of a window that have no sample.
  *
  * @param gaps each with the instant after which nothing came, by the sampler's monotonic clock
  * @param coverage the part of the window's seconds that has a sample, 0 to 1

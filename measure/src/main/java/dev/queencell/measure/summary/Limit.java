@@ -4,7 +4,7 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What kept a point from going faster. The first rule that holds decides:
+ * The bottleneck of a point. The first rule that holds decides:
  *
  * <ol>
  *   <li>{@code nothing}: at least 97% of the offered messages were delivered.
@@ -34,7 +34,7 @@ enum Limit {
   static final double CAP_USED = 0.9;
 
   /**
-   * What the rules look at; a number that is not known is NaN, and no rule holds by it.
+   * The inputs of the rules; a number that is not known is NaN, and no rule holds by it.
    *
    * @param capped whether the cell has a cap
    * @param refusedPerSec messages refused by quota

@@ -13,8 +13,8 @@ import java.util.Set;
 
 /**
  * The counters that broker and proxy keep themselves, as the sampler scraped them once a second: a
- * line whenever a value had changed since the scrape before. Of a long run only what those that are
- * asked for grew by between two scrapes is held.
+ * line whenever a value had changed since the scrape before. To bound the memory of a long run,
+ * only the increases of two counters are held.
  *
  * <p>Not thread-safe.
  */

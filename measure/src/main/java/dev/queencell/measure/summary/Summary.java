@@ -4,10 +4,10 @@ import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.Window;
 import dev.queencell.measure.sample.Sample;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -23,21 +23,6 @@ final class Summary {
 
   private static final int TOP_WAITS = 8;
   private static final double MICROS_PER_SECOND = 1_000_000.0;
-
-  /** What the summary takes over from the loader's record, as it stands there. */
-  private static final List<String> FROM_RECORD =
-      List.of(
-          "target",
-          "mode",
-          "partial",
-          "offeredPerSec",
-          "achievedPushPerSec",
-          "deliveredPerSec",
-          "missing",
-          "duplicate",
-          "crossTenant",
-          "loaderSaturated",
-          "latencyMs");
 
   private final Point point;
   private final ServiceCounters counters;
@@ -56,7 +41,6 @@ final class Summary {
   /** Joins the loader's record and the samples of a point. */
   static ObjectNode of(Point point, ServiceCounters counters) {
     var summary = new Summary(point, counters);
-    summary.identity();
     summary.loader();
     summary.cpu();
     summary.services();
@@ -81,18 +65,13 @@ final class Summary {
     return Window.at(point.usage(), (long) startEpochMs, seconds);
   }
 
-  private void identity() {
+  private void loader() {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
-    out.set("capped", orNull(point.sampler().path("capped")));
-    out.set("capCpus", orNull(point.sampler().path("capCpus")));
-    out.set("capMemoryBytes", orNull(point.sampler().path("capMemoryBytes")));
-  }
-
-  private void loader() {
-    for (var key : FROM_RECORD) {
-      out.set(key, orNull(point.record().path(key)));
-    }
+    copy(point.sampler(), "capped", "capCpus", "capMemoryBytes");
+    copy(point.record(), "target", "mode", "partial");
+    copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
+    copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
     double steadySeconds = point.number("steadySeconds");
     put("steadySeconds", Double.isFinite(steadySeconds) ? steadySeconds : window.seconds());
     out.put("window", Double.isFinite(point.number("steadyStartEpochMs")) ? "steady" : "whole run");
@@ -105,10 +84,8 @@ final class Summary {
   private void cpu() {
     put("cellCores", cores("slice"));
     put("cellCpuMicrosPerMessage", perMessage(used("slice", "cpuMicros")));
-    var cores = out.putObject("cores");
-    UNITS.forEach(unit -> put(cores, unit, cores(unit)));
-    var perMessage = out.putObject("cpuMicrosPerMessage");
-    UNITS.forEach(unit -> put(perMessage, unit, perMessage(used(unit, "cpuMicros"))));
+    byUnit("cores", UNITS, this::cores);
+    byUnit("cpuMicrosPerMessage", UNITS, unit -> perMessage(used(unit, "cpuMicros")));
     put("throttledShare", throttledShare());
     put("throttledMicrosPerSec", used("slice", "throttledMicros"));
     put("cpuPressureShare", used("slice", "cpuPressureMicros") / MICROS_PER_SECOND);
@@ -120,11 +97,10 @@ final class Summary {
     put("proxyRequestsPerSec", requests);
     put("proxyRequestsPerMessage", perMessage(requests));
     put("proxyCpuMicrosPerRequest", used("proxy", "cpuMicros") / requests);
-    var allocated = out.putObject("allocatedBytesPerMessage");
-    for (var unit : List.of("broker", "proxy")) {
-      double bytes = counters.perSecond(window, unit, ServiceCounters.ALLOCATED_BYTES);
-      put(allocated, unit, perMessage(bytes));
-    }
+    byUnit(
+        "allocatedBytesPerMessage",
+        List.of("broker", "proxy"),
+        unit -> perMessage(counters.perSecond(window, unit, ServiceCounters.ALLOCATED_BYTES)));
   }
 
   private void postgres() {
@@ -140,27 +116,21 @@ final class Summary {
     put("deadTuplesMax", state(point.database(), "deadTuples"));
   }
 
-  /**
-   * The kernel's own peak where there is one (since the process started), else the largest seen.
-   */
+  /** The peak is the kernel's own since the process started, else the largest sample. */
+  private double peakBytes(String unit) {
+    double kernel = state(point.unit(unit), "memoryPeakBytes");
+    return Double.isFinite(kernel) ? kernel : state(point.unit(unit), "memoryBytes");
+  }
+
   private void memory() {
-    var peaks = out.putObject("memoryPeakBytes");
-    var units = new ArrayList<>(UNITS);
-    units.add("slice");
-    for (var unit : units) {
-      double kernel = state(point.unit(unit), "memoryPeakBytes");
-      put(peaks, unit, Double.isFinite(kernel) ? kernel : state(point.unit(unit), "memoryBytes"));
-    }
-    var restarts = out.putObject("restarts");
-    UNITS.forEach(unit -> put(restarts, unit, restarts(point.unit(unit))));
+    put(byUnit("memoryPeakBytes", UNITS, this::peakBytes), "slice", peakBytes("slice"));
+    byUnit("restarts", UNITS, this::restarts);
   }
 
   /** NaN for a unit that was not looked at, such as a server of somebody else's. */
-  private static double restarts(List<Sample> samples) {
-    boolean known = samples.stream().anyMatch(line -> line.value("restarted") != Sample.UNKNOWN);
-    return known
-        ? samples.stream().filter(line -> line.value("restarted") == 1).count()
-        : Double.NaN;
+  private double restarts(String unit) {
+    var marks = point.unit(unit).stream().mapToDouble(line -> line.value("restarted"));
+    return marks.filter(mark -> mark != Sample.UNKNOWN).reduce(Double::sum).orElse(Double.NaN);
   }
 
   private void waits() {
@@ -210,19 +180,17 @@ final class Summary {
     put("sampleCoverage", found.coverage());
     out.put("clockStepMs", slice.size() < 2 ? null : clockStepMs(slice));
     put("databaseCoverage", Gaps.in(window, point.database(), point.intervalMs()).coverage());
-    out.set("samplerProblems", orNull(point.sampler().path("problems")));
+    out.set("samplerProblems", sampler.get("problems"));
   }
 
-  /**
-   * What sampling cost, and what else used the machine: before the point, and in its steady window.
-   */
+  /** The cost of sampling, and the machine's other load before and during the point. */
   private void neighbours() {
     put("samplerCores", cores("sampler"));
     put("samplerSessionCores", cores("samplerSessions"));
     // Without a loader's line nobody knows what of the rest is the loader's.
     put("othersCores", cores("machine") - cores("slice") - cores("loader") - cores("sampler"));
     var before = point.sampler().path("neighbours");
-    out.set("neighbours", before.isEmpty() ? Json.mapper().nullNode() : before);
+    out.set("neighbours", before.isEmpty() ? null : before);
   }
 
   /** The largest jump of the wall clock against the monotonic one between two samples. */
@@ -284,7 +252,14 @@ final class Summary {
     return Math.round(value * 10_000) / 10_000.0;
   }
 
-  private static JsonNode orNull(JsonNode node) {
-    return node.isMissingNode() ? Json.mapper().nullNode() : node;
+  /** Takes fields over as they stand; a missing one becomes null. */
+  private void copy(JsonNode from, String... keys) {
+    List.of(keys).forEach(key -> out.set(key, from.get(key)));
+  }
+
+  private ObjectNode byUnit(String key, List<String> units, ToDoubleFunction<String> value) {
+    var node = out.putObject(key);
+    units.forEach(unit -> put(node, unit, value.applyAsDouble(unit)));
+    return node;
   }
 }
