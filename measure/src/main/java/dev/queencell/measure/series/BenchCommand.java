@@ -21,30 +21,6 @@ import picocli.CommandLine.Option;
     name = "bench",
     description = "Plans points of several shapes, says which comes next, and makes their table.")
 public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
-  private static final List<Metric> METRICS =
-      List.of(
-          Metric.OFFERED,
-          Metric.DELIVERED,
-          Metric.CELL_CPU,
-          Metric.BROKER_CPU,
-          Metric.PG_CPU,
-          Metric.PROXY_CPU,
-          Metric.LOADER_CPU,
-          Metric.PROXY_REQUEST_CPU,
-          Metric.COMMITS,
-          Metric.WAL_BYTES,
-          Metric.P50,
-          Metric.P99,
-          Metric.P999,
-          Metric.CELL_CORES,
-          Metric.THROTTLED,
-          Metric.BROKER_MEMORY,
-          Metric.PROXY_MEMORY,
-          Metric.PG_MEMORY,
-          Metric.CELL_MEMORY,
-          Metric.BROKER_ALLOCATED,
-          Metric.PROXY_ALLOCATED,
-          Metric.FSYNC);
 
   public BenchCommand() {
     super(SeriesFolder.Kind.BENCH, Plan.class);
@@ -86,7 +62,7 @@ public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
       var json = cases.addObject().put("case", name);
       json.putPOJO("runIds", verified.stream().map(Point::runId).toList());
       var metrics = json.putObject("metrics");
-      for (var metric : METRICS) {
+      for (var metric : Metric.OF_BENCH) {
         metric.spread(verified).writeTo(metrics.putObject(metric.key), csv, name, metric.key);
       }
     }
@@ -110,7 +86,7 @@ public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
         table,
         "rounds that count",
         verified.stream().map(of -> of.size() + " of " + plan.rounds()));
-    for (var metric : METRICS) {
+    for (var metric : Metric.OF_BENCH) {
       row(table, metric.title, verified.stream().map(of -> metric.spread(of).text(metric)));
     }
     print(table.render());

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -24,7 +23,7 @@ public record Climb(
   /** As the loader prints its configuration; 0 is no rate of its own. */
   private static final Pattern RATE = Pattern.compile("(?:^| )rate=([0-9.]+)(?: |$)");
 
-  /** What differs between points of one load. */
+  /** The options that differ between points of one load. */
   private static final Pattern OF_A_POINT =
       Pattern.compile("(?:^| )(?:rate|rate-events|run-id|out|note|duration|drain|ramp-sec)=[^ ]*");
 
@@ -57,23 +56,18 @@ public record Climb(
   }
 
   private static List<Climb> inferred(String folder, List<Point> points) {
-    return points.stream()
-        .map(point -> new Rung(rate(point), point, ""))
-        .filter(rung -> rung.ratePerSec() > 0)
-        .sorted(Rung.BY_RATE)
-        .collect(
-            Collectors.groupingBy(
-                rung -> load(rung.point()), LinkedHashMap::new, Collectors.toList()))
-        .values()
-        .stream()
-        .filter(rungs -> rungs.getFirst().ratePerSec() < rungs.getLast().ratePerSec())
-        .map(
-            rungs ->
-                new Climb(folder, rungs.getFirst().point().text("target"), "", Double.NaN, rungs))
+    var byLoad = new LinkedHashMap<List<String>, Climb>();
+    var rungs = points.stream().map(point -> new Rung(rate(point), point, ""));
+    for (var rung : rungs.filter(one -> one.ratePerSec() > 0).sorted(Rung.BY_RATE).toList()) {
+      var fresh = new Climb(folder, rung.point().text("target"), "", Double.NaN, new ArrayList<>());
+      byLoad.computeIfAbsent(load(rung.point()), _ -> fresh).rungs.add(rung);
+    }
+    return byLoad.values().stream()
+        .filter(climb -> climb.rungs.getFirst().ratePerSec() < climb.rungs.getLast().ratePerSec())
         .toList();
   }
 
-  /** What was loaded how, but for rate and times: other loads are no steps of a ladder. */
+  /** The target and the options but for rate and times: the steps of a ladder share them. */
   private static List<String> load(Point point) {
     var config = point.record().path("config").asString("");
     return List.of(point.text("target"), OF_A_POINT.matcher(config).replaceAll(""));
@@ -86,7 +80,6 @@ public record Climb(
     return rate > 0 ? rate : Math.rint(point.number("offeredPerSec"));
   }
 
-  /** Which ladder it is. */
   public String title() {
     var name = "Ladder in " + folderName();
     return target.isEmpty() ? name : name + ", target " + target;

@@ -45,7 +45,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
     }
   }
 
-  /** What was asked for. */
+  /** The plan of a comparison. */
   record Plan(
       Side a,
       Side b,

@@ -55,19 +55,18 @@ record Ladder(LadderPlan plan, List<Rung> rungs) {
   }
 
   /**
-   * What the step above the ceiling failed by: {@code verdict}, {@code latency} when everything
-   * arrived, else what limited that point. Empty when nothing failed.
+   * The reason why the step above the ceiling failed: {@code verdict}, {@code latency} when
+   * everything arrived, else what limited that point. Empty when nothing failed.
    */
   String limitedBy() {
-    return limit()
-        .map(
-            rung ->
-                switch (rung.outcome(plan)) {
-                  case VERDICT -> "verdict";
-                  case P99 -> "latency";
-                  case ACHIEVED, PASSED -> rung.point().text("limitedBy");
-                })
-        .orElse("");
+    if (limit().isEmpty()) {
+      return "";
+    }
+    return switch (limit().get().outcome(plan)) {
+      case VERDICT -> "verdict";
+      case P99 -> "latency";
+      case ACHIEVED, PASSED -> limit().get().point().text("limitedBy");
+    };
   }
 
   private Optional<Double> refinement() {

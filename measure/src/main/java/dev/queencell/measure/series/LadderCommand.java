@@ -30,7 +30,7 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
   /** Two steps double the rate. */
   private static final double FACTOR_DEFAULT = 1.4142;
 
-  /** What of a point stands in the ladder's files. */
+  /** The numbers of a point in the ladder's files. */
   private static final List<Metric> METRICS =
       List.of(
           Metric.OFFERED,
@@ -137,7 +137,7 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
     save(folder, read(folder, plan));
   }
 
-  /** What the run id of a step begins with. */
+  /** The stem of a step's run id. */
   private static String name(double rate) {
     return "rate-" + Rates.plain(rate);
   }

@@ -3,7 +3,7 @@ package dev.queencell.measure.series;
 import java.util.List;
 
 /**
- * What a ladder was asked to be.
+ * The plan of a ladder.
  *
  * @param target {@code proxy} or {@code broker}
  * @param shape name of the load's shape

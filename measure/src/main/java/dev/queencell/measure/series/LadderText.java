@@ -9,17 +9,6 @@ import java.util.stream.Stream;
 /** A ladder for a terminal: a line per step, a table, a chart, and the ceiling in words. */
 final class LadderText {
   private static final int BAR_WIDTH = 40;
-  private static final List<Metric> COLUMNS =
-      List.of(
-          Metric.PUSHED,
-          Metric.DELIVERED,
-          Metric.P50,
-          Metric.P99,
-          Metric.CELL_CORES,
-          Metric.CELL_CPU,
-          Metric.THROTTLED,
-          Metric.COMMITS,
-          Metric.LOADER_CORES);
 
   private LadderText() {}
 
@@ -36,13 +25,13 @@ final class LadderText {
 
   static String table(Ladder ladder) {
     var header = new ArrayList<>(List.of("rate/s"));
-    COLUMNS.forEach(metric -> header.add(metric.title));
+    Metric.OF_LADDER_TABLE.forEach(metric -> header.add(metric.title));
     header.addAll(List.of("limited by", "result"));
     var table = new TextTable(header.toArray(String[]::new));
     for (var rung : ladder.rungs()) {
       var cells = new ArrayList<String>();
       cells.add(Rates.plain(rung.ratePerSec()));
-      COLUMNS.forEach(metric -> cells.add(metric.text(rung.point())));
+      Metric.OF_LADDER_TABLE.forEach(metric -> cells.add(metric.text(rung.point())));
       cells.add(rung.point().text("limitedBy"));
       cells.add(rung.passes() ? "passed" : rung.failure());
       table.row(cells.toArray());

@@ -5,18 +5,18 @@ import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.PointReader;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * All that lies in the folders of a report.
+ * The points and series in the folders of a report.
  *
  * @param points in the order in which they were measured
  * @param ladders the documents of ladders, by folder
@@ -52,10 +52,8 @@ public record Measured(
                 .formatted(folder, folder));
       }
       inside.forEach(runId -> runs.add(folder.resolve(runId)));
-      document(folder, SeriesFolder.Kind.LADDER, problems)
-          .ifPresent(document -> ladders.put(folder.toString(), document));
-      document(folder, SeriesFolder.Kind.COMPARISON, problems)
-          .ifPresent(document -> comparisons.put(folder.toString(), document));
+      addDocument(folder, SeriesFolder.Kind.LADDER, ladders, problems);
+      addDocument(folder, SeriesFolder.Kind.COMPARISON, comparisons, problems);
     }
     var uses = new HashMap<Path, Integer>();
     runs.forEach(run -> uses.merge(run.getFileName(), 1, Integer::sum));
@@ -69,24 +67,22 @@ public record Measured(
     return new Measured(points, ladders, comparisons, problems);
   }
 
-  private static Optional<JsonNode> document(
-      Path folder, SeriesFolder.Kind kind, List<String> problems) {
-    var file = folder.resolve(kind.json());
-    if (!Files.exists(file)) {
-      return Optional.empty();
-    }
+  private static void addDocument(
+      Path folder, SeriesFolder.Kind kind, Map<String, JsonNode> found, List<String> problems) {
     try {
-      var document = Json.mapper().readTree(Files.readString(file));
+      var document = Json.mapper().readTree(Files.readString(folder.resolve(kind.json())));
       if (document.path("kind").asString("").equals(kind.word())) {
-        return Optional.of(document);
+        found.put(folder.toString(), document);
+      } else {
+        problems.add("%s is no %s".formatted(kind.json(), kind.word()));
       }
-      problems.add("%s is no %s".formatted(kind.json(), kind.word()));
+    } catch (NoSuchFileException e) {
+      // No script measured such a series here.
     } catch (JacksonException e) {
       problems.add("%s is no JSON: %s".formatted(kind.json(), e.getOriginalMessage()));
     } catch (IOException e) {
       problems.add("%s can't be read: %s".formatted(kind.json(), e.getMessage()));
     }
-    return Optional.empty();
   }
 
   /** The points of one folder. */

@@ -2,6 +2,7 @@ package dev.queencell.measure.series;
 
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
+import java.util.EnumSet;
 import java.util.List;
 
 /**
@@ -10,25 +11,24 @@ import java.util.List;
  */
 public enum Metric {
   OFFERED("offeredPerSec", "offered/s", 0),
-  PUSHED("achievedPushPerSec", "pushed/s", 0),
   DELIVERED("deliveredPerSec", "delivered/s", 0),
-  CELL_CORES("cellCores", "cell cores", 2),
   CELL_CPU("cellCpuMicrosPerMessage", "cell CPU µs/msg", 0),
-  THROTTLED("throttledShare", "throttled %", 1),
-  COMMITS("commitsPerMessage", "commits/msg", 3),
-  WAL_BYTES("walBytesPerMessage", "WAL B/msg", 0),
-  FSYNC("walFsyncMicrosMean", "mean sync µs", 0),
-  LOADER_CORES("loaderCores", "loader cores", 2),
+  BROKER_CPU("brokerCpuMicrosPerMessage", "cpuMicrosPerMessage.broker", "broker CPU µs/msg", 1),
+  PG_CPU("pgCpuMicrosPerMessage", "cpuMicrosPerMessage.pg", "pg CPU µs/msg", 1),
+  PROXY_CPU("proxyCpuMicrosPerMessage", "cpuMicrosPerMessage.proxy", "proxy CPU µs/msg", 1),
   LOADER_CPU("loaderCpuMicrosPerMessage", "loader CPU µs/msg", 0),
   PROXY_REQUEST_CPU("proxyCpuMicrosPerRequest", "proxy CPU µs/request", 1),
-  PROXY_REQUESTS("proxyRequestsPerMessage", "proxy requests/msg", 3),
+  COMMITS("commitsPerMessage", "commits/msg", 3),
+  WAL_BYTES("walBytesPerMessage", "WAL B/msg", 0),
   P50("p50Ms", "latencyMs.p50", "p50 ms", 1),
-  P90("p90Ms", "latencyMs.p90", "p90 ms", 1),
   P99("p99Ms", "latencyMs.p99", "p99 ms", 1),
   P999("p999Ms", "latencyMs.p999", "p99.9 ms", 1),
-  BROKER_CPU("brokerCpuMicrosPerMessage", "cpuMicrosPerMessage.broker", "broker CPU µs/msg", 1),
-  PROXY_CPU("proxyCpuMicrosPerMessage", "cpuMicrosPerMessage.proxy", "proxy CPU µs/msg", 1),
-  PG_CPU("pgCpuMicrosPerMessage", "cpuMicrosPerMessage.pg", "pg CPU µs/msg", 1),
+  CELL_CORES("cellCores", "cell cores", 2),
+  THROTTLED("throttledShare", "throttled %", 1),
+  BROKER_MEMORY("brokerMemoryPeakBytes", "memoryPeakBytes.broker", "broker peak MiB", 0),
+  PROXY_MEMORY("proxyMemoryPeakBytes", "memoryPeakBytes.proxy", "proxy peak MiB", 0),
+  PG_MEMORY("pgMemoryPeakBytes", "memoryPeakBytes.pg", "pg peak MiB", 0),
+  CELL_MEMORY("sliceMemoryPeakBytes", "memoryPeakBytes.slice", "cell peak MiB", 0),
   BROKER_ALLOCATED(
       "brokerAllocatedBytesPerMessage",
       "allocatedBytesPerMessage.broker",
@@ -39,10 +39,18 @@ public enum Metric {
       "allocatedBytesPerMessage.proxy",
       "proxy allocated B/msg",
       0),
-  BROKER_MEMORY("brokerMemoryPeakBytes", "memoryPeakBytes.broker", "broker peak MiB", 0),
-  PROXY_MEMORY("proxyMemoryPeakBytes", "memoryPeakBytes.proxy", "proxy peak MiB", 0),
-  PG_MEMORY("pgMemoryPeakBytes", "memoryPeakBytes.pg", "pg peak MiB", 0),
-  CELL_MEMORY("sliceMemoryPeakBytes", "memoryPeakBytes.slice", "cell peak MiB", 0);
+  FSYNC("walFsyncMicrosMean", "mean sync µs", 0),
+  PUSHED("achievedPushPerSec", "pushed/s", 0),
+  LOADER_CORES("loaderCores", "loader cores", 2),
+  PROXY_REQUESTS("proxyRequestsPerMessage", "proxy requests/msg", 3),
+  P90("p90Ms", "latencyMs.p90", "p90 ms", 1);
+
+  /** The lines of a bench, in the order of the constants. */
+  static final List<Metric> OF_BENCH = List.copyOf(EnumSet.range(OFFERED, FSYNC));
+
+  /** The columns of a ladder's table. */
+  static final List<Metric> OF_LADDER_TABLE =
+      List.of(PUSHED, DELIVERED, P50, P99, CELL_CORES, CELL_CPU, THROTTLED, COMMITS, LOADER_CORES);
 
   final String key;
   final String title;

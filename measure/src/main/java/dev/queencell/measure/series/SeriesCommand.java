@@ -13,9 +13,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * What a script asks that measures a series: {@code begin} writes the plan, then {@code next} says
- * which point is to be measured until there is none, and {@code show} prints what they say
- * together. What is there counts, so that a series that was interrupted goes on where it ended.
+ * The commands for a script that measures a series: {@code begin} writes the plan, then {@code
+ * next} says which point is to be measured until there is none, and {@code show} prints what they
+ * say together. Points that are there count, so that a series that was interrupted goes on where it
+ * ended.
  */
 public abstract class SeriesCommand<P extends Record> extends Subcommand implements Runnable {
   /** Exit status of {@code show} when nothing that was measured counts. */
@@ -38,7 +39,6 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
     throw new ParameterException(spec.commandLine(), "it takes one of " + subcommands);
   }
 
-  /** Prints what the next point is and a free run id for it; nothing when there is none. */
   @Command(name = "next", description = "Prints what comes next and a RUN-ID for it, if any.")
   public void next(@Option(names = "--out", required = true) Path out) throws IOException {
     var folder = folder(out);
@@ -48,7 +48,6 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
     }
   }
 
-  /** Prints how a point of the series went. */
   @Command(name = "point", description = "Prints verdict and rate of a point that was measured.")
   public void point(
       @Option(names = "--out", required = true) Path out,

@@ -81,7 +81,7 @@ record SeriesFolder(Path path, Kind kind) {
     return document;
   }
 
-  /** What was asked for when the series began. */
+  /** The plan that the series began with. */
   <P> P plan(Class<P> type) throws IOException {
     var reader = Json.mapper().reader().without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
     return reader.treeToValue(document().path("plan"), type);

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What several rounds say of one number.
+ * The median and the range of one number over several rounds.
  *
  * @param rounds how many of them know it; with none the numbers are NaN
  */

@@ -7,7 +7,6 @@ import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.file.Numbers;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -28,7 +27,6 @@ import picocli.CommandLine.Option;
 public final class SoakCommand extends Subcommand implements Callable<Integer> {
   static final int EXIT_TREND = 4;
   private static final double MIB = 1024.0 * 1024;
-  private static final String ROW = "%5s %8s %11s %9s %10s %9s %8s  %s%n";
 
   @Option(names = "--out", required = true, description = "Folder of the record.")
   private Path out;
@@ -86,23 +84,15 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
   }
 
   private void printRow(List<Check> checks, List<Watched.Finding> findings) {
-    PrintWriter console = spec.commandLine().getOut();
+    var console = spec.commandLine().getOut();
     if (checks.size() == 1) {
-      var resident = "resident MiB (" + String.join(" ", Check.PROCESSES) + ")";
       console.printf(
-          ROW,
-          "check",
-          "load s",
-          "delivered/s",
-          "p99 ms",
-          "db MiB",
-          "dead rows",
-          "restarts",
-          resident);
+          "check   load s delivered/s    p99 ms     db MiB dead rows restarts  resident MiB (%s)%n",
+          String.join(" ", Check.PROCESSES));
     }
     var check = checks.getLast();
     console.printf(
-        ROW,
+        "%5s %8s %11s %9s %10s %9s %8s  %s%n",
         checks.size(),
         Numbers.rounded(check.get(Check.SECONDS), 0),
         Numbers.rounded(check.get(Check.DELIVERED_PER_SEC), 1),

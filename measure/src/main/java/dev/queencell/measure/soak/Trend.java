@@ -37,7 +37,7 @@ record Trend(double change, double perHour, double z) {
 
   private static final double SECONDS_PER_HOUR = 3600;
 
-  /** What counts for a series. */
+  /** The direction and the least change that count as a trend. */
   record Rule(boolean upwards, double shareMin, double changeMin) {}
 
   /** One value at an instant. */

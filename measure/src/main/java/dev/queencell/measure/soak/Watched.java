@@ -4,10 +4,11 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
- * What is watched, each with its rule. The shares leave room for what a healthy cell does within
- * hours; the smallest changes keep small numbers from being large shares.
+ * A watched column with its rule. The shares leave room for what a healthy cell does within hours;
+ * the smallest changes keep small numbers from being large shares.
  */
 record Watched(String column, Trend.Rule rule) {
   private static final double MIB = 1024.0 * 1024;
@@ -34,7 +35,7 @@ record Watched(String column, Trend.Rule rule) {
   }
 
   /**
-   * What moves for good.
+   * The columns that move for good.
    *
    * @param checks all of them, in order
    * @param warmUp how many of the first ones count for nothing
@@ -73,16 +74,8 @@ record Watched(String column, Trend.Rule rule) {
   }
 
   private static long risen(List<Check> checks, String column) {
-    long times = 0;
-    double before = Double.NaN;
-    for (var check : checks) {
-      double now = check.get(column);
-      // What was restarted before the run is none of its business.
-      if (now > before) {
-        times++;
-      }
-      before = Double.isNaN(now) ? before : now;
-    }
-    return times;
+    var counts = checks.stream().map(check -> check.get(column)).filter(Double::isFinite).toList();
+    // The first count is the baseline: restarts before the run are none of its business.
+    return IntStream.range(1, counts.size()).filter(i -> counts.get(i) > counts.get(i - 1)).count();
   }
 }
