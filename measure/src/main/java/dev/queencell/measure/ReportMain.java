@@ -13,6 +13,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -21,9 +22,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /**
- * What {@code tools/report.sh} runs: reads the points of some folders and writes a page about them.
- * Exit 2 for a wrong command line, 1 when there is nothing to report or a file can't be written; a
- * report about failed points is a report all the same.
+ * The program of {@code tools/report.sh}: reads the points of some folders and writes a page about
+ * them. Exit 2 for a wrong command line, 1 when there is nothing to report or a file can't be
+ * written; a report about failed points is a report all the same.
  */
 @Command(name = "report.sh", description = "Writes one HTML page about measured points.")
 public final class ReportMain extends Subcommand implements Callable<Integer> {
@@ -54,7 +55,7 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     System.exit(commandLine().execute(args));
   }
 
-  /** One line, where the points of all folders together are more than this JVM can hold. */
+  /** Reads the points, and says in one line when this JVM cannot hold them all. */
   private Measured read() throws IOException {
     try {
       return Measured.read(folders);
@@ -81,7 +82,11 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
           spec.commandLine(),
           "--out is '%s'; it takes a name that ends in %s".formatted(page, HTML));
     }
-    var report = new Page(titleText(), Instant.now().truncatedTo(ChronoUnit.SECONDS), read());
+    var names = new StringJoiner(", ", "Queen Cell: ", "");
+    folders.forEach(
+        one -> names.add(String.valueOf(one.toAbsolutePath().normalize().getFileName())));
+    var heading = title == null ? names.toString() : title;
+    var report = new Page(heading, Instant.now().truncatedTo(ChronoUnit.SECONDS), read());
     Files.writeString(page, report.html());
     say(report.headline());
     say(page);
@@ -109,18 +114,6 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     var files = Pictures.draw(chromium.get(), page, report.figures(), folder);
     say("%s (%d pictures)".formatted(folder, files.size()));
     return files;
-  }
-
-  private String titleText() {
-    if (title != null) {
-      return title;
-    }
-    var names =
-        folders.stream()
-            .map(folder -> folder.toAbsolutePath().normalize().getFileName())
-            .map(String::valueOf)
-            .toList();
-    return "Queen Cell: " + String.join(", ", names);
   }
 
   private static String stem(Path page) {

@@ -4,11 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.measure.page.Page;
+import dev.queencell.measure.series.Measured;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -162,6 +167,15 @@ class ReportMainTest {
     assertTrue(html.contains("default-src 'none'"));
     assertFalse(html.contains("script-src 'unsafe-inline'"));
     assertFalse(withoutLibrary(html).contains(" src="), "nothing is loaded");
+  }
+
+  @Test
+  void theMarkdownShowsEachPictureUnderItsGroupAndNoGroupWithoutOne() throws IOException {
+    Recorded.copy("br-2000", folder);
+    var page = new Page("title", Instant.EPOCH, Measured.read(List.of(folder)));
+    var text = page.markdown(Map.of("p1-lag", Path.of("png/lag.png")));
+    assertTrue(text.contains("### Lag\n\n![Lag br-2000](png/lag.png)\n"), text);
+    assertFalse(text.contains("### Throughput"));
   }
 
   @Test

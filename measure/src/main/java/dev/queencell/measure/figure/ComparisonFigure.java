@@ -1,6 +1,5 @@
 package dev.queencell.measure.figure;
 
-import dev.queencell.measure.figure.Figure.Unit;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
 import java.util.ArrayList;

@@ -19,7 +19,7 @@ public record Figure(
     double steadyFrom,
     double steadyTo,
     List<Pane> panes) {
-  /** What runs from left to right. */
+  /** The quantity that runs from left to right. */
   public enum Axis {
     /** Seconds since the load began. */
     SECONDS,
@@ -29,19 +29,6 @@ public record Figure(
     OFFERED,
     /** Rounds of a comparison, from 1. */
     ROUND
-  }
-
-  /** What a value is, and so how it is written. */
-  public enum Unit {
-    PER_SECOND,
-    BYTES_PER_SECOND,
-    MS,
-    MICROS,
-    CPUS,
-    SHARE,
-    BYTES,
-    COUNT,
-    RATIO
   }
 
   /**

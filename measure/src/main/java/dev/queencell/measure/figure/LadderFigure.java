@@ -12,9 +12,9 @@ final class LadderFigure {
   private LadderFigure() {}
 
   static Figure of(List<Climb> climbs) {
-    var delivered = new Figure.Pane("delivered", Figure.Unit.PER_SECOND, 3);
+    var delivered = new Figure.Pane("delivered", Unit.PER_SECOND, 3);
     var latency = Figure.Pane.ofLatency("latency p99", 2);
-    var cost = new Figure.Pane("CPU of the cell per message", Figure.Unit.MICROS, 2);
+    var cost = new Figure.Pane("CPU of the cell per message", Unit.MICROS, 2);
     for (var climb : climbs) {
       boolean alone =
           climbs.stream().filter(other -> other.target().equals(climb.target())).count() == 1;

@@ -19,7 +19,7 @@ final class Percentiles {
 
   private Percentiles() {}
 
-  /** Of one point its pushes and acknowledgements too; of several the whole way of each. */
+  /** Draws each point from end to end, and the pushes and acknowledgements of a single point. */
   static Figure of(List<Point> points) {
     var pane = Figure.Pane.ofLatency("latency", 1);
     if (points.size() == 1) {

@@ -7,19 +7,18 @@ import static dev.queencell.measure.figure.Series.Mark.LINE;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.measure.figure.Figure.Axis;
 import dev.queencell.measure.figure.Figure.Pane;
-import dev.queencell.measure.figure.Figure.Unit;
 import dev.queencell.measure.figure.Series.Dot;
 import dev.queencell.measure.point.Interval;
-import dev.queencell.measure.point.Latencies;
 import dev.queencell.measure.point.Point;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
-/** What one point did over time. */
+/** The figures of one point over time. */
 final class TimeFigures {
 
   private static final int WAITS_SHOWN = 5;
@@ -70,7 +69,7 @@ final class TimeFigures {
       pane.add(LINE, name, name, latencies(all -> all.getValueAtPercentile(percentile)));
     }
     pane.add(LINE, "max", "max", latencies(Histogram::getMaxValue));
-    if (point.latencies().of(Latencies.END_TO_END).isEmpty()) {
+    if (point.latencies().intervals().isEmpty()) {
       pane.add(LINE, "p50", "p50", positive("endToEndP50Ms"));
       pane.add(LINE, "p99", "p99", positive("endToEndP99Ms"));
     }
@@ -144,23 +143,22 @@ final class TimeFigures {
     return figure("memory", "Memory", pane);
   }
 
-  /** Both are in the order of time, so that one pass over the waits serves all spans. */
+  /** The backends that were seen at some wait events, by span of the database's samples. */
   private List<Dot> seen(Predicate<String> wanted) {
-    var out = new ArrayList<Dot>();
-    var waits = point.waits();
-    int next = 0;
-    for (var span : timeline.spans(point.database())) {
-      long from = span.getFirst().monotonicMs() - span.getFirst().spanMs();
-      long to = span.getLast().monotonicMs();
-      long backends = 0;
-      for (; next < waits.size() && waits.get(next).monotonicMs() <= to; next++) {
-        if (waits.get(next).monotonicMs() > from && wanted.test(waits.get(next).waitEvent())) {
-          backends += waits.get(next).value("backends");
-        }
+    var byInstant = new TreeMap<Long, Long>();
+    for (var wait : point.waits()) {
+      if (wanted.test(wait.waitEvent())) {
+        byInstant.merge(wait.monotonicMs(), wait.value("backends"), Long::sum);
       }
-      timeline.add(out, span, (double) backends);
     }
-    return out;
+    return timeline.dots(
+        point.database(),
+        span -> {
+          long from = span.getFirst().monotonicMs() - span.getFirst().spanMs();
+          var inside =
+              byInstant.subMap(from, false, Math.max(from, span.getLast().monotonicMs()), true);
+          return inside.values().stream().mapToDouble(Long::doubleValue).sum();
+        });
   }
 
   private List<Dot> counted(String column) {
@@ -191,7 +189,7 @@ final class TimeFigures {
 
   private List<Dot> latencies(ToDoubleFunction<Histogram> micros) {
     var out = new ArrayList<Dot>();
-    for (var slice : point.latencies().of(Latencies.END_TO_END)) {
+    for (var slice : point.latencies().intervals()) {
       double ms = micros.applyAsDouble(slice.histogram()) * MS_PER_MICRO;
       out.add(
           new Dot(slice.endSeconds(), slice.histogram().getTotalCount() == 0 ? Double.NaN : ms));

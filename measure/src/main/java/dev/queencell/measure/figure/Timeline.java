@@ -5,7 +5,10 @@ import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.Window;
 import dev.queencell.measure.sample.Sample;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 
 /**
  * A point's samples over the seconds since its load began. Where the loader began on the sampler's
@@ -20,7 +23,7 @@ final class Timeline {
   /** Two samples further apart than this many intervals have a second missing between them. */
   static final double TOLERATED_INTERVALS = 1.5;
 
-  /** What came before the load is drawn from here on. */
+  /** The axis begins this long before the load. */
   static final double FROM_SECONDS = -3;
 
   private static final int POINTS_MAX = 600;
@@ -51,37 +54,23 @@ final class Timeline {
 
   /** The increase of a counter per second, times {@code scale}. */
   List<Dot> rate(List<Sample> samples, String column, double scale) {
-    return ratio(samples, column, null, scale * MS_PER_SECOND);
+    return dots(samples, span -> quotient(span, column, Sample::spanMs) * (scale * MS_PER_SECOND));
   }
 
   /** One counter's increase by another's, times {@code scale}; NaN where the other stood still. */
   List<Dot> ratio(List<Sample> samples, String column, String by, double scale) {
-    var out = new ArrayList<Dot>();
-    for (var span : spans(samples)) {
-      double amount = 0;
-      double divisor = 0;
-      for (var sample : span) {
-        amount += known(sample.value(column));
-        divisor += by == null ? sample.spanMs() : known(sample.value(by));
-      }
-      add(out, span, divisor > 0 ? amount / divisor * scale : Double.NaN);
-    }
-    return out;
+    return dots(samples, span -> quotient(span, column, one -> known(one.value(by))) * scale);
   }
 
   /** The largest value of a state that is read with every sample. */
   List<Dot> state(List<Sample> samples, String column) {
-    var out = new ArrayList<Dot>();
-    for (var span : spans(samples)) {
-      long largest = span.stream().mapToLong(sample -> sample.value(column)).max().orElseThrow();
-      add(out, span, known(largest));
-    }
-    return out;
+    var byValue = Comparator.comparingLong((Sample one) -> one.value(column));
+    return dots(samples, span -> known(Collections.max(span, byValue).value(column)));
   }
 
   /**
-   * What a counter grew by between two instants, in seconds of this axis. NaN when samples cover
-   * less than half of the time.
+   * A counter's increase between two instants, in seconds of this axis. NaN when samples cover less
+   * than half of the time.
    */
   double increase(List<Sample> samples, String column, double fromSeconds, double toSeconds) {
     var window =
@@ -91,35 +80,30 @@ final class Timeline {
     return window.rate(samples, column) * window.seconds();
   }
 
-  /** Samples that are drawn as one point. */
-  List<List<Sample>> spans(List<Sample> samples) {
+  /**
+   * A dot for each span of samples, in the order of time, with a break where samples are missing.
+   */
+  List<Dot> dots(List<Sample> samples, ToDoubleFunction<List<Sample>> value) {
     var shown = samples.stream().filter(this::isShown).toList();
     int together = Math.ceilDiv(shown.size(), POINTS_MAX);
-    var spans = new ArrayList<List<Sample>>();
-    List<Sample> span = List.of();
-    for (var sample : shown) {
-      if (span.isEmpty() || span.size() >= together || isGap(span.getLast(), sample)) {
-        span = new ArrayList<>();
-        spans.add(span);
+    var dots = new ArrayList<Dot>();
+    int from = 0;
+    for (int to = 1; to <= shown.size(); to++) {
+      double x = seconds(shown.get(to - 1).monotonicMs());
+      boolean gap = to < shown.size() && isGap(shown.get(to - 1), shown.get(to));
+      if (gap || to == shown.size() || to - from == together) {
+        dots.add(new Dot(x, value.applyAsDouble(shown.subList(from, to))));
+        from = to;
       }
-      span.add(sample);
+      if (gap) {
+        dots.add(new Dot((x + seconds(shown.get(to).monotonicMs())) / 2, Double.NaN));
+      }
     }
-    return spans;
+    return dots;
   }
 
   boolean isShown(Sample sample) {
     return seconds(sample.monotonicMs()) >= FROM_SECONDS;
-  }
-
-  /** Adds a point, behind a break where samples are missing before it. */
-  void add(List<Dot> out, List<Sample> span, double value) {
-    double x = seconds(span.getLast().monotonicMs());
-    double from = seconds(span.getFirst().monotonicMs());
-    double widthMs = point.intervalMs() * TOLERATED_INTERVALS;
-    if (!out.isEmpty() && (from - out.getLast().x()) * MS_PER_SECOND > widthMs) {
-      out.add(new Dot((from + out.getLast().x()) / 2, Double.NaN));
-    }
-    out.add(new Dot(x, value));
   }
 
   private boolean isGap(Sample before, Sample after) {
@@ -129,5 +113,11 @@ final class Timeline {
 
   private static double known(long value) {
     return value == Sample.UNKNOWN ? Double.NaN : value;
+  }
+
+  private static double quotient(List<Sample> span, String column, ToDoubleFunction<Sample> by) {
+    double amount = span.stream().mapToDouble(one -> known(one.value(column))).sum();
+    double divisor = span.stream().mapToDouble(by).sum();
+    return divisor > 0 ? amount / divisor : Double.NaN;
   }
 }

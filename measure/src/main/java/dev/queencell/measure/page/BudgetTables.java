@@ -2,7 +2,7 @@ package dev.queencell.measure.page;
 
 import dev.queencell.cell.output.Json;
 import dev.queencell.cell.plan.PlanCommand;
-import dev.queencell.measure.figure.Figure.Unit;
+import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
 import java.io.PrintWriter;
@@ -18,20 +18,16 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What a cell's cap was meant to be spent on, and what was used of it: a set of tables for each cap
- * that points were measured under. The plan is computed anew from the cap, as `up` does it.
+ * The planned and the measured use of a cell's cap: a set of tables for each cap that points were
+ * measured under. The plan is computed anew from the cap, as `up` does it.
  */
 record BudgetTables(Cap cap, List<Point> points) {
   private static final double GIB = 1L << 30;
-  private static final Peak NO_PEAK = new Peak(Double.NaN, Units.UNKNOWN);
+  private static final Peak NO_PEAK = new Peak(Double.NaN, Unit.UNKNOWN);
   private static final Comparator<Peak> BY_USE = Comparator.comparingDouble(Peak::used);
 
   /** The caps of a cell; NaN is none. */
   record Cap(double cpus, double memoryBytes) {
-    static Cap of(Point point) {
-      return new Cap(point.number("capCpus"), point.number("capMemoryBytes"));
-    }
-
     boolean isWhole() {
       return Double.isFinite(cpus) && Double.isFinite(memoryBytes);
     }
@@ -47,16 +43,15 @@ record BudgetTables(Cap cap, List<Point> points) {
     var byCap = new LinkedHashMap<Cap, BudgetTables>();
     for (var point : points) {
       if (!point.summary().isEmpty()) {
-        var under =
-            byCap.computeIfAbsent(Cap.of(point), cap -> new BudgetTables(cap, new ArrayList<>()));
-        under.points.add(point);
+        var cap = new Cap(point.number("capCpus"), point.number("capMemoryBytes"));
+        byCap.computeIfAbsent(cap, _ -> new BudgetTables(cap, new ArrayList<>())).points.add(point);
       }
     }
     return List.copyOf(byCap.values());
   }
 
   String title() {
-    var caps = Units.capCpus(cap.cpus()) + " and " + Units.capMemory(cap.memoryBytes());
+    var caps = Unit.CAP_CPUS.text(cap.cpus()) + " and " + Unit.CAP_BYTES.text(cap.memoryBytes());
     return cap.isWhole() ? caps + " for everything together" : "No cap";
   }
 
@@ -114,7 +109,7 @@ record BudgetTables(Cap cap, List<Point> points) {
     return Table.of(known.toList())
         .text("PostgreSQL", Bound::name)
         .text("planned", bound -> setting(settings, bound.setting))
-        .number("used at most", bound -> Units.of(bound.unit, bound.peak.used))
+        .number("used at most", bound -> bound.unit.text(bound.peak.used))
         .text("in", bound -> bound.peak.point);
   }
 
@@ -144,7 +139,7 @@ record BudgetTables(Cap cap, List<Point> points) {
   }
 
   private static String setting(JsonNode settings, String name) {
-    return settings.has(name) ? name + " " + settings.path(name).asString() : Units.UNKNOWN;
+    return settings.has(name) ? name + " " + settings.path(name).asString() : Unit.UNKNOWN;
   }
 
   private Peak most(String key) {

@@ -2,7 +2,7 @@ package dev.queencell.measure.page;
 
 import dev.queencell.measure.figure.ComparisonFigure;
 import dev.queencell.measure.figure.ComparisonFigure.Measure;
-import dev.queencell.measure.figure.Figure.Unit;
+import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
 import dev.queencell.measure.series.Spread;
@@ -11,7 +11,7 @@ import java.util.StringJoiner;
 /** A comparison as both pages show it. */
 record Compared(Comparison sides) {
   String title() {
-    var rate = Units.perSecond(sides.ratePerSec());
+    var rate = Unit.PER_SECOND.text(sides.ratePerSec());
     return "%s and %s at %s".formatted(sides.nameA(), sides.nameB(), rate);
   }
 
@@ -45,17 +45,16 @@ record Compared(Comparison sides) {
         .text(rounds == 1 ? "of one round" : "median of %d rounds".formatted(rounds), Measure::name)
         .number(sides.nameB(), one -> spread(one.unit(), sides.b(one.metric())))
         .number(sides.nameA(), one -> spread(one.unit(), sides.a(one.metric())))
-        .number(less, one -> Units.signed(one.unit(), sides.difference(one.metric()).median()))
-        .number("least", one -> Units.signed(one.unit(), sides.difference(one.metric()).min()))
-        .number("largest", one -> Units.signed(one.unit(), sides.difference(one.metric()).max()));
+        .number(less, one -> one.unit().signed(sides.difference(one.metric()).median()))
+        .number("least", one -> one.unit().signed(sides.difference(one.metric()).min()))
+        .number("largest", one -> one.unit().signed(sides.difference(one.metric()).max()));
   }
 
   /** {@code 150 µs (130 µs to 900 µs)}; a single round has no spread. */
   private static String spread(Unit unit, Spread spread) {
-    var median = Units.of(unit, spread.median());
+    var median = unit.text(spread.median());
     return spread.min() < spread.max()
-        ? "%s (%s to %s)"
-            .formatted(median, Units.of(unit, spread.min()), Units.of(unit, spread.max()))
+        ? "%s (%s to %s)".formatted(median, unit.text(spread.min()), unit.text(spread.max()))
         : median;
   }
 }

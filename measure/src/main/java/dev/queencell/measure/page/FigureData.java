@@ -16,7 +16,7 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The figures as the page's script reads them. Panes of the same place in one group share their
+ * The figures as the page's script reads them. Panes of the same name in one group share their
  * scale, so that figures side by side compare.
  */
 final class FigureData {
@@ -51,12 +51,15 @@ final class FigureData {
   static String json(List<Group> groups) {
     var figures = Json.mapper().createArrayNode();
     for (var group : groups) {
+      var tops = new HashMap<String, Double>();
+      for (var figure : group.figures()) {
+        figure.panes().forEach(pane -> tops.merge(pane.name(), top(pane), Math::max));
+      }
       for (var figure : group.figures()) {
         ObjectNode node = MAPPER.valueToTree(figure);
-        for (int i = 0; i < figure.panes().size(); i++) {
-          double shared = shared(group, figure.panes().get(i));
-          if (Double.isFinite(shared)) {
-            ((ObjectNode) node.path("panes").path(i)).put("shared", shared);
+        if (group.figures().size() > 1) {
+          for (var pane : node.path("panes")) {
+            ((ObjectNode) pane).put("shared", tops.get(pane.path("name").asString()));
           }
         }
         figures.add(node);
@@ -69,20 +72,6 @@ final class FigureData {
         .replace("&", "\\u0026")
         .replace("\u2028", "\\u2028")
         .replace("\u2029", "\\u2029");
-  }
-
-  /** The largest value that panes of this name reach in the group. */
-  private static double shared(Group group, Figure.Pane pane) {
-    if (group.figures().size() == 1) {
-      return Double.NaN;
-    }
-    return group.figures().stream()
-        .flatMap(figure -> figure.panes().stream())
-        .filter(other -> other.name().equals(pane.name()))
-        .mapToDouble(FigureData::top)
-        .filter(Double::isFinite)
-        .max()
-        .orElse(Double.NaN);
   }
 
   /** How high a pane's drawing reaches, stacks included. */

@@ -1,22 +1,21 @@
 package dev.queencell.measure.page;
 
+import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Measured;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
-import java.util.stream.Collectors;
 
 /**
- * What has to be known before any number is believed: the verdict, and each point's reservations.
+ * The verdict of a report and the reservations about each point.
  *
  * @param outcome {@code pass} when all points passed, {@code fail} when one failed, or {@code open}
  * @param headline the verdict in one line
- * @param notes points with reservations
  */
 public record Findings(String outcome, String headline, List<Note> notes) {
-  /** What is to be said of a point. */
+  /** The reservations about one point. */
   public record Note(String point, String text) {}
 
   private static final double MUCH_THROTTLED = 0.2;
@@ -49,19 +48,14 @@ public record Findings(String outcome, String headline, List<Note> notes) {
       var where = points.size() == 1 ? "" : " at all %d points".formatted(passed);
       return "PASS: every message accounted for" + where;
     }
-    var text = new StringBuilder(failed.isEmpty() ? "No verdict" : "FAIL");
-    text.append(": %d of %d points passed".formatted(passed, points.size()));
-    if (!failed.isEmpty()) {
-      text.append("; failed: ").append(names(failed));
-    }
-    if (!open.isEmpty()) {
-      text.append("; without a verdict: ").append(names(open));
-    }
-    return text.toString();
+    var verdict = failed.isEmpty() ? "No verdict" : "FAIL";
+    var others = names("; failed: ", failed) + names("; without a verdict: ", open);
+    return "%s: %d of %d points passed%s".formatted(verdict, passed, points.size(), others);
   }
 
-  private static String names(List<Point> points) {
-    return points.stream().map(Point::label).collect(Collectors.joining(", "));
+  private static String names(String title, List<Point> points) {
+    var labels = points.stream().map(Point::label).toList();
+    return labels.isEmpty() ? "" : title + String.join(", ", labels);
   }
 
   /** The reservations of one point, the gravest first. */
@@ -71,9 +65,9 @@ public record Findings(String outcome, String headline, List<Note> notes) {
       notes.add(
           "failed: missing %s, duplicate %s, other tenant’s %s"
               .formatted(
-                  Units.count(point.number("missing")),
-                  Units.count(point.number("duplicate")),
-                  Units.count(point.number("crossTenant"))));
+                  Unit.COUNT.text(point.number("missing")),
+                  Unit.COUNT.text(point.number("duplicate")),
+                  Unit.COUNT.text(point.number("crossTenant"))));
       var reasons = point.record().path("reasons").valueStream();
       reasons.limit(REASONS_SHOWN).forEach(reason -> notes.add(reason.asString("")));
     }
@@ -87,10 +81,9 @@ public record Findings(String outcome, String headline, List<Note> notes) {
           "the loader was saturated, its latencies are its own"
               + (why.isEmpty() ? "" : ": " + why));
     }
-    if (point.number("throttledShare") >= MUCH_THROTTLED) {
-      notes.add(
-          "throttled in %s of the cap’s periods"
-              .formatted(Units.share(point.number("throttledShare"))));
+    double throttled = point.number("throttledShare");
+    if (throttled >= MUCH_THROTTLED) {
+      notes.add("throttled in %s of the cap’s periods".formatted(Unit.SHARE.text(throttled)));
     }
     if (point.summary().path("capped").isBoolean() && !point.flag("capped")) {
       notes.add("no cap was in force: compare it with nothing that had one");
@@ -102,19 +95,19 @@ public record Findings(String outcome, String headline, List<Note> notes) {
   private static void addOddities(Point point, List<String> notes) {
     var errors = new StringJoiner(", ");
     for (var kind : point.record().path("errors").properties()) {
-      errors.add(Units.count(kind.getValue().asDouble(Double.NaN)) + " × " + kind.getKey());
+      errors.add(Unit.COUNT.text(kind.getValue().asDouble(Double.NaN)) + " × " + kind.getKey());
     }
     if (errors.length() > 0) {
       notes.add("requests that failed: " + errors);
     }
     var restarts = new StringJoiner(", ");
-    point.restarts().forEach((unit, times) -> restarts.add(Units.count(times) + " × " + unit));
+    point.restarts().forEach((unit, times) -> restarts.add(Unit.COUNT.text(times) + " × " + unit));
     if (restarts.length() > 0) {
       notes.add("started again during the run: " + restarts);
     }
     double coverage = point.number("sampleCoverage");
     if (coverage < 1) {
-      notes.add("samples cover %s of the steady window".formatted(Units.share(coverage)));
+      notes.add("samples cover %s of the steady window".formatted(Unit.SHARE.text(coverage)));
     }
     var problems = point.summary().path("samplerProblems");
     if (!problems.isEmpty()) {
@@ -123,7 +116,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
           problems.size() == 1
               ? "the sampler had a problem: " + first
               : "the sampler had %s problems, the first: %s"
-                  .formatted(Units.count(problems.size()), first));
+                  .formatted(Unit.COUNT.text(problems.size()), first));
     }
     if (point.text("window").equals("whole run")) {
       notes.add("no steady window on record: its numbers span the whole run");
@@ -133,28 +126,25 @@ public record Findings(String outcome, String headline, List<Note> notes) {
   /** The word of the verdict with a sign that is read without colour. */
   static String verdict(Point point) {
     var verdict = point.text("verdict");
-    if (verdict.isEmpty()) {
-      return Units.UNKNOWN;
-    }
     return switch (point.verdict()) {
       case PASS -> "✓ " + verdict;
       case FAIL -> "✗ " + verdict;
-      case NONE -> "? " + verdict;
+      case NONE -> verdict.isEmpty() ? Unit.UNKNOWN : "? " + verdict;
     };
   }
 
-  /** What kept the point from going faster, with how much the cap held it back. */
+  /** The point's bottleneck, with the share of throttled periods where that is large. */
   static String limit(Point point) {
     double throttled = point.number("throttledShare");
     var text =
         switch (point.text("limitedBy")) {
           case "cpu-cap" -> "CPU cap";
           case "loader" -> "loader saturated";
-          case "" -> Units.UNKNOWN;
+          case "" -> Unit.UNKNOWN;
           case String other -> other;
         };
-    return throttled >= MUCH_THROTTLED && !text.equals(Units.UNKNOWN)
-        ? "%s (throttled %s)".formatted(text, Units.share(throttled))
+    return throttled >= MUCH_THROTTLED && !text.equals(Unit.UNKNOWN)
+        ? "%s (throttled %s)".formatted(text, Unit.SHARE.text(throttled))
         : text;
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.measure.page;
 
+import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Point;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,8 +10,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What was measured, on what: without it a number is a memory. A property that is the same for all
- * points has one line; one that differs has a line for each value with the points that had it.
+ * The builds, machine and settings behind the points. A property that is the same for all points
+ * has one line; one that differs has a line for each value with the points that had it.
  */
 record Identity(List<Point> points, List<Line> lines) {
   private static final int COMMIT_SHOWN = 12;
@@ -28,12 +29,11 @@ record Identity(List<Point> points, List<Line> lines) {
     identity.add("PostgreSQL", Identity::postgres);
     identity.add("kernel", Identity::kernel);
     identity.add("CPU", Identity::processor);
-    identity.add("memory of the machine", point -> Units.bytes(number(point, "/host/memoryBytes")));
+    identity.add(
+        "memory of the machine", point -> Unit.BYTES.text(number(point, "/host/memoryBytes")));
     identity.add("one disk sync", Identity::diskSync);
     identity.add("caps in force", Identity::caps);
-    identity.add(
-        "load average before",
-        point -> point.shape().path("machine").path("load average before").asString(""));
+    identity.add("load average before", point -> shape(point, "machine", "load average before"));
     identity.add("loader’s configuration", point -> recorded(point, "/config"));
     return identity.table("what");
   }
@@ -44,9 +44,7 @@ record Identity(List<Point> points, List<Line> lines) {
     var names = new TreeSet<String>();
     points.forEach(point -> names.addAll(point.shape().path("PostgreSQL").propertyNames()));
     names.remove("version");
-    names.forEach(
-        name ->
-            identity.add(name, point -> point.shape().path("PostgreSQL").path(name).asString("")));
+    names.forEach(name -> identity.add(name, point -> shape(point, "PostgreSQL", name)));
     return identity.table("PostgreSQL setting");
   }
 
@@ -67,9 +65,13 @@ record Identity(List<Point> points, List<Line> lines) {
         .text("points", Line::points);
   }
 
-  /** What the loader's record says at a place, as a JSON pointer; empty when it says nothing. */
+  /** The text at a JSON pointer into the loader's record; empty when there is none. */
   private static String recorded(Point point, String place) {
     return point.record().at(place).asString("");
+  }
+
+  private static String shape(Point point, String section, String name) {
+    return point.shape().path(section).path(name).asString("");
   }
 
   private static double number(Point point, String place) {
@@ -95,7 +97,7 @@ record Identity(List<Point> points, List<Line> lines) {
 
   private static String kernel(Point point) {
     var kernel = recorded(point, "/host/kernel");
-    return kernel.isEmpty() ? point.shape().path("machine").path("kernel").asString("") : kernel;
+    return kernel.isEmpty() ? shape(point, "machine", "kernel") : kernel;
   }
 
   private static String processor(Point point) {
@@ -106,19 +108,17 @@ record Identity(List<Point> points, List<Line> lines) {
 
   private static String diskSync(Point point) {
     double ms = number(point, "/host/diskSync/medianMs");
-    return Double.isFinite(ms) ? Units.ms(ms) + " median" : "";
+    return Double.isFinite(ms) ? Unit.MS.text(ms) + " median" : "";
   }
 
   private static String caps(Point point) {
-    if (!point.summary().path("capped").isBoolean()) {
-      return "";
-    }
-    if (!point.flag("capped")) {
-      return "none";
+    var capped = point.summary().path("capped");
+    if (!capped.booleanValue(false)) {
+      return capped.isBoolean() ? "none" : "";
     }
     var by = point.sampler().path("cap").asString("");
-    var cpus = Units.capCpus(point.number("capCpus"));
-    var memory = Units.capMemory(point.number("capMemoryBytes"));
+    var cpus = Unit.CAP_CPUS.text(point.number("capCpus"));
+    var memory = Unit.CAP_BYTES.text(point.number("capMemoryBytes"));
     return "%s, %s%s".formatted(cpus, memory, by.isEmpty() ? "" : ", by " + by);
   }
 }

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -53,12 +54,7 @@ public final class Page {
     page.put("findings", findings);
     page.put("points", Tables.points(points));
     page.put("costs", Tables.costs(points));
-    page.put(
-        "ladders",
-        ladders.stream()
-            .filter(Climb::isJudged)
-            .map(one -> new Climbed(one.title(), one.ceiling(), Tables.ladder(one)))
-            .toList());
+    page.put("ladders", ladders.stream().filter(Climb::isJudged).map(Page::ladder).toList());
     page.put("comparisons", comparisons.stream().map(Compared::new).toList());
     page.put("groups", groups);
     page.put("overTime", figures().stream().anyMatch(one -> one.axis() == Figure.Axis.SECONDS));
@@ -71,17 +67,8 @@ public final class Page {
     page.put("settings", Identity.settings(points));
   }
 
-  /** What a ladder found, as the templates ask for it. */
-  private record Climbed(String title, String ceiling, Table<?> table) {}
-
-  /** Figures of a group that were drawn into files. */
-  private record Drawn(String title, List<Picture> pictures) {}
-
-  /** A figure in a file. */
-  private record Picture(String text, Path file) {
-    Picture(Figure figure, Path file) {
-      this((figure.title() + " " + figure.subject()).strip(), file);
-    }
+  private static Map<String, Object> ladder(Climb one) {
+    return Map.of("title", one.title(), "ceiling", one.ceiling(), "table", Tables.ladder(one));
   }
 
   /** The verdict in one line. */
@@ -111,15 +98,18 @@ public final class Page {
    * @param pictures by figure id, as paths that hold beside the text; may be empty
    */
   public String markdown(Map<String, Path> pictures) {
-    var drawn = new ArrayList<Drawn>();
+    record Picture(String text, Path file) {}
+    var drawn = new LinkedHashMap<String, List<Picture>>();
     for (var group : groups) {
-      var files =
-          group.figures().stream()
-              .filter(figure -> pictures.containsKey(figure.id()))
-              .map(figure -> new Picture(figure, pictures.get(figure.id())));
-      drawn.add(new Drawn(group.title(), files.toList()));
+      for (var figure : group.figures()) {
+        if (pictures.containsKey(figure.id())) {
+          var text = (figure.title() + " " + figure.subject()).strip();
+          var ofGroup = drawn.computeIfAbsent(group.title(), _ -> new ArrayList<>());
+          ofGroup.add(new Picture(text, pictures.get(figure.id())));
+        }
+      }
     }
-    page.put("drawn", drawn.stream().filter(group -> !group.pictures().isEmpty()).toList());
+    page.put("drawn", drawn.entrySet());
     var compiler = Mustache.compiler().withEscaper(Page::escapedInMarkdown);
     return rendered(compiler, "markdown", "markdown-table");
   }

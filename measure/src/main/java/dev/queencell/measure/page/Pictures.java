@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A PNG of each figure, drawn by an installed Chromium: it opens the page once with {@code
@@ -32,35 +31,27 @@ public final class Pictures {
   private static final Pattern ANSWER = Pattern.compile("<pre id=\"pictures\"[^>]*>([^<]*)</pre>");
   private static final String DATA_URL = "data:image/png;base64,";
 
+  /** Chromium prints the document and talks to nobody. */
+  private static final List<String> FLAGS =
+      List.of(
+          "--headless",
+          "--disable-gpu",
+          "--disable-background-networking",
+          "--no-first-run",
+          "--disable-sync",
+          "--disable-component-update",
+          "--disable-dev-shm-usage",
+          "--dump-dom");
+
   private Pictures() {}
 
   /** An installed Chromium on the PATH; empty where there is none. */
   public static Optional<Path> chromium() {
-    var folders = Stream.of(System.getenv().getOrDefault("PATH", "").split(":")).map(Path::of);
-    var all = folders.toList();
+    var folders = List.of(System.getenv().getOrDefault("PATH", "").split(":"));
     return PROGRAMS.stream()
-        .flatMap(program -> all.stream().map(folder -> folder.resolve(program)))
+        .flatMap(program -> folders.stream().map(folder -> Path.of(folder, program)))
         .filter(Files::isExecutable)
         .findFirst();
-  }
-
-  /** How a Chromium is started that shows a file to nobody. */
-  public static List<String> flags(Path profile) {
-    var flags =
-        new ArrayList<>(
-            List.of(
-                "--headless",
-                "--disable-gpu",
-                "--disable-background-networking",
-                "--no-first-run",
-                "--disable-sync",
-                "--disable-component-update",
-                "--disable-dev-shm-usage",
-                "--user-data-dir=" + profile));
-    if ("root".equals(System.getProperty("user.name"))) {
-      flags.add("--no-sandbox");
-    }
-    return flags;
   }
 
   /**
@@ -96,10 +87,11 @@ public final class Pictures {
 
   private static String dump(Path chromium, Path page, Path profile)
       throws IOException, InterruptedException {
-    var command = new ArrayList<String>();
-    command.add(chromium.toString());
-    command.addAll(flags(profile));
-    command.add("--dump-dom");
+    var command = new ArrayList<>(List.of(chromium.toString(), "--user-data-dir=" + profile));
+    command.addAll(FLAGS);
+    if ("root".equals(System.getProperty("user.name"))) {
+      command.add("--no-sandbox");
+    }
     command.add(page.toUri() + "#pictures");
     var out = profile.resolve("dom");
     var process =

@@ -1,6 +1,6 @@
 package dev.queencell.measure.page;
 
-import dev.queencell.measure.figure.Figure;
+import dev.queencell.measure.figure.Unit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -41,8 +41,8 @@ record Table<T>(List<T> things, List<Column<T>> columns) {
     return this;
   }
 
-  Table<T> number(String name, Figure.Unit unit, ToDoubleFunction<T> value) {
-    return number(name, thing -> Units.of(unit, value.applyAsDouble(thing)));
+  Table<T> number(String name, Unit unit, ToDoubleFunction<T> value) {
+    return number(name, thing -> unit.text(value.applyAsDouble(thing)));
   }
 
   /** The cells, as the templates ask for them. */

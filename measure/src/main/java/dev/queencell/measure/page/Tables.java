@@ -1,6 +1,6 @@
 package dev.queencell.measure.page;
 
-import dev.queencell.measure.figure.Figure.Unit;
+import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Climb;
 import dev.queencell.measure.series.Metric;
@@ -34,12 +34,9 @@ final class Tables {
 
   private static String ofCap(Point point) {
     double cap = point.number("capCpus");
-    var used = Units.digits(point.number("cellCores"));
-    return Double.isFinite(cap) ? "%s of %s".formatted(used, plain(cap)) : used;
-  }
-
-  private static String plain(double value) {
-    return value == Math.rint(value) ? Units.count(value) : Units.digits(value);
+    var used = Unit.CPUS.text(point.number("cellCores"));
+    var capUnit = cap == Math.rint(cap) ? Unit.COUNT : Unit.CPUS;
+    return Double.isFinite(cap) ? used + " of " + capUnit.text(cap) : used;
   }
 
   /** What each process spent on a message. */
@@ -58,7 +55,7 @@ final class Tables {
   /** The steps of a ladder, with what each failed by. */
   static Table<Rung> ladder(Climb ladder) {
     return Table.of(ladder.rungs())
-        .text("step", rung -> Units.perSecond(rung.ratePerSec()))
+        .text("step", rung -> Unit.PER_SECOND.text(rung.ratePerSec()))
         .text("result", rung -> rung.passes() ? "✓ passed" : "✗ " + rung.failure())
         .number("pushed", Unit.PER_SECOND, rung -> Metric.PUSHED.of(rung.point()))
         .number("delivered", Unit.PER_SECOND, rung -> Metric.DELIVERED.of(rung.point()))
@@ -80,12 +77,12 @@ final class Tables {
         .text("point", Wait::point)
         .text(
             "waited for, in the steady window",
-            one -> one.event.path("event").asString(Units.UNKNOWN))
+            one -> one.event.path("event").asString(Unit.UNKNOWN))
         .number("backends seen", Unit.COUNT, one -> one.event.path("backends").asDouble(Double.NaN))
         .number("share", Unit.SHARE, one -> one.event.path("share").asDouble(Double.NaN));
   }
 
   static String known(String text) {
-    return text.isEmpty() ? Units.UNKNOWN : text;
+    return text.isEmpty() ? Unit.UNKNOWN : text;
   }
 }

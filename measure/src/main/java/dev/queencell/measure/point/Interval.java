@@ -19,7 +19,7 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
   /** As many as can be told apart on a screen. */
   static final int SHOWN_MAX = 600;
 
-  /** What adds up over two intervals. */
+  /** The columns that add up over two intervals. */
   private static final Set<String> COUNTS =
       Set.of(
           "offered",

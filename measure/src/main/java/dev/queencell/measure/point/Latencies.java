@@ -7,7 +7,6 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.zip.DataFormatException;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogReader;
@@ -18,7 +17,7 @@ import tools.jackson.databind.JsonNode;
  * window, from the record. All hold microseconds.
  *
  * @param startEpochMs when the load began; NaN when no log tells
- * @param intervals of one tag each, those of a tag in the order they were taken
+ * @param intervals from end to end, in the order they were taken
  * @param steady by tag
  */
 public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, Histogram> steady) {
@@ -37,17 +36,12 @@ public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, 
   static final Latencies NONE = new Latencies(Double.NaN, List.of(), Map.of());
 
   /** The histogram of an interval that ended so many seconds after the load began. */
-  public record Slice(String tag, double endSeconds, Histogram histogram) {
+  public record Slice(double endSeconds, Histogram histogram) {
     private Slice and(Slice next) {
       histogram.setAutoResize(true);
       histogram.add(next.histogram);
-      return new Slice(tag, next.endSeconds, histogram);
+      return new Slice(next.endSeconds, histogram);
     }
-  }
-
-  /** The intervals of one tag. */
-  public List<Slice> of(String tag) {
-    return intervals.stream().filter(slice -> slice.tag().equals(tag)).toList();
   }
 
   Latencies withSteady(JsonNode histograms) throws DataFormatException {
@@ -60,21 +54,18 @@ public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, 
   }
 
   static Latencies readLog(Path file) throws FileNotFoundException {
-    var slices = new TreeMap<String, Thinning<Slice>>();
+    var slices = new Thinning<>(SLICES_MAX, Slice::and);
     try (var log = new HistogramLogReader(file.toFile())) {
       while (log.hasNext()) {
         // Null for a line that a crash cut short.
-        if (log.nextIntervalHistogram() instanceof Histogram one && one.getTag() != null) {
+        if (log.nextIntervalHistogram() instanceof Histogram one
+            && END_TO_END.equals(one.getTag())) {
           double base = log.getStartTimeSec() * 1000;
-          double to = (one.getEndTimeStamp() - base) / 1000;
-          slices
-              .computeIfAbsent(one.getTag(), tag -> new Thinning<>(SLICES_MAX, Slice::and))
-              .add(new Slice(one.getTag(), to, one));
+          slices.add(new Slice((one.getEndTimeStamp() - base) / 1000, one));
         }
       }
       double start = log.getStartTimeSec() * 1000;
-      var held = slices.values().stream().flatMap(one -> one.held().stream()).toList();
-      return new Latencies(start > 0 ? start : Double.NaN, held, Map.of());
+      return new Latencies(start > 0 ? start : Double.NaN, slices.held(), Map.of());
     }
   }
 }

@@ -89,7 +89,7 @@ public record Point(
   }
 
   /**
-   * What a summary is made of: the loader's record and the samples.
+   * Reads the sources of a summary: the loader's record and the samples.
    *
    * @throws IOException naming the file that is missing or broken
    */
