@@ -1,21 +1,17 @@
 package dev.queencell.broker.auth;
 
+import dev.queencell.http.BlockingClient;
 import dev.queencell.http.Json;
 import dev.queencell.http.token.Jwk;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -41,7 +37,7 @@ final class Jwks implements AutoCloseable {
   private final Duration timeout;
   private final long refreshNanos;
   private final LongSupplier nanoTime;
-  private final HttpClient client;
+  private final BlockingClient client;
   private final ReentrantLock fetching = new ReentrantLock();
   private volatile Fetched fetched = new Fetched(List.of(), false, 0);
   private volatile boolean tried;
@@ -61,7 +57,7 @@ final class Jwks implements AutoCloseable {
     this.timeout = timeout;
     this.refreshNanos = refresh.toNanos();
     this.nanoTime = nanoTime;
-    this.client = HttpClient.newBuilder().connectTimeout(timeout).build();
+    this.client = new BlockingClient(timeout);
   }
 
   /**
@@ -111,34 +107,17 @@ final class Jwks implements AutoCloseable {
       fetched = new Fetched(read(), true, now);
     } catch (IOException | JacksonException e) {
       LOG.warn("can't read the keys at {}: {}", url, e.toString());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     } finally {
       fetching.unlock();
     }
   }
 
-  private List<Key> read() throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder(url).timeout(timeout).GET().build();
-    // The timeout of a request covers its head; the body may trickle, so all of it runs against it.
-    var whole = BodyHandlers.limiting(BodyHandlers.ofByteArray(), DOCUMENT_BYTES_MAX);
-    var response = client.sendAsync(request, whole);
-    try {
-      var answer = response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-      if (answer.statusCode() != 200) {
-        throw new IOException("status " + answer.statusCode());
-      }
-      return keys(answer.body());
-    } catch (ExecutionException e) {
-      throw new IOException(e.getCause());
-    } catch (TimeoutException e) {
-      response.cancel(true);
-      throw new IOException("no answer within " + timeout);
+  private List<Key> read() throws IOException {
+    var answer = client.fetch(HttpRequest.newBuilder(url).timeout(timeout), DOCUMENT_BYTES_MAX);
+    if (answer.statusCode() != 200) {
+      throw new IOException("status " + answer.statusCode());
     }
-  }
-
-  private static List<Key> keys(byte[] document) throws IOException {
-    var array = Json.mapper().readTree(document).get("keys");
+    var array = Json.mapper().readTree(answer.body()).get("keys");
     if (array == null || !array.isArray()) {
       throw new IOException("the document has no array named keys");
     }
@@ -166,6 +145,6 @@ final class Jwks implements AutoCloseable {
 
   @Override
   public void close() {
-    client.shutdownNow();
+    client.close();
   }
 }

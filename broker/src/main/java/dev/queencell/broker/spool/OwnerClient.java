@@ -5,15 +5,13 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.http.BlockingClient;
 import dev.queencell.http.Json;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,11 +35,7 @@ public final class OwnerClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final String token;
-  private final HttpClient client =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(5))
-          .build();
+  private final BlockingClient client = new BlockingClient(Duration.ofSeconds(5));
 
   /**
    * A client.
@@ -87,15 +81,11 @@ public final class OwnerClient implements AutoCloseable {
     var records = new ArrayList<byte[]>();
     items.forEach(i -> records.add(new SpoolRecord(tenant, i).encode(PayloadCipher.NONE)));
     var request =
-        HttpRequest.newBuilder(URI.create(ownerUrl + PATH))
-            .timeout(TIMEOUT)
+        BlockingClient.request(ownerUrl + PATH, TIMEOUT, token)
             .header("x-queen-tenant", tenant.toString())
             .POST(BodyPublishers.ofByteArrays(records));
-    if (token != null) {
-      request.header("Authorization", "Bearer " + token);
-    }
     try {
-      var response = client.send(request.build(), BodyHandlers.ofByteArray());
+      var response = client.fetch(request, Integer.MAX_VALUE);
       if (response.statusCode() == 401 || response.statusCode() == 403) {
         LOG.warn("the owner takes no spooled messages without a token of an administrator");
       }
@@ -108,15 +98,12 @@ public final class OwnerClient implements AutoCloseable {
       return outcomes(items, Json.mapper().readTree(response.body()));
     } catch (IOException | JacksonException e) {
       throw new EngineUnavailableException("the owner can't be reached: " + e, null);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new EngineUnavailableException("interrupted", null);
     }
   }
 
-  /** Asks the owner something; see {@link HttpClient#sendAsync}. */
+  /** Asks the owner something; see {@link BlockingClient#start}. */
   public CompletableFuture<HttpResponse<InputStream>> ask(HttpRequest request) {
-    return client.sendAsync(request, BodyHandlers.ofInputStream());
+    return client.start(request);
   }
 
   private static List<PushOutcome> outcomes(List<PushItem> items, JsonNode answer) {
@@ -137,6 +124,6 @@ public final class OwnerClient implements AutoCloseable {
 
   @Override
   public void close() {
-    client.shutdownNow();
+    client.close();
   }
 }

@@ -1,15 +1,14 @@
 package dev.queencell.state.broker;
 
+import dev.queencell.http.BlockingClient;
 import dev.queencell.http.Json;
 import dev.queencell.state.control.Refusal;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
+import java.net.http.HttpClient.Redirect;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,40 +25,33 @@ public final class BrokerNamespace implements AutoCloseable {
   /** A queue as the broker lists it. */
   public record Queue(String name, long partitions) {}
 
-  /** What the broker said. */
+  /** The broker's status and body. */
   public record Answer(int status, byte[] body) {}
 
   static final String QUEUES = "/api/v1/resources/queues";
   private static final String GROUPS = "/api/v1/consumer-groups";
 
-  /** What one call deletes of groups or ephemeral queues; the next one does the rest. */
+  /** The most groups or ephemeral queues that one call deletes; the next call does the rest. */
   private static final int GROUPS_MAX = 1_000;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(20);
+  private static final int HEALTH_BYTES_MAX = 64 * 1024;
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
 
   private final List<String> brokerUrls;
-
-  /** Null until the first call. */
-  private volatile String chosenUrl;
-
   private final String secret;
   private final UUID tenant;
-  private final HttpClient http =
-      HttpClient.newBuilder()
-          .connectTimeout(CONNECT_TIMEOUT)
-          .version(HttpClient.Version.HTTP_1_1)
-          // A standby points to the owner.
-          .followRedirects(HttpClient.Redirect.NORMAL)
-          .build();
 
-  /**
-   * @param brokerUrls of the cell's brokers
-   * @param secret the cell's bearer token, or null for none
-   */
-  public BrokerNamespace(List<String> brokerUrls, String secret, UUID tenant) {
+  /** Follows redirects, with which a standby points to the owner. */
+  private final BlockingClient http = new BlockingClient(CONNECT_TIMEOUT, Redirect.NORMAL);
+
+  /** The broker that gets the calls; null until the first call. */
+  private volatile String chosenUrl;
+
+  /** The secret is the cell's bearer token, or null for none. */
+  BrokerNamespace(List<String> brokerUrls, String secret, UUID tenant) {
     this.brokerUrls = brokerUrls;
     this.secret = secret;
     this.tenant = tenant;
@@ -74,11 +66,7 @@ public final class BrokerNamespace implements AutoCloseable {
     return queues;
   }
 
-  /**
-   * What the broker lists.
-   *
-   * @param pointer where the list is in the answer
-   */
+  /** The list at a JSON pointer in the broker's answer. */
   private JsonNode list(String path, String pointer) throws IOException {
     var answer = ok("GET", path);
     try {
@@ -107,7 +95,7 @@ public final class BrokerNamespace implements AutoCloseable {
     var distinct = new HashSet<String>();
     list(GROUPS, "").forEach(group -> distinct.add(group.path("name").asString()));
     var names = new ArrayList<>(distinct);
-    // One that fails is another's neighbour in the next call.
+    // A group that fails must not hold up the same others in the next call.
     Collections.shuffle(names);
     return deleteSome(GROUPS, names);
   }
@@ -170,24 +158,18 @@ public final class BrokerNamespace implements AutoCloseable {
    * @param answerBytesMax a larger answer is a failure
    */
   Answer call(String method, String path, byte[] body, int answerBytesMax) throws IOException {
-    var request =
-        HttpRequest.newBuilder(URI.create(brokerUrl() + path))
-            .timeout(ANSWER_TIMEOUT)
-            .header("x-queen-tenant", tenant.toString());
-    if (secret != null) {
-      request.header("Authorization", "Bearer " + secret);
-    }
+    var request = BlockingClient.request(brokerUrl() + path, ANSWER_TIMEOUT, secret);
+    request.header("x-queen-tenant", tenant.toString());
     if (body != null) {
       request.header("Content-Type", "application/json");
     }
     var publisher = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body);
-    var response = send(request.method(method, publisher), BodyHandlers.ofInputStream());
-    try (var in = response.body()) {
-      var answer = in.readNBytes(answerBytesMax);
-      if (in.read() >= 0) {
-        throw new IOException("its answer is larger than %d bytes".formatted(answerBytesMax));
-      }
-      return new Answer(response.statusCode(), answer);
+    try {
+      var response = http.fetch(request.method(method, publisher), answerBytesMax);
+      return new Answer(response.statusCode(), response.body());
+    } catch (InterruptedIOException e) {
+      // Only the stop of the service interrupts a call.
+      throw Refusal.unavailable("the service is stopping");
     }
   }
 
@@ -202,9 +184,9 @@ public final class BrokerNamespace implements AutoCloseable {
   }
 
   private boolean isWell(String url) {
-    var health = HttpRequest.newBuilder(URI.create(url + "/health")).timeout(CONNECT_TIMEOUT);
+    var health = BlockingClient.request(url + "/health", CONNECT_TIMEOUT, null);
     try {
-      return send(health, BodyHandlers.discarding()).statusCode() == OK;
+      return http.fetch(health, HEALTH_BYTES_MAX).statusCode() == OK;
     } catch (IOException e) {
       return false;
     }
@@ -222,16 +204,5 @@ public final class BrokerNamespace implements AutoCloseable {
               .formatted(answer.status(), method, URI.create(path).getPath()));
     }
     return answer.body();
-  }
-
-  /** Only the stop of the service interrupts a call. */
-  private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> body)
-      throws IOException {
-    try {
-      return http.send(request.build(), body);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw Refusal.unavailable("the service is stopping");
-    }
   }
 }

@@ -9,17 +9,14 @@ final class CommandException extends RuntimeException {
   private final String code;
 
   CommandException(String text) {
-    this(text, "");
-  }
-
-  private CommandException(String text, String code) {
     super(text, null, false, false);
-    this.code = code;
+    code = "";
   }
 
-  /** The tenant state refused. */
-  static CommandException ofRefusal(String text, String code) {
-    return new CommandException("%s (%s)".formatted(text, code), code);
+  /** A refusal by the tenant state. */
+  CommandException(String text, String code) {
+    super("%s (%s)".formatted(text, code), null, false, false);
+    this.code = code;
   }
 
   /** The code of a refusal; empty for everything else. */

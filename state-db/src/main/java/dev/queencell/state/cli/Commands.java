@@ -178,7 +178,7 @@ final class Commands {
     print(answer, "%s is %s, with %s".formatted(slug, status, clusters(answer)));
   }
 
-  /** How many there are. */
+  /** The number of clusters in an answer, with its noun. */
   static String clusters(JsonNode answer) {
     int number = answer.get("clusters").size();
     return number == 1 ? "1 cluster" : number + " clusters";
@@ -276,7 +276,7 @@ final class Commands {
       print(answer, "%s: %s".formatted(email, role));
     } catch (CommandException e) {
       if (e.code().equals("not_found") && !none) {
-        throw CommandException.ofRefusal(
+        throw new CommandException(
             "%s is no account of tenant '%s'; make it first: tools/tenant.sh user %2$s %1$s"
                 .formatted(email, text(cluster, "tenant_slug")),
             e.code());

@@ -1,12 +1,10 @@
 package dev.queencell.state.cli;
 
+import dev.queencell.http.BlockingClient;
 import dev.queencell.http.Json;
 import java.io.IOException;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import picocli.CommandLine.Option;
@@ -26,7 +24,7 @@ final class ControlPlane {
 
   // The first call makes both.
   private String token;
-  private HttpClient http;
+  private BlockingClient http;
 
   JsonNode get(String path) {
     return call("GET", path, null);
@@ -52,33 +50,25 @@ final class ControlPlane {
   private JsonNode call(String method, String path, JsonNode body) {
     if (http == null) {
       token = Secrets.read(tokenFile);
-      http = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
+      http = new BlockingClient(CONNECT_TIMEOUT);
     }
     var publisher =
-        body == null
-            ? HttpRequest.BodyPublishers.noBody()
-            : HttpRequest.BodyPublishers.ofByteArray(Json.bytes(body));
+        body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(Json.bytes(body));
     var request =
-        HttpRequest.newBuilder(URI.create(base + "/api/cp" + path))
-            .version(HttpClient.Version.HTTP_1_1)
-            .timeout(ANSWER_TIMEOUT)
+        BlockingClient.request(base + "/api/cp" + path, ANSWER_TIMEOUT, null)
             .header("x-queen-cp-token", token)
             .header("Content-Type", "application/json")
-            .method(method, publisher)
-            .build();
+            .method(method, publisher);
     try {
-      var response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
+      var response = http.fetch(request, Integer.MAX_VALUE);
       var answer = Json.mapper().readTree(response.body());
       if (response.statusCode() >= 300) {
-        throw CommandException.ofRefusal(
+        throw new CommandException(
             answer.path("error").asString(""), answer.path("code").asString(""));
       }
       return answer;
     } catch (IOException | JacksonException e) {
       throw new CommandException("the tenant state at %s does not answer: %s".formatted(base, e));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CommandException("interrupted");
     }
   }
 }

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 final class Secrets {
   private Secrets() {}
 
-  /** The same, or null where no file is named. */
+  /** The secret in a file, or null where no file is named. */
   static String readOrNull(String file) {
     return file == null ? null : read(file);
   }

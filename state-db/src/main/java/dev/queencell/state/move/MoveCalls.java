@@ -1,15 +1,14 @@
 package dev.queencell.state.move;
 
+import dev.queencell.http.BlockingClient;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.state.control.Cells;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
@@ -26,11 +25,7 @@ final class MoveCalls implements AutoCloseable {
 
   private final Cells.Cell cell;
   private final Moves.Move move;
-  private final HttpClient http =
-      HttpClient.newBuilder()
-          .connectTimeout(Duration.ofSeconds(2))
-          .version(HttpClient.Version.HTTP_1_1)
-          .build();
+  private final BlockingClient http = new BlockingClient(Duration.ofSeconds(2));
   private String ownerUrl;
 
   MoveCalls(Cells.Cell cell, Moves.Move move) {
@@ -38,16 +33,16 @@ final class MoveCalls implements AutoCloseable {
     this.move = move;
   }
 
-  JsonNode take(String step) throws IOException, InterruptedException {
+  JsonNode take(String step) throws IOException {
     return take(step, Json.object());
   }
 
-  JsonNode take(String step, JsonNode body) throws IOException, InterruptedException {
+  JsonNode take(String step, JsonNode body) throws IOException {
     return json(send(step(step).POST(BodyPublishers.ofByteArray(Json.bytes(body)))));
   }
 
   /** Streams the cluster's rows to another cell; answers their numbers by table. */
-  JsonNode copyTo(MoveCalls target) throws IOException, InterruptedException {
+  JsonNode copyTo(MoveCalls target) throws IOException {
     var timeout = Duration.ofSeconds(move.maxSeconds());
     try (var rows = send(step("export").timeout(timeout).POST(BodyPublishers.noBody()))) {
       var request = target.step("import").timeout(timeout);
@@ -56,34 +51,33 @@ final class MoveCalls implements AutoCloseable {
   }
 
   /** Waits until no broker of the cell has a push that was answered and is not stored. */
-  void awaitEmptySpools() throws IOException, InterruptedException {
+  void awaitEmptySpools() throws IOException {
     long deadlineNanos = System.nanoTime() + SPOOL_WAIT.toNanos();
     for (var url :
         Stream.concat(cell.brokerUrls().stream(), Stream.of(owner())).distinct().toList()) {
       while (json(send(request(url + "/api/v1/status/buffers"))).path("pending").asLong(1) > 0) {
-        if (System.nanoTime() - deadlineNanos >= 0) {
+        if (System.nanoTime() - deadlineNanos >= 0 || !Interrupts.sleep(SPOOL_POLL_MS)) {
           throw failure("the broker at %s has pushes in its spool".formatted(url));
         }
-        Thread.sleep(SPOOL_POLL_MS);
       }
     }
   }
 
-  boolean hasEphemeralQueues() throws IOException, InterruptedException {
+  boolean hasEphemeralQueues() throws IOException {
     var list =
         request(owner() + "/api/v1/ephemeral/queues")
             .header("x-queen-tenant", move.brokerTenantUuid().toString());
     return !json(send(list)).path("queues").isEmpty();
   }
 
-  private HttpRequest.Builder step(String step) throws IOException, InterruptedException {
+  private HttpRequest.Builder step(String step) throws IOException {
     return request(
             "%s/internal/api/moves/%s?tenant=%s&move=%d"
                 .formatted(owner(), step, move.brokerTenantUuid(), move.id()))
         .timeout(STEP_TIMEOUT);
   }
 
-  private String owner() throws IOException, InterruptedException {
+  private String owner() throws IOException {
     var failure = failure("no broker owns its database");
     for (var urls = cell.brokerUrls().iterator(); ownerUrl == null; ) {
       if (!urls.hasNext()) {
@@ -106,17 +100,14 @@ final class MoveCalls implements AutoCloseable {
   }
 
   private HttpRequest.Builder request(String url) {
-    var request = HttpRequest.newBuilder(URI.create(url)).timeout(QUESTION_TIMEOUT);
-    return cell.hasSecret()
-        ? request.header("Authorization", "Bearer " + cell.cellSecret())
-        : request;
+    return BlockingClient.request(url, QUESTION_TIMEOUT, cell.cellSecret());
   }
 
-  private InputStream send(HttpRequest.Builder builder) throws IOException, InterruptedException {
+  private InputStream send(HttpRequest.Builder builder) throws IOException {
     var request = builder.build();
     HttpResponse<InputStream> answer;
     try {
-      answer = http.send(request, BodyHandlers.ofInputStream());
+      answer = http.stream(request);
     } catch (IOException e) {
       throw failure(
           "no answer from %s%s (%s)"
@@ -141,6 +132,6 @@ final class MoveCalls implements AutoCloseable {
 
   @Override
   public void close() {
-    http.shutdownNow();
+    http.close();
   }
 }

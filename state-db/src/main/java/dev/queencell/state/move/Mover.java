@@ -70,15 +70,13 @@ public final class Mover {
       }
     } catch (RuntimeException e) {
       LOG.warn("the move of cluster {} waits: {}", claimed.slug(), e.toString());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     } finally {
       running.remove(claimed.id());
     }
   }
 
   /** The move in its next state; nothing at its end, or where it has to wait. */
-  private Optional<Move> step(Move move) throws InterruptedException {
+  private Optional<Move> step(Move move) {
     try (var source = calls(move.source(), move);
         var target = calls(move.target(), move)) {
       return switch (move.state()) {
@@ -104,13 +102,12 @@ public final class Mover {
   }
 
   private Optional<Move> take(MoveCalls cell, String step, Move move, String next)
-      throws IOException, InterruptedException {
+      throws IOException {
     cell.take(step);
     return advance(move, next);
   }
 
-  private Optional<Move> copy(Move move, MoveCalls source, MoveCalls target)
-      throws InterruptedException {
+  private Optional<Move> copy(Move move, MoveCalls source, MoveCalls target) {
     try {
       if (!move.dropEphemeral() && source.hasEphemeralQueues()) {
         return undo(

@@ -1,0 +1,78 @@
+package dev.queencell.http;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * The HTTP/1.1 client for a service's occasional calls, for which a thread may wait. An interrupt
+ * ends a call with {@link InterruptedIOException}, and the thread stays marked. Thread-safe.
+ */
+public final class BlockingClient implements AutoCloseable {
+  private final HttpClient client;
+
+  /** A client that follows no redirect. */
+  public BlockingClient(Duration connectTimeout) {
+    this(connectTimeout, HttpClient.Redirect.NEVER);
+  }
+
+  public BlockingClient(Duration connectTimeout, HttpClient.Redirect redirects) {
+    var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    client = builder.connectTimeout(connectTimeout).followRedirects(redirects).build();
+  }
+
+  /** Begins a request, with a bearer token unless the token is null. */
+  public static HttpRequest.Builder request(String url, Duration timeout, String token) {
+    var request = HttpRequest.newBuilder(URI.create(url)).timeout(timeout);
+    return token == null ? request : request.header("Authorization", "Bearer " + token);
+  }
+
+  /** Reads a whole answer; a larger answer fails. The timeout also covers a body that trickles. */
+  public HttpResponse<byte[]> fetch(HttpRequest.Builder builder, int bytesMax) throws IOException {
+    var request = builder.build();
+    var whole = BodyHandlers.limiting(BodyHandlers.ofByteArray(), bytesMax);
+    return await(request, client.sendAsync(request, whole));
+  }
+
+  /** Waits for the head of an answer; the caller closes the body. */
+  public HttpResponse<InputStream> stream(HttpRequest request) throws IOException {
+    return await(request, start(request));
+  }
+
+  /** Sends a request, and leaves the wait for the head to the caller. */
+  public CompletableFuture<HttpResponse<InputStream>> start(HttpRequest request) {
+    return client.sendAsync(request, BodyHandlers.ofInputStream());
+  }
+
+  private static <T> T await(HttpRequest request, CompletableFuture<T> answer) throws IOException {
+    try {
+      return answer.get(request.timeout().orElseThrow().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+    } catch (TimeoutException e) {
+      answer.cancel(true);
+      throw new HttpTimeoutException("request timed out");
+    } catch (InterruptedException e) {
+      answer.cancel(true);
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+
+  /** Breaks off all calls. */
+  @Override
+  public void close() {
+    client.shutdownNow();
+  }
+}
