@@ -44,6 +44,9 @@ public final class Housekeeping implements AutoCloseable {
   private void round(String what, Runnable work) {
     try {
       work.run();
+    } catch (Error e) {
+      // The executor would end these rounds for good, and tell nobody.
+      LOG.error("can't {} now", what, e);
     } catch (RuntimeException e) {
       if (!executor.isShutdown()) {
         LOG.warn("can't {} now: {}", what, e.getMessage());
