@@ -1,6 +1,6 @@
 package dev.queencell.http.process;
 
-import dev.queencell.http.Housekeeping;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Settings;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -34,8 +34,15 @@ public record LogBound(List<Path> files, long bytesMax) {
             Arrays.stream(files.split(":")).filter(file -> !file.isBlank()).map(Path::of).toList(),
             settings.number("QUEENCELL_LOG_BYTES", BYTES_MAX, MIB, Long.MAX_VALUE));
     if (!bound.files.isEmpty()) {
-      new Housekeeping("log-bound").every("bound the logs", 0, INTERVAL_MS, bound::apply);
+      // On a virtual thread a copy would hold up the requests that share its carrier.
+      Thread.ofPlatform().name("log-bound").daemon().start(bound::watch);
     }
+  }
+
+  private void watch() {
+    do {
+      apply();
+    } while (Interrupts.sleep(INTERVAL_MS));
   }
 
   /** Looks at every file once. */
