@@ -154,9 +154,11 @@ public final class Database implements AutoCloseable {
   }
 
   private <T> T attempt(Work<T> work) throws SQLException {
-    boolean onlyReads = primary.status().unwritable() != null;
+    boolean onlyReads = false;
     // The pool rolls back a connection that returns without a commit.
     try (var connection = pool.getConnection()) {
+      // The standby may have gone, or returned, during the wait for the connection.
+      onlyReads = primary.status().unwritable() != null;
       connection.setReadOnly(onlyReads);
       var result = work.run(new Tx(connection, STATEMENTS));
       Commits.commit(connection);
