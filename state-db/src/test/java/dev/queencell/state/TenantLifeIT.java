@@ -45,6 +45,18 @@ class TenantLifeIT {
   }
 
   @Test
+  void aRoleThatAProvisionChangesIsAuditedAndAnnouncedOnce() throws Exception {
+    var body = Json.object().put("tenant_slug", "acme").put("email", "a@acme.test");
+    client.post("/api/cp/provision", body.put("role", "producer").toString());
+    var feed = state.feedStart();
+    for (int i = 0; i < 2; i++) {
+      client.post("/api/cp/provision", body.put("role", "viewer").toString());
+    }
+    assertEquals(1, audited("member_granted"));
+    assertEquals(List.of("cluster"), state.changesAfter(feed));
+  }
+
+  @Test
   void keysOfTheSameSecondAreListedOldestFirst() {
     var cluster = state.tenant("many-keys");
     var names = List.of("default", "a", "b", "c", "d", "e", "f");

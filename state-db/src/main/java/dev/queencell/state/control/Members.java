@@ -5,6 +5,7 @@ import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 
 /**
@@ -18,43 +19,47 @@ public final class Members {
   private Members() {}
 
   /**
-   * Gives a role, or changes it.
+   * Gives or changes a role; null takes the role away.
    *
-   * @throws HttpProblem 404 {@code not_found} for an unknown or a foreign email alike, 400 when it
-   *     would leave no admin
+   * @throws HttpProblem 404 {@code not_found} for an unknown or a foreign email alike, and where no
+   *     role is there to take away; 400 when the cluster would have no admin
    */
-  public static void grant(Mutation tx, UUID clusterId, String email, String role)
+  public static void setRole(Mutation tx, UUID clusterId, String email, String role)
       throws SQLException {
     var cluster = Clusters.lock(tx, clusterId);
-    var user = user(tx, cluster, email);
-    var was = tx.one("members/role_for_update", String.class, user, clusterId);
-    if (was.filter(role::equals).isPresent()) {
+    var user =
+        tx.one("members/user_of_tenant", UUID.class, cluster.tenantId(), email)
+            .orElseThrow(() -> nobody(email));
+    var was = lockRole(tx, cluster, user);
+    if (was == null && role == null) {
+      throw Refusal.notFound("email: '%s' has no role on this cluster".formatted(email));
+    }
+    if (Objects.equals(was, role)) {
       return;
     }
-    if (was.filter("admin"::equals).isPresent()) {
-      refuseLastAdmin(tx, user, clusterId, "demote");
+    if ("admin".equals(was) && !tx.holds("members/has_other_admin", clusterId, user)) {
+      var verb = role == null ? "remove" : "demote";
+      throw new HttpProblem(
+          400, "cannot %s the last admin of this cluster".formatted(verb), "invalid_request");
     }
-    tx.change("tenants/grant_role", user, clusterId, role);
-    tx.audit(Target.in(cluster, user), "member_granted", Json.object().put("role", role));
-    tx.clusterChanged(cluster);
+    if (role == null) {
+      tx.change("members/remove", user, clusterId);
+      tx.audit(Target.in(cluster, user), "member_revoked", Json.object().put("role", was));
+      tx.clusterChanged(cluster);
+    } else {
+      store(tx, cluster, user, role);
+    }
   }
 
-  /**
-   * Takes a role away.
-   *
-   * @throws HttpProblem 404 {@code not_found} where there is none, 400 when it would leave no admin
-   */
-  public static void remove(Mutation tx, UUID clusterId, String email) throws SQLException {
-    var cluster = Clusters.lock(tx, clusterId);
-    var user = user(tx, cluster, email);
-    var was =
-        tx.one("members/role_for_update", String.class, user, clusterId)
-            .orElseThrow(() -> notFound("'%s' has no role on this cluster", email));
-    if (was.equals("admin")) {
-      refuseLastAdmin(tx, user, clusterId, "remove");
-    }
-    tx.change("members/remove", user, clusterId);
-    tx.audit(Target.in(cluster, user), "member_revoked", Json.object().put("role", was));
+  /** Holds a user's role and reads it; null for none. */
+  static String lockRole(Tx tx, ClusterRow cluster, UUID user) throws SQLException {
+    return tx.one("members/role_for_update", String.class, user, cluster.id()).orElse(null);
+  }
+
+  /** Stores a changed role with its audit row, and tells the edge. */
+  static void store(Mutation tx, ClusterRow cluster, UUID user, String role) throws SQLException {
+    tx.change("tenants/grant_role", user, cluster.id(), role);
+    tx.audit(Target.in(cluster, user), "member_granted", Json.object().put("role", role));
     tx.clusterChanged(cluster);
   }
 
@@ -71,25 +76,9 @@ public final class Members {
     }
   }
 
-  private static UUID user(Tx tx, Clusters.Cluster cluster, String email) throws SQLException {
-    return tx.one("members/user_of_tenant", UUID.class, cluster.tenantId(), email)
-        .orElseThrow(() -> nobody(email));
-  }
-
-  private static void refuseLastAdmin(Mutation tx, UUID user, UUID clusterId, String verb)
-      throws SQLException {
-    if (!tx.holds("members/has_other_admin", clusterId, user)) {
-      throw new HttpProblem(
-          400, "cannot %s the last admin of this cluster".formatted(verb), "invalid_request");
-    }
-  }
-
-  /** The same for one that is unknown and one of another tenant, which is nobody's business. */
+  /** An account of another tenant gets the refusal of an unknown one, and so stays hidden. */
   private static HttpProblem nobody(String email) {
-    return notFound("there is no account '%s' here; it has to be made first", email);
-  }
-
-  private static HttpProblem notFound(String text, String email) {
-    return Refusal.notFound("email: " + text.formatted(email));
+    return Refusal.notFound(
+        "email: there is no account '%s' here; it has to be made first".formatted(email));
   }
 }

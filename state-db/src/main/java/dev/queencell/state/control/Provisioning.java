@@ -11,7 +11,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class Provisioning {
 
-  /** What a set-up gave. */
+  /** The cluster, user and key of a set-up. */
   public record Provisioned(
       Clusters.Cluster cluster, Created created, Users.Ensured user, Keys.Issued key) {}
 
@@ -36,7 +36,7 @@ public final class Provisioning {
       throws SQLException {
     var made = Clusters.ensure(tx, wanted);
     var admin = new Users.Wanted(null, adminEmail, "admin");
-    var user = Users.ensure(tx, made.cluster(), admin, hash);
+    var user = Users.ensure(tx, made, admin, hash);
     var key = firstKey(tx, made.cluster(), keyName);
     return conclude(tx, "tenant_bootstrapped", made, user, key);
   }
@@ -62,7 +62,7 @@ public final class Provisioning {
     if (overrides != null) {
       Clusters.setOverrides(tx, cluster.id(), overrides);
     }
-    var user = Users.ensure(tx, cluster, person, null);
+    var user = Users.ensure(tx, made, person, null);
     var key = minted == null ? new Keys.Issued(null, true, null) : Keys.insert(tx, cluster, minted);
     return conclude(tx, "tenant_provisioned", made, user, key);
   }

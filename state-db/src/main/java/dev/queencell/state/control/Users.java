@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /** People of a tenant, their passwords, and the roles that they begin with. */
 public final class Users {
   /**
-   * What a call asks for.
+   * A request for a user with a role.
    *
    * @param id null has one chosen
    * @param email null for nobody
@@ -22,7 +22,7 @@ public final class Users {
   public record Wanted(UUID id, String email, String role) {}
 
   /**
-   * What came of it.
+   * A user that was made or found.
    *
    * @param passwordSet by this call
    * @param canLogin with a password or a verified identity
@@ -40,7 +40,7 @@ public final class Users {
 
   private static final int PASSWORD_BYTES_MIN = 8;
 
-  /** What bcrypt looks at; the rest of a longer password would count for nothing. */
+  /** The bytes that bcrypt reads; the rest of a longer password would count for nothing. */
   private static final int PASSWORD_BYTES_MAX = 72;
 
   /** 2^10 rounds: about 50 ms, which is the point. */
@@ -57,18 +57,24 @@ public final class Users {
    *
    * @param hash of the wanted password, or null; made outside the transaction
    */
-  static Ensured ensure(Tx tx, Clusters.Cluster cluster, Wanted wanted, String hash)
+  static Ensured ensure(Mutation tx, Clusters.Ensured place, Wanted wanted, String hash)
       throws SQLException {
     if (wanted.email() == null) {
       return new Ensured(null, false, false, false);
     }
+    var cluster = place.cluster();
     var made = insert(tx, cluster.tenantId(), wanted.id(), wanted.email(), hash);
     var user = made.value();
     boolean sets = hash != null && (made.created() || !user.hasPassword());
     if (sets && !made.created()) {
       tx.change("tenants/set_password", hash, user.id());
     }
-    tx.change("tenants/grant_role", user.id(), cluster.id(), wanted.role());
+    if (place.created() || made.created()) {
+      // The audit row of the creation covers the role.
+      tx.change("tenants/grant_role", user.id(), cluster.id(), wanted.role());
+    } else if (!wanted.role().equals(Members.lockRole(tx, cluster, user.id()))) {
+      Members.store(tx, cluster, user.id(), wanted.role());
+    }
     boolean canLogin = sets || user.hasPassword() || tx.holds("tenants/has_identity", user.id());
     return new Ensured(user.id(), made.created(), sets, canLogin);
   }

@@ -44,7 +44,7 @@ final class Answers {
         });
   }
 
-  /** The control plane says {@code invalid} where the contract of the edge says otherwise. */
+  /** Renames the code {@code invalid} to {@code invalid_request} on routes behind the proxy. */
   static Handler worded(Handler handler) {
     return ctx -> {
       try {
@@ -62,12 +62,12 @@ final class Answers {
     return Json.object().putPOJO(name, value);
   }
 
-  /** What most changes answer. */
+  /** The answer of most changes. */
   static ObjectNode ok() {
     return Json.object().put("ok", true);
   }
 
-  /** A record as an object that takes more body. */
+  /** A record as an object that takes more fields. */
   static ObjectNode tree(Object record) {
     return Json.snakeCase().valueToTree(record);
   }
@@ -83,7 +83,7 @@ final class Answers {
     return of(name, rows).put("next_after", full ? slug.apply(rows.getLast()) : null);
   }
 
-  /** Where the wanted page starts. */
+  /** The slug after which the wanted page starts. */
   static String after(Context ctx) {
     return Objects.requireNonNullElse(Field.query(ctx, "after").slug(), "");
   }

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What the proxy passes on about a person's request: credential, where it went, who it came from.
+ * A person's request as the proxy describes it: credential, addressed cluster, client address.
  *
  * <p>A cookie only counts where a page of ours can have sent it: not on a navigation to an API
  * path, and not on a change that another site asked for. An {@code Authorization} header is never
@@ -25,7 +25,7 @@ record Caller(
   /** The one path of the API that is a page, which people open by a link. */
   static final String REPORT_PAGE = "/api/cp/points/report";
 
-  /** What the proxy puts before the path that a client asked for. */
+  /** The prefix that the proxy puts before the path that a client asked for. */
   static final String FRONT = "/api/edge/front";
 
   private static final String CLUSTER = "x-queen-edge-cluster";

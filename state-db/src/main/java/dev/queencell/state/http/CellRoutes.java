@@ -14,19 +14,13 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code /api/cp}: the cells with their brokers, and the moves of clusters between them. */
-final class CellRoutes {
+record CellRoutes(Ledger ledger) {
   private record Use(String slug, long clusters) {}
 
   private static final List<String> CLASSES = List.of("shared", "dedicated");
   private static final long CAPACITY_MAX = 1_000_000;
   private static final long COPY_SECONDS_DEFAULT = 300;
   private static final long COPY_SECONDS_MAX = 3_600;
-
-  private final Ledger ledger;
-
-  CellRoutes(Ledger ledger) {
-    this.ledger = ledger;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.post("/api/cp/cells", json(this::register));

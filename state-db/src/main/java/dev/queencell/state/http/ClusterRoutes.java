@@ -31,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and what they stand
  * on: plans, settings of the edge.
  */
-final class ClusterRoutes {
+record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
   /** The most keys or clusters in one question. */
@@ -41,16 +41,6 @@ final class ClusterRoutes {
   private static final long OVERLAP_SECONDS_MAX = 31L * 86_400;
 
   private static final long OVERLAP_SECONDS_DEFAULT = 86_400;
-
-  private final Ledger ledger;
-  private final MonthlyQuotas quotas;
-  private final CellBroker broker;
-
-  ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
-    this.ledger = ledger;
-    this.quotas = quotas;
-    this.broker = broker;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.get(
@@ -105,7 +95,7 @@ final class ClusterRoutes {
     return Answers.made(ledger.write(tx -> Clusters.create(tx, wanted)));
   }
 
-  /** What the creation of a cluster asks for. */
+  /** Reads the fields with which a cluster is created. */
   static Clusters.Creation creation(Field body, String tenantSlug, String slug) {
     // Callers use either of the two names.
     var cell = body.optional(body.value().hasNonNull("cell") ? "cell" : "cell_id").reference();
@@ -159,7 +149,7 @@ final class ClusterRoutes {
       // Also of a cluster that is gone: usage is kept under its id.
       var ref = ctx.pathParam("ref");
       var id = Ids.isUuid(ref) ? UUID.fromString(ref) : id(ctx);
-      return Reports.month(ledger, id, month).put("month", ctx.queryParam("month"));
+      return ledger.read(tx -> Reports.month(tx, id, month)).put("month", ctx.queryParam("month"));
     }
     return Reports.minutes(ledger, ctx, id(ctx), 1);
   }
@@ -182,13 +172,13 @@ final class ClusterRoutes {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var role = body.required("role").choice(Members.ROLES);
-    ledger.change(tx -> Members.grant(tx, clusterId, email, role));
+    ledger.change(tx -> Members.setRole(tx, clusterId, email, role));
     return ok();
   }
 
   static Object removeMember(Ledger ledger, Context ctx, UUID clusterId) {
     var email = Field.body(ctx).required("email").email();
-    ledger.change(tx -> Members.remove(tx, clusterId, email));
+    ledger.change(tx -> Members.setRole(tx, clusterId, email, null));
     return ok();
   }
 

@@ -33,20 +33,12 @@ import tools.jackson.databind.node.ObjectNode;
  * themselves. Always checked in one order: which cluster, whether there are sessions, who asks,
  * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
  */
-final class ConsoleRoutes {
+record ConsoleRoutes(Ledger ledger, Sessions sessions) {
   private static final String PREFIX = Caller.FRONT + "/api/console";
   private static final int HOURS_DEFAULT = 24;
 
-  /** What a call found out about itself; the ledger names the person in audit rows. */
+  /** The cluster and role of an admitted call; the ledger names the person in audit rows. */
   private record Visit(UUID clusterId, ObjectNode cluster, String role, Ledger ledger) {}
-
-  private final Ledger ledger;
-  private final Sessions sessions;
-
-  ConsoleRoutes(Ledger ledger, Sessions sessions) {
-    this.ledger = ledger;
-    this.sessions = sessions;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.get(PREFIX + "/overview", json(this::overview));
@@ -90,10 +82,9 @@ final class ConsoleRoutes {
         .putObject("plan")
         .put("code", cluster.get("plan_code").stringValue())
         .set("monthly_msgs_quota", quota);
-    answer
-        .putObject("usage")
-        .put("month", month.toString())
-        .set("msgs", Reports.month(ledger, visit.clusterId(), month).get("msgs"));
+    var first = month.atDay(1).toString();
+    long msgs = ledger.read(tx -> tx.number("usage/month_msgs", visit.clusterId(), first));
+    answer.putObject("usage").put("month", month.toString()).put("msgs", msgs);
     answer.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);
     answer
         .putObject("storage")
@@ -114,11 +105,9 @@ final class ConsoleRoutes {
       return Reports.minutes(ledger, ctx, visit.clusterId(), HOURS_DEFAULT);
     }
     var slugs = List.of(visit.cluster().get("slug").stringValue());
-    return Reports.month(ledger, visit.clusterId(), month)
-        .put("month", ctx.queryParam("month"))
-        .set(
-            "retained_bytes",
-            ledger.rows("usage/activity", slugs).getFirst().get("retained_bytes"));
+    var used = ledger.read(tx -> Reports.month(tx, visit.clusterId(), month));
+    var retained = ledger.rows("usage/activity", slugs).getFirst().get("retained_bytes");
+    return used.put("month", ctx.queryParam("month")).set("retained_bytes", retained);
   }
 
   private Object issueKey(Context ctx, Visit visit) {

@@ -11,16 +11,7 @@ import io.javalin.http.Handler;
  * A session can't make operators or change a cell's address and secret: a stolen session would
  * outlive its own end with either. Thread-safe.
  */
-final class ControlGuard implements Handler {
-  private final TokenGuard admin;
-  private final TokenGuard edge;
-  private final Sessions sessions;
-
-  ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) {
-    this.admin = admin;
-    this.edge = edge;
-    this.sessions = sessions;
-  }
+record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implements Handler {
 
   /**
    * Checks before anything else of the request is read.

@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/edge}: what the proxy asks about clusters and keys, what it must forget, and what it
  * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
  */
-final class EdgeRoutes {
+record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas) {
   private static final int KEYS_USED_MAX = 1000;
   private static final long SECONDS_PER_MINUTE = 60;
   private static final int QUEUE_NAME_CHARS_MAX = 1024;
@@ -37,18 +37,6 @@ final class EdgeRoutes {
 
   private static final List<String> BUCKETS =
       Arrays.stream(Reservations.Bucket.values()).map(Reservations.Bucket::wireName).toList();
-
-  private final Ledger ledger;
-  private final Database database;
-  private final ChangeFeed feed;
-  private final MonthlyQuotas quotas;
-
-  EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas) {
-    this.ledger = ledger;
-    this.database = database;
-    this.feed = feed;
-    this.quotas = quotas;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.get("/api/edge/clusters/by-slug/{slug}", json(this::clusterBySlug));

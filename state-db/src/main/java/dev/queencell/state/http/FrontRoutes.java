@@ -21,25 +21,16 @@ import java.util.regex.Pattern;
 /**
  * {@code /api/edge/front/auth}: logging in and out, carried here by the proxy. Under the guard of
  * {@link StateApi}.
+ *
+ * @param cookieDomain where the session's cookie is sent too, or nothing for the host alone
  */
-final class FrontRoutes {
+record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
 
   private static final long BODY_BYTES_MAX = 64 * 1024;
   private static final String AFTER_LOGIN = "/console";
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
   private static final Pattern FORM_FIELD = Pattern.compile("(?:^|&)(email|password|next)=([^&]*)");
   private static final String PAGE = Resources.text("/dev/queencell/state/login.html");
-
-  private final Sessions sessions;
-  private final Optional<String> cookieDomain;
-
-  /**
-   * @param cookieDomain where the session's cookie is sent too, or nothing for the host alone
-   */
-  FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
-    this.sessions = sessions;
-    this.cookieDomain = cookieDomain;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));

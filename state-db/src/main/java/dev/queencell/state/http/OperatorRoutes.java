@@ -17,7 +17,8 @@ import java.io.IOException;
  * {@code /api/cp}: the cell as a whole: its broker's switches, its last hour, its measured points,
  * its first operator.
  */
-final class OperatorRoutes {
+record OperatorRoutes(
+    Ledger ledger, CellBroker broker, CellHistory history, MeasuredPoints points) {
   private static final String BROKER = "/api/cp/cells/{cell}/broker/";
   private static final String BROKER_API = "/api/v1/";
   private static final int SWITCH_BYTES_MAX = 1024;
@@ -27,18 +28,6 @@ final class OperatorRoutes {
   private static final String REPORT_POLICY =
       "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline';"
           + " style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
-
-  private final Ledger ledger;
-  private final CellBroker broker;
-  private final CellHistory history;
-  private final MeasuredPoints points;
-
-  OperatorRoutes(Ledger ledger, CellBroker broker, CellHistory history, MeasuredPoints points) {
-    this.ledger = ledger;
-    this.broker = broker;
-    this.history = history;
-    this.points = points;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.put("/api/cp/operators/first", json(this::ensureOperator));

@@ -1,9 +1,11 @@
 package dev.queencell.state.http;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.usage.Metering;
 import io.javalin.http.Context;
+import java.sql.SQLException;
 import java.time.YearMonth;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
@@ -29,12 +31,12 @@ final class Reports {
    * by day. One statement reads the days that are added up and the minutes of the others, so that a
    * roll-up in between neither hides nor doubles anything.
    */
-  static ObjectNode month(Ledger ledger, UUID clusterId, YearMonth month) {
+  static ObjectNode month(Tx tx, UUID clusterId, YearMonth month) throws SQLException {
     var first = month.atDay(1).toString();
     return Json.object()
-        .put("msgs", ledger.<Long>read(tx -> tx.number("usage/month_msgs", clusterId, first)))
-        .putPOJO("classes", ledger.rows("usage/month_by_class", clusterId, first))
-        .putPOJO("days", ledger.rows("usage/days_of_month", clusterId, first));
+        .put("msgs", tx.number("usage/month_msgs", clusterId, first))
+        .putPOJO("classes", tx.list("usage/month_by_class", ObjectNode.class, clusterId, first))
+        .putPOJO("days", tx.list("usage/days_of_month", ObjectNode.class, clusterId, first));
   }
 
   /**

@@ -33,7 +33,7 @@ public final class StateApi {
     }
   }
 
-  /** What the routes share with what runs beside them. */
+  /** The services that the routes share with the periodic work. */
   public record Parts(
       ChangeFeed feed,
       MonthlyQuotas quotas,

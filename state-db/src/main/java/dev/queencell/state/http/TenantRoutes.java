@@ -22,15 +22,9 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/cp}: a tenant's life: its making, people, usage, audit trail and end. */
-final class TenantRoutes {
+record TenantRoutes(Ledger ledger) {
   private static final int AUDIT_ROWS_DEFAULT = 100;
   private static final int OUTBOX_ROWS_MAX = 100;
-
-  private final Ledger ledger;
-
-  TenantRoutes(Ledger ledger) {
-    this.ledger = ledger;
-  }
 
   void addTo(RoutesConfig routes) {
     routes.post("/api/cp/bootstrap", json(this::bootstrap));
@@ -98,7 +92,7 @@ final class TenantRoutes {
     return body.optional("key_name").or("default").label();
   }
 
-  /** What both ways to set a tenant up answer. */
+  /** The fields that bootstrap and provision both answer. */
   private static ObjectNode answer(Provisioning.Provisioned made) {
     var cluster = made.cluster();
     return Json.object()
@@ -142,11 +136,8 @@ final class TenantRoutes {
     var answer = Json.object().put("tenant", tenant.slug()).put("month", month.toString());
     var list = answer.putArray("clusters");
     for (var cluster : clusters(tenant)) {
-      list.add(
-          Reports.month(ledger, cluster.id(), month)
-              .put("id", cluster.id().toString())
-              .put("slug", cluster.slug())
-              .put("plan_code", cluster.planCode()));
+      var used = ledger.read(tx -> Reports.month(tx, cluster.id(), month));
+      list.add(used.setAll(tree(cluster).retain("id", "slug", "plan_code")));
     }
     return answer;
   }
