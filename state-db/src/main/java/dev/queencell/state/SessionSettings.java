@@ -22,7 +22,7 @@ final class SessionSettings {
   private SessionSettings() {}
 
   static Sessions.Rules read(Settings settings) {
-    // The first one that is set counts.
+    // The private key wins over the secret, and the secret over the public key.
     var privatePem = key(settings, "QUEEN_PROXY_JWT_ED25519_PEM", SigningKey::ofPrivatePem);
     var publicPem = key(settings, "QUEEN_PROXY_JWT_ED25519_PUB_PEM", SigningKey::ofPublicPem);
     var secret = key(settings, "QUEEN_PROXY_JWT_SECRET", SigningKey::ofSecret);
@@ -52,7 +52,7 @@ final class SessionSettings {
     }
   }
 
-  /** What a token must name if it names any: the setting, else the public host. */
+  /** The audience that a token must name if it names any: the setting, else the public host. */
   private static Optional<String> audience(Settings settings) {
     var named = settings.text("QUEEN_PROXY_JWT_AUD", null);
     var publicUrl = settings.text("QUEEN_PROXY_PUBLIC_URL", null);

@@ -8,7 +8,10 @@ import java.util.Objects;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** What a customer sees as "their Queen": one slug, one plan, one cell, one queue namespace. */
+/**
+ * Clusters, which customers see as "their Queen": one slug, one plan, one cell, one queue
+ * namespace.
+ */
 public final class Clusters {
   /**
    * A cluster as the control plane shows it.
@@ -37,7 +40,7 @@ public final class Clusters {
   }
 
   /**
-   * What a creation asks for.
+   * A request to create a cluster.
    *
    * @param tenantName used when the tenant is new; null takes the slug
    * @param plan used when the cluster is new; null takes the free one

@@ -4,7 +4,7 @@ import dev.queencell.http.Json;
 import java.sql.SQLException;
 import java.util.Objects;
 
-/** What all proxies go by and can be changed while they run. */
+/** The settings of all proxies that can change while the proxies run. */
 public final class EdgeSettings {
 
   private EdgeSettings() {}

@@ -11,7 +11,7 @@ import java.util.UUID;
  */
 public final class KeyRotation {
   /**
-   * What a rotation gave.
+   * The successor of a rotated key.
    *
    * @param oldExpiresAt when the old key ends, RFC 3339
    */

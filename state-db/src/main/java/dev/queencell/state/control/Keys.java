@@ -10,14 +10,14 @@ import java.util.UUID;
 /** API keys: issued, checked, revoked. The text of a key is never stored. */
 public final class Keys {
   /**
-   * What an issue asks for.
+   * A request for a key.
    *
    * @param keyHash of a key that the caller minted; null mints one here
    */
   public record Issue(String name, String keyHash, List<String> scopes) {}
 
   /**
-   * What an issue gave.
+   * A key that was issued or found.
    *
    * @param text the key, this once; null when it existed or the caller minted it
    */

@@ -13,13 +13,13 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>Thread-safe.
  */
 public final class Ledger {
-  /** What a call does inside its transaction. */
+  /** The work of one transaction. */
   @FunctionalInterface
   public interface Work<T> {
     T run(Mutation mutation) throws SQLException;
   }
 
-  /** The same with nothing to answer. */
+  /** The work of one transaction that has no result. */
   @FunctionalInterface
   public interface Change {
     void run(Mutation mutation) throws SQLException;

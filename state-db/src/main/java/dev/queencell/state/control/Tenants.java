@@ -15,7 +15,7 @@ public final class Tenants {
     }
   }
 
-  /** What a caller needs to reach a cluster of a tenant. */
+  /** The names under which a caller reaches a cluster. */
   public record ClusterRef(UUID id, String slug, UUID brokerTenantUuid) {}
 
   /** A tenant and the clusters that its status reaches. */

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What the edge must forget, in commit order, handed to followers that wait for it. A commit of
- * this process wakes them at once ({@link #wake()}); a change made by another process or by hand is
- * found by looking again every second.
+ * The changes that the edge must hear of, in commit order, handed to followers that wait for it. A
+ * commit of this process wakes them at once ({@link #wake()}); a change made by another process or
+ * by hand is found by looking again every second.
  *
  * <p>Thread-safe.
  */
@@ -56,7 +56,7 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   /**
-   * What came after a position, waiting for something if there is nothing yet.
+   * The changes after a position; waits for one if there is none yet.
    *
    * @param epoch null for a follower that remembers nothing, which learns where the feed stands
    * @param waitMs at most this long, and at most {@link #WAIT_MAX_MS}

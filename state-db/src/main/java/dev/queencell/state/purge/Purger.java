@@ -44,10 +44,10 @@ public final class Purger {
   /** A round that takes longer is taken for dead. */
   private static final Duration CLAIM = Duration.ofSeconds(60);
 
-  /** Then the round ends with the queue that it is at, which may take another 20 s. */
+  /** After this time a round ends with its current queue, which may take another 20 s. */
   private static final Duration ROUND = Duration.ofSeconds(30);
 
-  /** With so many in a round the broker itself is at fault. */
+  /** With so many failed queues in a round the broker itself is at fault. */
   private static final int FAILURES_MAX = 20;
 
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);

@@ -42,7 +42,7 @@ public final class Reservations {
   }
 
   /**
-   * What a proxy asks of one bucket.
+   * A proxy's request for tokens of one bucket.
    *
    * @param need granted at least, or nothing is
    * @param want granted at most
@@ -53,7 +53,7 @@ public final class Reservations {
       UUID clusterId, Bucket bucket, long need, long want, long giveBack, long debit) {}
 
   /**
-   * What it got.
+   * The answer to an {@link Ask}.
    *
    * @param granted null where nothing is limited
    * @param retryAfterMs until {@code need} will be there; 0 when granted

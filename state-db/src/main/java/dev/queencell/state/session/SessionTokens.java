@@ -20,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class SessionTokens {
   /**
-   * What a valid token says.
+   * The claims of a valid token.
    *
    * @param cluster the only cluster it is good for, or nothing
    */
@@ -61,7 +61,7 @@ public final class SessionTokens {
     return SignedToken.sign(key.algorithm(), key.signer(), claims);
   }
 
-  /** What a token says, or nothing when it is not one of ours, altered, or over. */
+  /** The claims of a token; nothing for a foreign, altered or expired token. */
   public Optional<Claims> verify(String token, Instant now) {
     if (token.length() > TOKEN_CHARS_MAX) {
       return Optional.empty();

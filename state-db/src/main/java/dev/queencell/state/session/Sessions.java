@@ -49,7 +49,7 @@ public final class Sessions {
   /** A cluster that a person acts on, and the role there. */
   public record Acting(UUID clusterId, String role) {}
 
-  /** Of one-time bearers for a page's scripts. */
+  /** The life of a bearer token for a page's scripts. */
   public static final Duration BEARER_LIFE = Duration.ofMinutes(15);
 
   /** Passwords checked at once: each takes a CPU for some 50 ms. */
@@ -59,8 +59,8 @@ public final class Sessions {
   private static final int RETRY_AFTER_SECONDS = (int) LoginThrottle.WINDOW.toSeconds();
 
   /**
-   * What an unknown email is checked against, so that it takes as long as a known one. Of a word,
-   * with as many rounds as people's own; made here it would be a tenth of the service's start.
+   * The hash for an unknown email, whose check must take as long as a known one's. It has as many
+   * rounds as real hashes; computing it here would take a tenth of the service's start.
    */
   private static final String NOBODYS_HASH =
       "$2a$10$LkmhciUs/JlEENdbY8lvd.vEu9r1PU3fLFpdSopUwd06fYZGnEoHS";

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  */
 public final class Metering {
   /**
-   * What happened in one minute, on one cluster, in one class. Its text is part of the digests that
-   * the database keeps.
+   * The counts of one minute, one cluster and one class. Its text is part of the digests that the
+   * database keeps.
    */
   public record Sample(
       UUID clusterId,

@@ -24,7 +24,7 @@ public final class Storage {
   public record Queue(String name, long partitions) {}
 
   /**
-   * What a poll of the broker showed.
+   * The queues and bytes that a poll of the broker showed.
    *
    * @param retainedBytes null when the broker did not say
    * @param complete false: there are more queues than these

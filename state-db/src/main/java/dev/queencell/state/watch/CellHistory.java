@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class CellHistory {
   /**
-   * What is sampled.
+   * The sources of a sample.
    *
    * @param cell the slug of the cell on this machine; null samples nothing
    * @param cgroup the cell's control group, or null
