@@ -18,6 +18,7 @@ public final class CommitPace {
 
   private static final int FUTILE_WAITS_AFTER_BREAK = 3;
   private static final long BREAK_NANOS = 250_000_000;
+  private static final int WELL_SHARED_REQUESTS = 8;
 
   /**
    * The bounds of pacing.
@@ -51,12 +52,17 @@ public final class CommitPace {
     this.breakEndNanos = nanoTime;
   }
 
-  /** Charges a commit to the budget. */
-  void committed(long startNanos, long endNanos) {
+  /**
+   * Charges a commit to the budget. Many small requests share a commit well already, and their
+   * consumers need two commits for each message, so the next wait is half as long at most.
+   */
+  void committed(long startNanos, long endNanos, int requests, long messages) {
+    boolean wellShared = requests >= WELL_SHARED_REQUESTS && messages <= requests;
+    long waitNanosMax = budget.waitMsMax() * 1_000_000L / (wellShared ? 2 : 1);
     long tookNanos = endNanos - startNanos;
     long owedBefore = Math.max(dueNanos - startNanos, -CREDIT_NANOS);
     long owed = owedBefore + (long) (tookNanos / budget.cpus()) - tookNanos;
-    dueNanos = endNanos + Math.min(owed, budget.waitMsMax() * 1_000_000L);
+    dueNanos = endNanos + Math.min(owed, waitNanosMax);
   }
 
   /** How long the next commit waits from now on. */

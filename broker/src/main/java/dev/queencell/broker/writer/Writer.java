@@ -178,7 +178,7 @@ public final class Writer {
       long start = System.nanoTime();
       journal.write(commit.rows());
       long end = System.nanoTime();
-      pace.committed(start, end);
+      pace.committed(start, end, commit.answers.size(), commit.messagesAppended);
       counters.committed(end - start, commit.messagesAppended);
       counters.works.committed(commit.answers);
       commit.begin();

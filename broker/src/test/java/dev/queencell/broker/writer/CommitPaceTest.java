@@ -25,7 +25,7 @@ class CommitPaceTest {
   private long waitedFor(int commits, long commitNanos, int works) {
     long sum = 0;
     for (int i = 0; i < commits; i++) {
-      pace.committed(now, now + commitNanos);
+      pace.committed(now, now + commitNanos, 1, 1);
       now += commitNanos;
       long wait = pace.waitNanos(now);
       if (wait > 0) {
@@ -54,6 +54,14 @@ class CommitPaceTest {
   void aSlowCommitLeavesNoDebtBeyondTheLongestWait() {
     assertEquals(4 * MS, waitedFor(1, 1_000 * MS, 5));
     assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));
+  }
+
+  @Test
+  void manySmallRequestsHalveTheLongestWaitAndBatchesDoNot() {
+    pace.committed(0, 100 * MS, 20, 10);
+    assertEquals(2 * MS, pace.waitNanos(100 * MS));
+    pace.committed(200 * MS, 300 * MS, 20, 1_000);
+    assertEquals(4 * MS, pace.waitNanos(300 * MS));
   }
 
   @Test
@@ -97,7 +105,7 @@ class CommitPaceTest {
     long start = System.nanoTime();
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new CommitPace.Budget(1e-9, 3_600_000, 0), start);
-    endless.committed(start, start + MS);
+    endless.committed(start, start + MS, 1, 1);
     var inbox = new Inbox(new WorkMeters());
     inbox.hurry(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
