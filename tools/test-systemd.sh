@@ -104,7 +104,7 @@ make_system_disk() {
   printf '[Manager]\nDefaultTimeoutStartSec=1h\n' >"$folder/etc/systemd/system.conf.d/patience.conf"
   printf 'cell-test\n' >"$folder/etc/hostname"
   printf 'LABEL=kit /kit ext4 ro,noatime,x-systemd.device-timeout=0 0 0\n' >"$folder/etc/fstab"
-  # Who can't boot has nobody at its console.
+  # A failed boot turns the machine off, since nobody sits at its console.
   printf '[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/usr/bin/systemctl poweroff --force\n' >"$folder/etc/systemd/system/emergency.service"
   chroot "$folder" systemctl --quiet enable kit-check.service
   # The console is for the checks alone, and nothing needs to be updated.

@@ -44,16 +44,16 @@ train_unit() {
   TRAINED_PIDS+=($!)
 }
 
-# Once more than healthy: the second answer takes the path that the first one loaded.
+# trained_or_gone UNIT…: asks each unit twice, since the second answer takes the path that the first one loaded.
 trained_or_gone() { all unit_healthy "$@" "$@" || any is_gone "${TRAINED_PIDS[@]}"; }
 
-# break_off_training: at once, with what a JVM started to write its cache; no half cache stays.
+# break_off_training: kills the JVMs and the children that write their caches; no half cache stays.
 break_off_training() {
   send_signal KILL "${TRAINED_PIDS[@]/#/-}"
   TRAINED_PIDS=()
 }
 
-# What a service's user wrote becomes the jar's neighbour, out of that user's reach.
+# keep_cache UNIT: moves the new cache beside its jar, where the services' user can't change it.
 keep_cache() {
   local made=$QUEENCELL_HOME/run/$1.aot
   rm -f -- "$made.config"

@@ -2,7 +2,7 @@
 # Runs the cell's processes without systemd: each under its own supervise.sh, which root first puts into
 # the process's cgroup (where there are any) and which then becomes the services' user.
 
-# What this command launched, by unit: until the supervisor wrote its record, this is all there is.
+# The pids that this command launched, by unit: the only trace of a supervisor until it writes its record.
 declare -A SUPERVISED_LAUNCHED=()
 SUPERVISED_LAUNCHING=''
 

@@ -14,14 +14,18 @@ change_running_cell() {
   if [[ -z $changed ]]; then say "the cell in $QUEENCELL_HOME is up already; nothing differs"; fi
 }
 
+# is_change GIVEN RUNNING: an option that was not given changes nothing.
+is_change() { [[ -n $1 && $1 != "$2" ]]; }
+
 refuse_what_needs_a_restart() {
-  local differs='' option given running
-  : "${QUEENCELL_LISTEN:=$LOOPBACK}" "${QUEENCELL_LISTEN_BROKER:=$LOOPBACK}"
+  local differs=''
   if [[ -n $OPT_NO_TLS && -n ${QUEENCELL_TLS_CERT:-} ]]; then differs=TLS; fi
-  for option in cell tls_key tls_cert listen_broker listen port_base; do
-    given=OPT_${option^^} running=QUEENCELL_${option^^} running=${running/%_CELL/_CELL_SLUG}
-    if [[ -n ${!given} && ${!given} != "${!running:-}" ]]; then differs=--${option/_/-}; fi
-  done
+  if is_change "$OPT_CELL" "${QUEENCELL_CELL_SLUG:-}"; then differs=--cell; fi
+  if is_change "$OPT_TLS_KEY" "${QUEENCELL_TLS_KEY:-}"; then differs=--tls-key; fi
+  if is_change "$OPT_TLS_CERT" "${QUEENCELL_TLS_CERT:-}"; then differs=--tls-cert; fi
+  if is_change "$OPT_LISTEN_BROKER" "${QUEENCELL_LISTEN_BROKER:-$LOOPBACK}"; then differs=--listen-broker; fi
+  if is_change "$OPT_LISTEN" "${QUEENCELL_LISTEN:-$LOOPBACK}"; then differs=--listen; fi
+  if is_change "$OPT_PORT_BASE" "${QUEENCELL_PORT_BASE:-}"; then differs=--port-base; fi
   if [[ -n $OPT_CAP && $OPT_CAP != "$QUEENCELL_CAP_WANTED" && $OPT_CAP != "$QUEENCELL_CAP" ]]; then differs=--cap; fi
   if [[ -n $OPT_PG ]] && ! same_pg PG "$OPT_PG"; then differs=--pg; fi
   if [[ -n $OPT_STATE_PG ]] && ! same_pg STATEPG "$OPT_STATE_PG"; then differs=--state-pg; fi

@@ -16,7 +16,7 @@ FAULTS=(
 
 is_failover() { [[ " ${FAILOVERS[*]} " == *" $1 "* ]]; }
 
-# What a cell on a slow way to its database still bears.
+# A delay between broker and database that a cell still bears.
 FAULT_DELAY_MS=50
 FAULT_RELAY_ANSWER_S=30
 FAULT_GONE_MS=10000

@@ -6,7 +6,7 @@ JAR_MODULES=(cell state-db broker proxy loader measure)
 # Those that run inside a home.
 JAR_INSTALLED=(cell state-db broker proxy)
 
-# What makes a short-lived JVM start fast; nothing here lives long enough for the optimising compiler.
+# Flags that make a short-lived JVM start fast; nothing here lives long enough for the optimising compiler.
 CELL_JVM=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto)
 
 # How long each process may take to tell that it is well, where the usual time is too short.

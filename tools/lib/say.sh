@@ -26,7 +26,7 @@ note() {
   printf '%s: %s\n' "$SAY_AS" "$*" >&2
 }
 
-# What a subshell ends with after it has said why, so that its parent adds nothing.
+# The exit status of a subshell that has printed its failure, so that its parent adds nothing.
 SAID_IN_SUBSHELL=99
 
 # die CAUSE [COMMAND TO LOOK FURTHER]

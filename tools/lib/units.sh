@@ -179,6 +179,7 @@ await_unit() {
 # A supervisor notes how its process ended a moment after the process is gone.
 exit_is_known() { [[ -n $("${BACKEND}_exit" "$1") ]]; }
 
+# unit_settled NAME: whether the unit is well or has ended; an end sets await_unit's `ended`.
 unit_settled() {
   if unit_healthy "$1"; then return 0; fi
   if unit_running "$1" && (($("${BACKEND}_restarts" "$1") == 0)); then return 1; fi

@@ -131,7 +131,7 @@ bring_up() {
   begin_upgrade
   note_settings_before
   FRESH=1
-  # What services that were killed had unpacked.
+  # A killed service leaves its unpacked native libraries behind.
   rm -rf -- "$QUEENCELL_HOME/run/tmp"
   forget_replaced_databases
   step 'check ports and disk' check_room
