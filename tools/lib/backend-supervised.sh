@@ -66,7 +66,8 @@ process_is() {
 
 # recorded NAME FILE: whether run/NAME.FILE names a live process, which is RECORDED_PID with RECORDED_TICKS.
 recorded() {
-  read -r RECORDED_PID RECORDED_TICKS _ <<<"$(run_record "$1" "$2")"
+  RECORDED_PID='' RECORDED_TICKS=''
+  read -r RECORDED_PID RECORDED_TICKS _ 2>/dev/null <"$QUEENCELL_HOME/run/$1.$2" || true
   process_is "$RECORDED_PID" "$RECORDED_TICKS"
 }
 
