@@ -45,14 +45,6 @@ Example: runpt.sh out s1-2000 -- -mode cloud -tenants 4 -partitions 8 -rate 2000
 END
 }
 
-parse_options() {
-  take_point_options '' "$@"
-  if [[ ${QUEENCELL_FORCE_POINT:-0} != 0 ]]; then OPT_FORCE=1; fi
-  if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
-  # The record must lie where the samples lie, and the load must meet the cell that is sampled.
-  refuse_loader_options 'out|run-id|home'
-}
-
 # prepare_folder: makes OUT absolute; a run never writes over another one's record.
 prepare_folder() {
   local file
@@ -191,7 +183,11 @@ clean_up() {
 }
 
 POINT_LOCK='' WORK='' SAMPLER='' LOADER='' STATUS='' SIGNALS=0 SIGNALLED=false MADE_OUT=false
-parse_options "$@"
+take_point_options '' "$@"
+if [[ ${QUEENCELL_FORCE_POINT:-0} != 0 ]]; then OPT_FORCE=1; fi
+if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
+# The record must lie where the samples lie, and the load must meet the cell that is sampled.
+refuse_loader_options 'out|run-id|home'
 need_running_cell "$OPT_HOME"
 find_jdk
 need_built measure

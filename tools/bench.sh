@@ -39,15 +39,6 @@ Example: tools/bench.sh --seconds 20 --rounds 1 --cases s1:1000,s3:20000
 END
 }
 
-parse_options() {
-  series_options bench 'cases= rounds=' "$@"
-  CASES=${OPT_CASES:-$CASES_DEFAULT} ROUNDS=${OPT_ROUNDS:-$ROUNDS_DEFAULT}
-  check_list "$CASES" check_case
-  check_whole --rounds "$ROUNDS" 1 100
-  if [[ -z $OPT_CELL_CPUS ]]; then OPT_CELL_CPUS=1 UP_OPTIONS+=(--cell-cpus 1); fi
-  if [[ -z $OPT_CELL_MEM ]]; then OPT_CELL_MEM=4 UP_OPTIONS+=(--cell-mem 4); fi
-}
-
 check_case() {
   if [[ $1 == s7 ]]; then return 0; fi
   if [[ ! $1 =~ ^s[1-68]:([^:]+)$ ]]; then wrong_use "--cases has '$1'; it takes s1:RATE to s6:RATE, s7 and s8:RATE"; fi
@@ -72,5 +63,10 @@ measure_next() {
   step "$2" measure_point "$2" "$rate" "${SHAPE_OPTIONS[@]}"
 }
 
-parse_options "$@"
+series_options bench 'cases= rounds=' "$@"
+CASES=${OPT_CASES:-$CASES_DEFAULT} ROUNDS=${OPT_ROUNDS:-$ROUNDS_DEFAULT}
+check_list "$CASES" check_case
+check_whole --rounds "$ROUNDS" 1 100
+if [[ -z $OPT_CELL_CPUS ]]; then OPT_CELL_CPUS=1 UP_OPTIONS+=(--cell-cpus 1); fi
+if [[ -z $OPT_CELL_MEM ]]; then OPT_CELL_MEM=4 UP_OPTIONS+=(--cell-mem 4); fi
 run_series bench bench

@@ -34,18 +34,6 @@ Example: tools/ceiling.sh --cell-cpus 1 --cell-mem 4 --target broker
 END
 }
 
-parse_options() {
-  local one
-  series_options ladder 'target= shape= rates= from= to= factor= step= p99-limit-ms= refine= --' "$@"
-  if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
-  if [[ -n $OPT_RATES ]]; then check_list "$OPT_RATES" check_decimal --rates; fi
-  PLAN_OPTIONS=()
-  add_given PLAN_OPTIONS from to factor step p99-limit-ms
-  for ((one = 0; one < ${#PLAN_OPTIONS[@]}; one += 2)); do check_decimal "${PLAN_OPTIONS[@]:one:2}"; done
-  add_given PLAN_OPTIONS rates refine
-  choose_shape "$OPT_TARGET" "$OPT_SHAPE"
-}
-
 # choose_shape TARGET SHAPE: one names the other where it is not given.
 choose_shape() {
   TARGET=$1 SHAPE=$2
@@ -85,6 +73,13 @@ climb() {
   STEP_NOTE=$(measure_jar ladder add --out "$OUT" --rate "$1") || die "the point $2 is no step of the ladder" "$(quoted less "$POINT_LOG")"
 }
 
-parse_options "$@"
+series_options ladder 'target= shape= rates= from= to= factor= step= p99-limit-ms= refine= --' "$@"
+if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
+if [[ -n $OPT_RATES ]]; then check_list "$OPT_RATES" check_decimal --rates; fi
+PLAN_OPTIONS=()
+add_given PLAN_OPTIONS from to factor step p99-limit-ms
+for ((one = 0; one < ${#PLAN_OPTIONS[@]}; one += 2)); do check_decimal "${PLAN_OPTIONS[@]:one:2}"; done
+add_given PLAN_OPTIONS rates refine
+choose_shape "$OPT_TARGET" "$OPT_SHAPE"
 OPTIONS=("${SHAPE_OPTIONS[@]}" "${AFTER[@]}")
 run_series ladder ceiling

@@ -56,6 +56,7 @@ MESSAGE
 }
 
 parse_options() {
+  local one name
   take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= long= standby= recovery= cell-cpus= cell-mem= cap= port-base= no-build list' 0 "$@"
   if [[ -n $OPT_LIST ]]; then
     printf '%s\n' "${FAULTS[@]}"
@@ -65,11 +66,6 @@ parse_options() {
   CELL_OPTIONS=()
   add_given CELL_OPTIONS cell-cpus cell-mem cap port-base
   OWN_CELL=${CELL_OPTIONS[*]}$OPT_STANDBY
-  check_options
-}
-
-check_options() {
-  local one name
   for name in rate minutes slot hold long recovery; do
     one=OPT_${name^^}
     if [[ -n ${!one} ]]; then check_whole "--$name" "${!one}" 1 99999; fi

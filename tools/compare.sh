@@ -34,16 +34,6 @@ Example: tools/compare.sh --cell-cpus 1 --cell-mem 4 --rates 500,2000 --rounds 5
 END
 }
 
-parse_options() {
-  series_options comparison 'rates= rounds= a= b= a-name= b-name= b-home= --' "$@"
-  RATES=${OPT_RATES:-$RATES_DEFAULT} ROUNDS=${OPT_ROUNDS:-$ROUNDS_DEFAULT} NAME_A=$OPT_A_NAME NAME_B=$OPT_B_NAME HOME_B=$OPT_B_HOME
-  check_list "$RATES" check_decimal --rates
-  check_whole --rounds "$ROUNDS" 1 100
-  if [[ -n $NAME_A ]]; then check_name --a-name "$NAME_A"; fi
-  if [[ -n $NAME_B ]]; then check_name --b-name "$NAME_B"; fi
-  choose_sides
-}
-
 check_name() {
   if [[ ! $2 =~ ^[A-Za-z0-9][A-Za-z0-9.]{0,30}$ ]]; then wrong_use "$1 is '$2'; it takes up to 31 letters, digits and dots"; fi
 }
@@ -87,5 +77,11 @@ provision_all() {
   fi
 }
 
-parse_options "$@"
+series_options comparison 'rates= rounds= a= b= a-name= b-name= b-home= --' "$@"
+RATES=${OPT_RATES:-$RATES_DEFAULT} ROUNDS=${OPT_ROUNDS:-$ROUNDS_DEFAULT} NAME_A=$OPT_A_NAME NAME_B=$OPT_B_NAME HOME_B=$OPT_B_HOME
+check_list "$RATES" check_decimal --rates
+check_whole --rounds "$ROUNDS" 1 100
+if [[ -n $NAME_A ]]; then check_name --a-name "$NAME_A"; fi
+if [[ -n $NAME_B ]]; then check_name --b-name "$NAME_B"; fi
+choose_sides
 run_series compare compare

@@ -40,13 +40,6 @@ Example: tools/soak.sh out night -- -mode cloud -partitions 8 -rate 500 -duratio
 END
 }
 
-parse_options() {
-  take_point_options 'every= warm-up=' "$@"
-  EVERY_S=${OPT_EVERY:-$EVERY_S} WARM_UP_CHECKS=${OPT_WARM_UP:-$WARM_UP_CHECKS}
-  check_whole --every "$EVERY_S" "$EVERY_S_MIN" "$EVERY_S_MAX"
-  check_whole --warm-up "$WARM_UP_CHECKS" 0 "$WARM_UP_CHECKS_MAX"
-}
-
 # check [--last]: one row. False when something grows for good. A check that fails is told and
 # does not end the run.
 check() {
@@ -100,7 +93,10 @@ watch_run() {
 }
 
 POINT='' WORK='' STATUS='' TREND=false INTERRUPTED=false
-parse_options "$@"
+take_point_options 'every= warm-up=' "$@"
+EVERY_S=${OPT_EVERY:-$EVERY_S} WARM_UP_CHECKS=${OPT_WARM_UP:-$WARM_UP_CHECKS}
+check_whole --every "$EVERY_S" "$EVERY_S_MIN" "$EVERY_S_MAX"
+check_whole --warm-up "$WARM_UP_CHECKS" 0 "$WARM_UP_CHECKS_MAX"
 need_running_cell "$OPT_HOME"
 find_jdk
 WORK=$(mktemp -d)

@@ -128,7 +128,7 @@ ends_with() {
 }
 
 @test "the checks accept what is documented" {
-  run kit_shell 'for v in 0 0.5 1 1.5 2 64; do check_cell_cpus $v; done; for v in 0 1 1.25 8 512; do check_cell_mem $v; done; echo fine'
+  run kit_shell 'for OPT_CELL_CPUS in 0 0.5 1 1.5 2 64; do check_up_options; done; for OPT_CELL_MEM in 0 1 1.25 8 512; do check_up_options; done; echo fine'
   exits 0
   has fine
 }

@@ -65,14 +65,10 @@ check_account_access() {
 
 # first_closed_folder PATH: the first folder on the way to PATH that the user may not enter.
 first_closed_folder() {
-  local way='' part
-  local -a parts
-  IFS=/ read -r -a parts <<<"${1#/}"
-  for part in "${parts[@]}"; do
-    way+=/$part
-    if [[ -d $way ]] && ! as_account test -x "$way"; then
-      printf '%s' "$way"
-      return 0
-    fi
+  local way=$1 closed=''
+  while [[ $way == */* ]]; do
+    if [[ -d $way ]] && ! as_account test -x "$way"; then closed=$way; fi
+    way=${way%/*}
   done
+  printf '%s' "$closed"
 }

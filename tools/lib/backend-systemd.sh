@@ -105,18 +105,14 @@ systemd_state() {
       Description=*) description=${line#*=} ;;
     esac
   done < <(sd show --property=ActiveState,SubState,Description "$(systemd_unit "$1")" 2>/dev/null)
-  if [[ $description != "$(systemd_description "$1")" ]]; then
-    printf down
-  elif [[ $sub == @(auto-restart*|start-pre) ]]; then
-    # Before its program runs a unit only ever waits, here or in systemd.
-    printf restarting
-  else
-    case $active in
-      active | activating | reloading | deactivating) printf running ;;
-      failed) printf failed ;;
-      *) printf down ;;
-    esac
-  fi
+  if [[ $description != "$(systemd_description "$1")" ]]; then active='' sub=''; fi
+  case $active/$sub in
+    # Before its program runs a unit only ever waits, in backoff.sh or in systemd.
+    */auto-restart* | */start-pre) printf restarting ;;
+    active/* | activating/* | reloading/* | deactivating/*) printf running ;;
+    failed/*) printf failed ;;
+    *) printf down ;;
+  esac
 }
 
 # systemd_property NAME PROPERTIES: their values, one a line; nothing when systemd does not answer.

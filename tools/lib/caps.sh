@@ -29,14 +29,6 @@ number_in() {
 # plain_number VALUE: the one way to write it (1.50 and 01.5 become 1.5), so that texts compare.
 plain_number() { printf '%.3f\n' "$1" | sed -E 's/\.?0+$//'; }
 
-check_cell_cpus() {
-  if ! number_in "$1" "$CELL_CPUS_MIN" "$CELL_CPUS_MAX"; then wrong_use "--cell-cpus is '$1'; it takes a number of CPUs from $CELL_CPUS_MIN to $CELL_CPUS_MAX, fractions allowed, or 0 for no cap"; fi
-}
-
-check_cell_mem() {
-  if ! number_in "$1" "$CELL_MEM_MIN" "$CELL_MEM_MAX"; then wrong_use "--cell-mem is '$1'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"; fi
-}
-
 machine_mem_gib() {
   local kib
   read -r _ kib _ </proc/meminfo

@@ -49,13 +49,6 @@ series_options() {
   refuse_loader_options 'out|run-id|home|rate|rate-events|per-tenant-rate|ramp-sec|duration|drain|target|h|help'
 }
 
-# take_out NAME: sets OUT to the folder asked for, else to a new one below out/.
-take_out() {
-  make_out "${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}"
-  POINT_LOG=$OUT/$1.log
-  printf '%s %s\n' "$(date -u +%FT%TZ)" "$SAY_AS begins" >>"$POINT_LOG" || die "can't write $POINT_LOG"
-}
-
 # begin_series OPTION…: writes the plan into OUT. What the jar refuses is the caller's mistake.
 begin_series() {
   local status=0 reason
@@ -94,7 +87,9 @@ run_series() {
   resolve_home "$OPT_HOME"
   POINT_HOME=$QUEENCELL_HOME
   find_jdk
-  take_out "$2"
+  make_out "${OPT_OUT:-out/$2-$(date +%Y%m%d-%H%M%S)}"
+  POINT_LOG=$OUT/$2.log
+  say "$(date -u +%FT%TZ) $SAY_AS begins" >>"$POINT_LOG" || die "can't write $POINT_LOG"
   CHILD='' CHILD_IS_POINT=false INTERRUPTED=false SIGNALS=0 PUT_BACK='' WORK=$(mktemp -d)
   trap end_points EXIT
   trap on_signal INT TERM HUP

@@ -156,7 +156,8 @@ find_system_postgres() {
   on_path=$(command -v postgres || true)
   for bin in "${on_path%/postgres}" "${QUEENCELL_POSTGRES_FOLDER:-/usr/lib/postgresql}"/*/bin /usr/pgsql-*/bin; do
     if [[ -z $bin || ! -x $bin/postgres || ! -x $bin/initdb ]]; then continue; fi
-    major=$(pg_major "$bin")
+    major=0
+    if [[ $("$bin/postgres" --version 2>/dev/null) =~ \)\ ([0-9]+) ]]; then major=${BASH_REMATCH[1]}; fi
     if [[ " $seen " != *" $major "* ]]; then seen+=" $major"; fi
     if ((major > best)); then best=$major QUEENCELL_PG_BIN=$bin; fi
   done
@@ -164,12 +165,6 @@ find_system_postgres() {
     die "--pg system needs PostgreSQL $PG_MAJOR_MIN or newer with postgres and initdb${seen:+; found only$seen}; install one (package postgresql-$PG_MAJOR_MIN or newer) or use --pg embedded"
   fi
   if ! as_account "$QUEENCELL_PG_BIN/postgres" --version >/dev/null 2>&1; then die "the services' user '$ACCOUNT' can't run $QUEENCELL_PG_BIN/postgres"; fi
-}
-
-pg_major() {
-  local text
-  text=$("$1/postgres" --version 2>/dev/null) || true
-  if [[ $text =~ \)\ ([0-9]+) ]]; then printf '%s' "${BASH_REMATCH[1]}"; else printf 0; fi
 }
 
 # clear_stale_pid NAME: so that a server starts again after a power cut, see stale-pid.sh.

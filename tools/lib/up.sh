@@ -62,9 +62,11 @@ check_up_options() {
   OPT_PG=${OPT_PG:-${QUEENCELL_PG:-}} OPT_STATE_PG=${OPT_STATE_PG:-${QUEENCELL_STATE_PG:-}}
   unset QUEENCELL_PG QUEENCELL_STATE_PG
   check_network_options
-  if [[ -n $OPT_CELL_CPUS ]]; then check_cell_cpus "$OPT_CELL_CPUS"; fi
+  number_in "${OPT_CELL_CPUS:-0}" "$CELL_CPUS_MIN" "$CELL_CPUS_MAX" ||
+    wrong_use "--cell-cpus is '$OPT_CELL_CPUS'; it takes a number of CPUs from $CELL_CPUS_MIN to $CELL_CPUS_MAX, fractions allowed, or 0 for no cap"
   take_whole_machine
-  if [[ -n $OPT_CELL_MEM ]]; then check_cell_mem "$OPT_CELL_MEM"; fi
+  number_in "${OPT_CELL_MEM:-0}" "$CELL_MEM_MIN" "$CELL_MEM_MAX" ||
+    wrong_use "--cell-mem is '$OPT_CELL_MEM'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"
   case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (count and let pass) or 1 (refuse what is over a limit)" ;; esac
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
