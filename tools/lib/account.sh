@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Who the services run as. Started by root, they run as an unprivileged system user; started by anyone
 # else, as the caller. Nothing runs as root.
 

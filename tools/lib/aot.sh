@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Ahead-of-time caches: what a JVM learned in one start, kept for the next ones. A service then needs
 # about 40% less processor time to start, which a cell of half a CPU feels at every reset.
 #

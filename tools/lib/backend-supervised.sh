@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Runs the cell's processes without systemd: each under its own supervise.sh, which root first puts into
 # the process's cgroup (where there are any) and which then becomes the services' user.
 

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Runs the cell's processes as transient units of systemd in one slice. As root the system's manager is
 # used, otherwise the caller's own.
 

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # One cap on CPU and one on memory for the whole cell, carried by systemd, by control groups of our own
 # or by nothing. `cell.jar` writes and reads the kernel's files; only joining a group is done here, since
 # a process must join before it becomes what it runs.

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # `vm-cell.sh up` on a cell that is up: changes only what differs, and says what.
 
 change_running_cell() {

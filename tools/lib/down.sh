@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # `vm-cell.sh down`: stops what runs, in reverse order, and removes what only a running cell needs.
 
 # What `--purge` removes; nothing else in the home is ours. The tenants of tenants.json go with statepg. An

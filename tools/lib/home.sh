@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The cell's home: where it is, what it remembers (cell.env), and the lock that lets one command at a
 # time change it.
 #

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The jars: built when missing or older than the sources, copied into the home to run from there.
 
 # Modules whose fat jar is MODULE/target/MODULE.jar.

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Finds the Java that builds and runs the cell.
 
 JDK_RELEASE_MIN=25

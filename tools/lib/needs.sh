@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Names the programs that are missing, with the command that installs them on this system. Sourced by
 # say.sh.
 

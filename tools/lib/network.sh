@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # A cell among other machines: where it listens, its TLS, and its entry in the tenant state.
 
 LOOPBACK=127.0.0.1

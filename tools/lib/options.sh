@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # How every script reads its command line, and what it answers to a wrong one.
 
 # wrong_use CAUSE: what was wrong with the command line; exit status 2.

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2153,SC2317 # other parts set variables; traps call functions by name
+# shellcheck disable=SC2153,SC2317 # other parts set variables; traps call functions by name
 # What the scripts that measure several points share: a cell to measure, tenants, one point after the
 # other, and an end that leaves what there is.
 #

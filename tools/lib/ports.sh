@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Ports and the few HTTP calls that the kit makes itself. Uses bash's own sockets, so that a machine
 # needs no curl.
 

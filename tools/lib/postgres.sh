@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The two PostgreSQL servers of a cell: whose programs, whose data, which settings.
 #
 # QUEENCELL_PG_MODE is where the messages live: `embedded` (programs from the jar), `system` (those

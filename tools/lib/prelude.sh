@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # What every script begins with: surroundings of the kit's own, an end that always says why, and the
 # parts of the kit, which only define functions and constants.
 #

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Shows that a long step goes on: on a terminal the step's line counts the seconds, elsewhere a line goes to
 # standard error now and then. Sourced by say.sh.
 

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # `vm-cell.sh up --restore DIR`: a new cell from a backup as docs/backup.md makes it. For each of the two
 # databases DIR has a dump (NAME.dump) or a base backup (NAME/).
 

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # How the kit talks: one line per step with its time, one clear block per failure.
 #
 # A failure always names the step, the cause and the command to look further; `die` prints them and

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The cell's secrets: made at random by the first `up`, a file each, readable by the services' user and
 # nobody else.
 

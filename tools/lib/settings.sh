@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Reads files of settings as people write them: NAME=VALUE lines, also with `export`, blanks around the
 # `=`, quotes, comments, a byte order mark and Windows' line ends. A line that can't be read as it was
 # meant is refused by its number. Nothing in a file is ever run or expanded.

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The standard shapes of load, by name: what a number is compared by.
 
 # shape NAME: sets SHAPE_OPTIONS (the loader's, without rate and durations), SHAPE_TARGET and

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # `vm-cell.sh try`: up, tenants and one measured point in one command. The command removes no data and
 # leaves the cell up.
 

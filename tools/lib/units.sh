@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The five processes of a cell: what each runs, with which settings, how it is asked whether it is well
 # and how it is stopped.
 

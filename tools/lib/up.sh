@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # `vm-cell.sh up`: from nothing to a running cell, or from a running cell to one with other caps.
 # Reads vm-cell.sh's OPT_… variables (empty: not given).
 

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # `up` of another release on a home with data, and `vm-cell.sh rollback`.
 #
 # The jars in the home's lib/ tell which formats the data may have. Before `up` replaces them by jars with

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # Small clients beside the loader, for two things that its verdict can't tell. They need
 # the settings of a running cell; their files lie in OUT.
 #
