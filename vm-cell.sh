@@ -98,7 +98,7 @@ cmd_logs() {
   fi
   if [[ -n ${WORDS[*]} ]]; then
     name=${WORDS[0]#queencell-} log=$(unit_log "$name")
-    grep -qxF -- "$name" <<<"$(cell_units)" || die "no unit '${WORDS[0]}' in this cell; it takes one of $(cell_units | paste -sd ' ')"
+    [[ ,$(cell_units | paste -sd ,), == *,"$name",* ]] || die "no unit '${WORDS[0]}' in this cell; it takes one of $(cell_units | paste -sd ' ')"
     if [[ ! -e $log ]]; then die "there is no log yet: $log"; fi
     if [[ -n $OPT_FOLLOW ]]; then exec tail -n 20 -F -- "$log"; fi
     if [[ -s $log.1 ]]; then exec cat -- "$log.1" "$log"; fi

@@ -87,7 +87,7 @@ supervised_state() {
 }
 
 supervised_pid() { if recorded "$1" started; then printf '%s' "$RECORDED_PID"; fi; }
-supervised_restarts() { run_record "$1" restarts | grep -xE '[0-9]+' || printf 0; }
+supervised_restarts() { number_or_zero "$(run_record "$1" restarts)"; }
 supervised_exit() { run_record "$1" exit; }
 
 # supervised_stop NAME: asks the supervisor, which ends its process step by step; what is left after

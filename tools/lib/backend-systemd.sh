@@ -117,8 +117,8 @@ systemd_state() {
 # systemd_property NAME PROPERTIES: their values, one a line; nothing when systemd does not answer.
 systemd_property() { sd show "--property=$2" --value "$(systemd_unit "$1")" 2>/dev/null || true; }
 
-systemd_pid() { systemd_property "$1" MainPID | grep -vx 0 || true; }
-systemd_restarts() { systemd_property "$1" NRestarts | grep -xE '[0-9]+' || printf 0; }
+systemd_pid() { if [[ $(systemd_property "$1" MainPID) =~ ^[1-9][0-9]*$ ]]; then printf '%s' "${BASH_REMATCH[0]}"; fi; }
+systemd_restarts() { number_or_zero "$(systemd_property "$1" NRestarts)"; }
 systemd_exit() { printf 'result and status: %s' "$(systemd_property "$1" Result,ExecMainStatus | paste -sd ' ')"; }
 
 # systemd_stop NAME: the unit's own first signal, then the others of UNIT_STOP_STEPS to its main

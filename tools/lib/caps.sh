@@ -26,7 +26,12 @@ number_in() {
 }
 
 # plain_number VALUE: the one way to write it (1.50 and 01.5 become 1.5), so that texts compare.
-plain_number() { printf '%.3f\n' "$1" | sed -E 's/\.?0+$//'; }
+plain_number() {
+  local text
+  printf -v text '%.3f' "$1"
+  while [[ $text == *.*0 ]]; do text=${text%0}; done
+  printf '%s\n' "${text%.}"
+}
 
 machine_mem_gib() {
   local kib
@@ -130,7 +135,13 @@ caps_text() {
 cgroup_join_list() { printf '%s/conf/cgroup.join' "$QUEENCELL_HOME"; }
 
 # cgroup_procs_files UNIT: the files that a process joins the unit's group with; none uncapped.
-cgroup_procs_files() { if [[ $QUEENCELL_CAP == cgroup ]]; then sed -n "s/^$1 //p" "$(cgroup_join_list)"; fi; }
+cgroup_procs_files() {
+  local unit file
+  if [[ $QUEENCELL_CAP != cgroup ]]; then return 0; fi
+  while read -r unit file; do
+    if [[ $unit == "$1" ]]; then printf '%s\n' "$file"; fi
+  done <"$(cgroup_join_list)"
+}
 
 # cgroup_pids UNIT: who sits in the unit's group. Another home on the same ports has groups of the same
 # names; its processes stand there and are none of ours. One that is ending stands nowhere.

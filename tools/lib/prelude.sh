@@ -1,5 +1,6 @@
 # What every script begins with: surroundings of the kit's own, an end that always says why, and the
-# parts of the kit, which only define functions and constants.
+# parts of the kit, which only define functions and constants. A package brings a cell up, measures it and
+# takes it down on a system without awk, sed and grep (tests/scripts/package.bats).
 #
 # Locale, time zone, umask, options for bash, Java, PostgreSQL and grep: what the caller has set for
 # himself reaches neither these scripts nor the programs that they start. Only what is in KEPT stays.

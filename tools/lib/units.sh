@@ -185,6 +185,8 @@ unit_settled() {
   ended=1
 }
 
+number_or_zero() { if [[ $1 =~ ^[0-9]+$ ]]; then printf '%s' "$1"; else printf 0; fi; }
+
 unit_running() { [[ $("${BACKEND}_state" "$1") == running ]]; }
 unit_stopped() { [[ $("${BACKEND}_state" "$1") == @(down|failed) ]]; }
 
