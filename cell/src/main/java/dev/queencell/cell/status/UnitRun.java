@@ -1,7 +1,7 @@
 package dev.queencell.cell.status;
 
 /**
- * What keeps a unit running says about it.
+ * A unit's state, as systemd or its supervisor reports it.
  *
  * @param state whether its process runs
  * @param pid its process; 0 when there is none

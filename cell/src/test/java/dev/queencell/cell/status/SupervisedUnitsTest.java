@@ -67,4 +67,12 @@ class SupervisedUnitsTest {
     record("broker.restarts", "");
     assertEquals(UnitRun.down(UnitRun.State.DOWN, 0, ""), read());
   }
+
+  @Test
+  void aRecordWithoutAStartTimeIsNotBelieved() throws IOException {
+    proc.process(7, "java", 'S', 1, 42);
+    record("broker.started", "7  1700000000\n");
+    record("broker.supervisor", "7 \n");
+    assertEquals(UnitRun.down(UnitRun.State.DOWN, 0, ""), read());
+  }
 }
