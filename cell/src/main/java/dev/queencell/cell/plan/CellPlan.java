@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * The whole plan for a budget: five processes that fit under it together, with the rest left to the
@@ -53,9 +52,10 @@ public record CellPlan(
 
   /** The settings of a server, {@code pg} or {@code statepg}; the map is the caller's to change. */
   public Map<String, String> serverSettings(String unit) {
-    return (unit.equals("pg") ? messages : tenantState)
-        .settings().stream()
-            .collect(Collectors.toMap(Setting::name, Setting::value, (a, b) -> b, TreeMap::new));
+    var server = unit.equals("pg") ? messages : tenantState;
+    var values = new TreeMap<String, String>();
+    server.settings().forEach(setting -> values.put(setting.name(), setting.value()));
+    return values;
   }
 
   /** What is left to the page cache when every process holds all that it may. */

@@ -14,7 +14,7 @@ public final class ExistingServer {
   /** The oldest release that will do. */
   private static final int MAJOR_MIN = 16;
 
-  /** What a check found out. */
+  /** The answers of {@code server-facts.sql}. */
   record Facts(int major, boolean isStandby, boolean mayCreate, String encoding) {}
 
   private ExistingServer() {}
@@ -22,14 +22,14 @@ public final class ExistingServer {
   /**
    * Checks its release, that it takes writes and that a connection keeps its session.
    *
-   * @return what it is, for people
+   * @return a description of the server, for people
    * @throws IllegalStateException with the reason when it can't hold the messages
    */
   public static String check(DataSource server) {
     try (var first = server.getConnection();
         var second = server.getConnection()) {
       var version = first.getMetaData().getDatabaseProductVersion();
-      requireUsable(facts(first), MAJOR_MIN, version);
+      requireUsable(facts(first), version);
       if (!keepsItsSession(first, second)) {
         throw new IllegalStateException(
             "a pooler is between us and PostgreSQL and hands its sessions from client to client"
@@ -41,10 +41,10 @@ public final class ExistingServer {
     }
   }
 
-  static void requireUsable(Facts facts, int minMajor, String version) {
-    if (facts.major() < minMajor) {
+  static void requireUsable(Facts facts, String version) {
+    if (facts.major() < MAJOR_MIN) {
       throw new IllegalStateException(
-          "the server is PostgreSQL %s; it takes %d or newer".formatted(version, minMajor));
+          "the server is PostgreSQL %s; it takes %d or newer".formatted(version, MAJOR_MIN));
     }
     if (facts.isStandby()) {
       throw new IllegalStateException("the server is a standby and takes no writes");

@@ -45,13 +45,13 @@ class ExistingServerIT {
     assertRefused(new Facts(18, true, true, "UTF8"), "is a standby");
     assertRefused(new Facts(18, false, true, "LATIN1"), "encoding is LATIN1");
     assertRefused(new Facts(18, false, false, "UTF8"), "grant it CREATE");
-    ExistingServer.requireUsable(new Facts(18, false, true, "UTF8"), 16, "18.6");
+    ExistingServer.requireUsable(new Facts(18, false, true, "UTF8"), "18.6");
   }
 
   private static void assertRefused(Facts facts, String reason) {
     var e =
         assertThrows(
-            IllegalStateException.class, () -> ExistingServer.requireUsable(facts, 16, "18.6"));
+            IllegalStateException.class, () -> ExistingServer.requireUsable(facts, "18.6"));
     assertTrue(e.getMessage().contains(reason), e.getMessage());
   }
 }
