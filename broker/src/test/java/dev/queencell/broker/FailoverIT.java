@@ -9,15 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.cell.postgres.PostgresServer;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
-import dev.queencell.cell.process.Signal;
 import dev.queencell.http.Settings;
 import dev.queencell.http.sql.DatabaseAddress;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.PostgresServer;
 import dev.queencell.testsupport.ServerPair;
+import dev.queencell.testsupport.Signal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;

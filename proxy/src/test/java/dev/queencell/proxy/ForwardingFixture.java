@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.cell.process.Ports;
+import dev.queencell.testsupport.Ports;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;

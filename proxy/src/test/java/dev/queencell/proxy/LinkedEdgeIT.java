@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.process.Ports;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Ports;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,10 +2,10 @@ package dev.queencell.broker.deadletters;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.cell.process.Ports;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;

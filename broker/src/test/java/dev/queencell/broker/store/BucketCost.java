@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.cell.postgres.PostgresServer;
+import dev.queencell.testsupport.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;

@@ -127,7 +127,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   }
 
   /** The command line of a PostgreSQL program as the data's user: each of them refuses root. */
-  List<String> command(String program, String... arguments) {
+  public List<String> command(String program, String... arguments) {
     var command = new ArrayList<>(user.wrap(List.of(binaries.program(program))));
     command.addAll(List.of(arguments));
     return command;

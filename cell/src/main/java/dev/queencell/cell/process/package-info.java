@@ -1,5 +1,5 @@
 /**
- * Child processes: as whom they run, how they are signalled, and that they end with their parent.
+ * Child processes: the user that they run as, their deadlines, and the files that they leave.
  *
  * <p>Knows no particular program; PostgreSQL's own ways are in {@code postgres}.
  */

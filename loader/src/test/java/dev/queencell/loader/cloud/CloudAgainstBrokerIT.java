@@ -3,11 +3,11 @@ package dev.queencell.loader.cloud;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.process.Ports;
 import dev.queencell.http.Json;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.net.URI;

@@ -1,7 +1,5 @@
 package dev.queencell.endtoend;
 
-import dev.queencell.cell.postgres.PostgresServer;
-import dev.queencell.cell.process.Ports;
 import dev.queencell.client.Caller;
 import dev.queencell.client.PopRequest;
 import dev.queencell.client.PushBatch;
@@ -9,6 +7,8 @@ import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
+import dev.queencell.testsupport.PostgresServer;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

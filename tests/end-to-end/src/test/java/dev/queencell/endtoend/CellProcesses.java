@@ -1,13 +1,13 @@
 package dev.queencell.endtoend;
 
-import dev.queencell.cell.postgres.PostgresServer;
-import dev.queencell.cell.process.Ports;
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueInfo;
 import dev.queencell.state.cli.TenantCommand;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
+import dev.queencell.testsupport.PostgresServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.microsoft.playwright.options.AriaRole;
-import dev.queencell.cell.process.Ports;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.cell.process.Ports;
+import dev.queencell.testsupport.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

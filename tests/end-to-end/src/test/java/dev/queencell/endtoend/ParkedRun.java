@@ -1,12 +1,12 @@
 package dev.queencell.endtoend;
 
-import dev.queencell.cell.postgres.PostgresServer;
 import dev.queencell.client.Caller;
 import dev.queencell.client.PushBatch;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

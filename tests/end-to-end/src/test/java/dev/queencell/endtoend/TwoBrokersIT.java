@@ -5,8 +5,8 @@ import static dev.queencell.endtoend.BrokerProcess.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.postgres.PostgresServer;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.PostgresServer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,8 +1,6 @@
 package dev.queencell.testsupport;
 
-import dev.queencell.cell.process.OrphanGuard;
 import dev.queencell.cell.process.ServiceUser;
-import dev.queencell.cell.process.Signal;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,5 @@
 package dev.queencell.testsupport;
 
-import dev.queencell.cell.postgres.PostgresServer;
 import java.sql.SQLException;
 import java.util.Map;
 

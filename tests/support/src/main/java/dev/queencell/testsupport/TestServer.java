@@ -1,6 +1,5 @@
 package dev.queencell.testsupport;
 
-import dev.queencell.cell.postgres.PostgresServer;
 import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.testcontainers.DockerClientFactory;

@@ -1,6 +1,5 @@
 package dev.queencell.testsupport;
 
-import dev.queencell.cell.postgres.PostgresServer;
 import java.util.concurrent.CountDownLatch;
 
 /** A program that starts a server and then only lives: the orphan test kills it. */

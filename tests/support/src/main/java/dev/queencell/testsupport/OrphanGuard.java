@@ -1,5 +1,6 @@
-package dev.queencell.cell.process;
+package dev.queencell.testsupport;
 
+import dev.queencell.cell.process.ServiceUser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package dev.queencell.cell.plan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.postgres.PostgresServer;
 import dev.queencell.cell.process.Command;
+import dev.queencell.testsupport.PostgresServer;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.queencell.cell.process;
+package dev.queencell.testsupport;
 
 import java.io.IOException;
 import java.net.DatagramSocket;

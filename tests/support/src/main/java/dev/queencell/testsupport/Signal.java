@@ -1,5 +1,6 @@
-package dev.queencell.cell.process;
+package dev.queencell.testsupport;
 
+import dev.queencell.cell.process.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

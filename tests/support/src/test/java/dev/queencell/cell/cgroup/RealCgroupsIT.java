@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.queencell.cell.process.OrphanGuard;
 import dev.queencell.cell.process.ServiceUser;
-import dev.queencell.cell.process.Signal;
+import dev.queencell.testsupport.OrphanGuard;
+import dev.queencell.testsupport.Signal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

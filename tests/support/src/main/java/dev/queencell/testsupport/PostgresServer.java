@@ -1,11 +1,10 @@
-package dev.queencell.cell.postgres;
+package dev.queencell.testsupport;
 
 import dev.queencell.cell.output.Resource;
+import dev.queencell.cell.postgres.PostgresBinaries;
+import dev.queencell.cell.postgres.PostgresCluster;
 import dev.queencell.cell.process.Command;
-import dev.queencell.cell.process.OrphanGuard;
-import dev.queencell.cell.process.Ports;
 import dev.queencell.cell.process.ServiceUser;
-import dev.queencell.cell.process.Signal;
 import dev.queencell.cell.process.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
