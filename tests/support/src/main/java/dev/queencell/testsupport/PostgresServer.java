@@ -1,5 +1,6 @@
 package dev.queencell.testsupport;
 
+import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.postgres.PostgresBinaries;
 import dev.queencell.cell.postgres.PostgresCluster;
@@ -16,7 +17,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -38,7 +38,6 @@ public final class PostgresServer implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final Duration START_DEADLINE = Duration.ofSeconds(60);
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(20);
-  private static final long POLL_INTERVAL_MS = 10;
 
   private static final Map<String, String> BASE_SETTINGS =
       Map.of(
@@ -185,15 +184,6 @@ public final class PostgresServer implements AutoCloseable {
     return postmaster != null && postmaster.isAlive();
   }
 
-  /** The end of the server's log. */
-  public String logTail() {
-    try {
-      return Command.lastLines(Files.readString(folder.resolve(LOG)));
-    } catch (IOException e) {
-      return "(no log: " + e + ")";
-    }
-  }
-
   /** Kills the postmaster and every process of it, as when the machine loses power. */
   public void kill9() {
     // First the postmaster: it would answer a dead child with a restart of its own.
@@ -213,12 +203,8 @@ public final class PostgresServer implements AutoCloseable {
     resume();
     var children = childPids();
     Signal.INT.send(postmaster.pid());
-    if (!endsWithin(STOP_DEADLINE)) {
-      Signal.QUIT.send(postmaster.pid());
-      if (!endsWithin(STOP_DEADLINE)) {
-        Signal.KILL.send(postmaster.pid());
-        Signal.KILL.send(children);
-      }
+    if (!ends(postmaster.toHandle())) {
+      kill9();
     }
     awaitEnd(children);
   }
@@ -268,57 +254,38 @@ public final class PostgresServer implements AutoCloseable {
     } catch (IOException e) {
       throw new IllegalStateException("can't start PostgreSQL: " + e, e);
     }
-    long deadlineNanos = System.nanoTime() + START_DEADLINE.toNanos();
-    while (!isReady()) {
-      if (!postmaster.isAlive()) {
-        throw new IllegalStateException("PostgreSQL did not start:\n" + logTail());
-      }
-      if (System.nanoTime() - deadlineNanos > 0) {
-        kill9();
-        throw new IllegalStateException(
-            "PostgreSQL was not ready after %d s:\n%s"
-                .formatted(START_DEADLINE.toSeconds(), logTail()));
-      }
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_INTERVAL_MS));
+    try {
+      Await.until("PostgreSQL is ready", START_DEADLINE, () -> isReady() || !isRunning());
+    } catch (AssertionError notReady) {
+      kill9();
+    }
+    if (!isRunning()) {
+      var log = String.join("\n", KernelFile.lines(folder.resolve(LOG)));
+      throw new IllegalStateException(
+          "PostgreSQL did not become ready:\n" + Command.lastLines(log));
     }
   }
 
   /** The postmaster writes its state into the eighth line of its pid file, as pg_ctl reads it. */
   private boolean isReady() {
-    try {
-      var lines = Files.readAllLines(cluster.data().resolve("postmaster.pid"));
-      return lines.size() >= 8
-          && lines.get(7).strip().equals("ready")
-          && lines.getFirst().strip().equals(Long.toString(postmaster.pid()));
-    } catch (IOException e) {
-      return false;
-    }
+    var lines = KernelFile.lines(cluster.data().resolve("postmaster.pid"));
+    return lines.size() >= 8
+        && lines.get(7).strip().equals("ready")
+        && lines.getFirst().equals(Long.toString(pid()));
   }
 
   private List<Long> childPids() {
     return postmaster.descendants().map(ProcessHandle::pid).toList();
   }
 
-  private boolean endsWithin(Duration deadline) {
-    try {
-      return postmaster.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while PostgreSQL stops", e);
-    }
+  private static boolean ends(ProcessHandle process) {
+    var exit = process.onExit();
+    return exit.completeOnTimeout(null, STOP_DEADLINE.toSeconds(), TimeUnit.SECONDS).join() != null;
   }
 
   /** A new start is refused while one old child still holds the shared memory. */
   private void awaitEnd(List<Long> children) {
-    if (!endsWithin(STOP_DEADLINE)) {
-      throw new IllegalStateException("PostgreSQL with pid " + pid() + " does not end");
-    }
-    for (long child : children) {
-      ProcessHandle.of(child)
-          .map(ProcessHandle::onExit)
-          .ifPresent(
-              exit ->
-                  exit.completeOnTimeout(null, STOP_DEADLINE.toSeconds(), TimeUnit.SECONDS).join());
-    }
+    Await.until("PostgreSQL with pid " + pid() + " has ended", STOP_DEADLINE, () -> !isRunning());
+    children.forEach(child -> ProcessHandle.of(child).ifPresent(PostgresServer::ends));
   }
 }

@@ -10,12 +10,8 @@ import java.util.List;
 public enum Signal {
   /** Ends a process at once; it can't be caught. */
   KILL,
-  /** Asks a process to stop in its normal way. */
-  TERM,
   /** PostgreSQL: fast shutdown. */
   INT,
-  /** PostgreSQL: immediate shutdown. */
-  QUIT,
   /** Freezes a process. */
   STOP,
   /** Lets a frozen process go on. */
@@ -28,7 +24,6 @@ public enum Signal {
    *     group
    */
   public void send(Collection<Long> pids) {
-
     var command =
         new ArrayList<>(List.of("/bin/sh", "-c", "kill -" + name() + " \"$@\" || true", "sh"));
     for (long pid : pids) {

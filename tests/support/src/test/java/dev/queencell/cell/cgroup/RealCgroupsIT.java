@@ -7,15 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.queencell.cell.process.ServiceUser;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.OrphanGuard;
 import dev.queencell.testsupport.Signal;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -127,10 +128,6 @@ class RealCgroupsIT {
   }
 
   private static void await(BooleanSupplier condition) {
-    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DEADLINE_MS);
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() - deadlineNanos < 0, "not within the deadline");
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-    }
+    Await.until("the kernel shows it", Duration.ofMillis(DEADLINE_MS), condition);
   }
 }
