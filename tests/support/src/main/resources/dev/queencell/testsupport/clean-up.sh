@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Run by the orphan guard once the JVM that owned a server is gone.
 # $1: the server's folder, with its data directory in it.
 pid=$(head -n 1 "$1/data/postmaster.pid" 2>/dev/null)
