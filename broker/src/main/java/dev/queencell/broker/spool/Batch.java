@@ -15,7 +15,7 @@ final class Batch {
   private static final Logger LOG = LoggerFactory.getLogger(Batch.class);
   private static final int BYTES_MAX = 8 * 1024 * 1024;
 
-  /** One record of it. */
+  /** One record of the batch. */
   static final class Entry {
     final byte[] body;
     final SpoolRecord record;
@@ -97,7 +97,7 @@ final class Batch {
     return entries.stream().allMatch(entry -> entry.settled);
   }
 
-  /** What is not settled, by tenant, each in the order of the file. */
+  /** The unsettled records by tenant, each in the order of the file. */
   Map<UUID, List<Entry>> unsettled() {
     Map<UUID, List<Entry>> byTenant = new LinkedHashMap<>();
     for (var entry : entries) {

@@ -24,8 +24,8 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Where pushes come in: to the engine when it can store them, to the spool when the database is
- * away or an operator says so.
+ * Sends pushes to the engine when it can store them, to the spool when the database is away or an
+ * operator says so.
  *
  * <p>Order: a push to a partition of which something is still spooled waits a moment for the replay
  * to get that stored, and is spooled behind it otherwise.
@@ -57,7 +57,7 @@ public final class Pushes implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * What became of a push.
+   * The outcomes of a push.
    *
    * @param pauseRefused whether the disk refused some of it while pushes are paused: then there is
    *     no other place for it, and the operator's order can't be carried out
@@ -65,7 +65,7 @@ public final class Pushes implements AutoCloseable {
   public record Result(List<PushOutcome> outcomes, boolean pauseRefused) {}
 
   /**
-   * Opens the door.
+   * Starts the replay of the spool.
    *
    * @param spool null for none: pushes are refused then while the database is away
    * @param paused whether pushes go to the spool by order, and stay there
@@ -271,7 +271,7 @@ public final class Pushes implements AutoCloseable {
         item.delaySeconds());
   }
 
-  /** What is spooled; nothing without a spool. */
+  /** The contents of the spool; empty without a spool. */
   public Spool.Status status() {
     return spool == null ? new Spool.Status(0, 0, 0, 0, false) : spool.status();
   }

@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores what was spooled, oldest first, a batch at a time: the next batch begins when every record
+ * Stores spooled records, oldest first, a batch at a time: the next batch begins when every record
  * of the one before is stored, known to be stored already, or set aside. One thread.
  *
- * <p>What passes by itself (no owner, no database, a commit in doubt) is tried again without end.
- * What fails for a reason of its own is tried a few times and then kept under {@code failed/}, so
+ * <p>A passing failure (no owner, no database, a commit in doubt) is retried without end. A record
+ * that fails for a reason of its own is tried a few times and then kept under {@code failed/}, so
  * that one bad record never holds up the others.
  */
 final class Replay implements Runnable {
@@ -34,7 +34,7 @@ final class Replay implements Runnable {
 
   /** Where spooled messages go. */
   interface Destination {
-    /** Whether it can take something now; costs nothing to ask. */
+    /** Whether the destination can take messages now; costs nothing to ask. */
     boolean open();
 
     /**
@@ -67,7 +67,7 @@ final class Replay implements Runnable {
     }
   }
 
-  /** Ends the thread after the push that it is at. */
+  /** Ends the thread after the current push. */
   void close() {
     running.countDown();
   }
@@ -133,7 +133,14 @@ final class Replay implements Runnable {
         return;
       }
       // One of them is to blame: the others must not share its fate.
-      entries.forEach(entry -> push(tenant, List.of(entry)));
+      for (var entry : entries) {
+        int attempts = entry.attempts;
+        push(tenant, List.of(entry));
+        if (!entry.settled && entry.attempts == attempts) {
+          // The database is away for a moment: later records must not overtake this one.
+          return;
+        }
+      }
     }
   }
 

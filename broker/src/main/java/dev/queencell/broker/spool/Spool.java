@@ -48,7 +48,7 @@ public final class Spool implements AutoCloseable {
   private record Append(
       List<byte[]> records, int[] places, long bytes, CompletableFuture<Boolean> durable) {}
 
-  /** What there is, as of now. */
+  /** The contents and the health of the spool. */
   public record Status(
       long pendingRecords, long bytes, int failedFiles, long failedBytes, boolean healthy) {}
 

@@ -40,10 +40,14 @@ final class SpoolFile {
   static SpoolFile create(Path path) throws IOException {
     var channel = Permissions.open(path, StandardOpenOption.CREATE_NEW);
     try {
+      var file = new SpoolFile(path, channel, MAGIC.length);
+      // A crash may have left the mark of a deleted file of this name, which would hide new
+      // records.
+      Files.deleteIfExists(file.markPath);
       channel.write(ByteBuffer.wrap(MAGIC));
       channel.force(true);
       Permissions.force(path.getParent());
-      return new SpoolFile(path, channel, MAGIC.length);
+      return file;
     } catch (IOException e) {
       channel.close();
       throw e;
@@ -79,13 +83,11 @@ final class SpoolFile {
     return channel.size() - durableBytes;
   }
 
-  /** Cuts them off. */
   void cutTorn() throws IOException {
     channel.truncate(durableBytes);
     channel.force(true);
   }
 
-  /** The torn bytes themselves. */
   byte[] torn() throws IOException {
     var bytes = ByteBuffer.allocate((int) Math.min(tornBytes(), SpoolRecord.BODY_BYTES_MAX));
     readFully(bytes, durableBytes);
@@ -176,7 +178,7 @@ final class SpoolFile {
     return durableBytes;
   }
 
-  /** Up to where it has been replayed. */
+  /** The position up to which the file has been replayed. */
   long replayedBytes() {
     return replayedBytes;
   }
@@ -192,7 +194,7 @@ final class SpoolFile {
     }
   }
 
-  /** Removes it with its mark. */
+  /** Removes the file with its mark. */
   void delete() throws IOException {
     close();
     Files.deleteIfExists(path);

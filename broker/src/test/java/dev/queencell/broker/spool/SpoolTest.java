@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
@@ -343,5 +344,57 @@ class SpoolTest {
       assertEquals(PushOutcome.IN_DOUBT, outcomes.get(0).reason());
       assertEquals("the spool is full or can't be written", outcomes.get(1).reason());
     }
+  }
+
+  @Test
+  void theMarkOfADeletedFileHidesNoRecordOfItsNamesake() throws IOException {
+    try (var spool = open()) {
+      append(spool, "a", "b", "c", "d");
+      Batch.oldest(spool).finish();
+    }
+    // As a crash between the deletions of file and mark leaves the directory.
+    Files.delete(files().getFirst());
+    try (var spool = open()) {
+      assertTrue(append(spool, "new"));
+    }
+    try (var spool = open()) {
+      assertEquals(List.of("new"), drain(spool));
+    }
+  }
+
+  @Test
+  void anOutageDuringTheSearchForABadRecordKeepsTheOrder() throws InterruptedException {
+    var failures =
+        List.of(new IllegalStateException("bad"), new EngineUnavailableException("away", null))
+            .iterator();
+    var stored = new ArrayList<String>();
+    var destination =
+        new Replay.Destination() {
+          @Override
+          public boolean open() {
+            return true;
+          }
+
+          @Override
+          public List<PushOutcome> push(UUID tenant, List<PushItem> items) {
+            if (failures.hasNext()) {
+              throw failures.next();
+            }
+            items.forEach(item -> stored.add(checked(item)));
+            return items.stream()
+                .map(item -> new PushOutcome(PushOutcome.Status.QUEUED, item.id(), null))
+                .toList();
+          }
+        };
+    try (var spool = open()) {
+      append(spool, "a", "b");
+      var replay = new Replay(spool, destination, 1);
+      var thread = Thread.startVirtualThread(replay);
+      Await.until("all is replayed", spool::isEmpty);
+      replay.close();
+      spool.stop();
+      thread.join();
+    }
+    assertEquals(List.of("a", "b"), stored);
   }
 }
