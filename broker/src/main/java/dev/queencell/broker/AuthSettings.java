@@ -1,6 +1,6 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.auth.AccessControl;
+import dev.queencell.broker.auth.Algorithms;
 import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.auth.Role;
 import dev.queencell.http.Settings;
@@ -21,8 +21,7 @@ final class AuthSettings {
   static AuthConfig read(Settings settings) {
     boolean enabled = settings.flag("JWT_ENABLED", false);
     var algorithm =
-        settings.choice(
-            "JWT_ALGORITHM", "HS256", AccessControl.algorithms().toArray(String[]::new));
+        settings.choice("JWT_ALGORITHM", "HS256", Algorithms.NAMES.toArray(String[]::new));
     var skipPaths =
         Arrays.stream(settings.text("JWT_SKIP_PATHS", SKIP_PATHS).split(","))
             .map(String::strip)

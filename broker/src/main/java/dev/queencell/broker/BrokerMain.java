@@ -30,7 +30,7 @@ public final class BrokerMain implements AutoCloseable {
   /** Less than what service managers usually grant, and the kit in particular. */
   private static final long STOP_MS_MAX = 13_000;
 
-  /** What was started, the last first: it ends in this order. */
+  /** The started parts, the last first: they end in this order. */
   private final ArrayDeque<AutoCloseable> started = new ArrayDeque<>();
 
   private OwnerEngine engine;

@@ -35,16 +35,8 @@ import java.util.function.Consumer;
  * The broker's warm-up: a second listener on loopback, with its own engine, counters and temporary
  * tables. The real code runs from the socket to PostgreSQL, and leaves no row and no count.
  */
-final class BrokerRehearsal implements WarmUp.Rehearsal {
+record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehearsal {
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
-
-  private final BrokerConfig config;
-  private final Gates gates;
-
-  BrokerRehearsal(BrokerConfig config, Gates gates) {
-    this.config = config;
-    this.gates = gates;
-  }
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {

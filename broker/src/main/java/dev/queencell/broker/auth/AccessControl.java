@@ -31,11 +31,6 @@ public final class AccessControl implements AutoCloseable {
     this.verifier = config.enabled() ? new TokenVerifier(config, keys, clock) : null;
   }
 
-  /** The names that {@code JWT_ALGORITHM} takes. */
-  public static List<String> algorithms() {
-    return Algorithms.NAMES;
-  }
-
   public boolean enabled() {
     return config.enabled();
   }

@@ -1,6 +1,6 @@
 package dev.queencell.broker.auth;
 
-/** What a route asks of its caller. Levels are sets of roles, not steps of a ladder. */
+/** The access that a route asks of its caller. Levels are sets of roles, not steps of a ladder. */
 public enum AccessLevel {
   PUBLIC,
   READ_ONLY,

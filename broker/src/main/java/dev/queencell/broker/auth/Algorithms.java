@@ -7,11 +7,11 @@ import java.util.Set;
  * The signature algorithms of RFC 7518 and RFC 8037 that are taken. Which of them a token may use
  * is the broker's setting and never the token's choice alone.
  */
-final class Algorithms {
+public final class Algorithms {
   static final String AUTO = "auto";
 
   /** What {@code JWT_ALGORITHM} takes. */
-  static final List<String> NAMES =
+  public static final List<String> NAMES =
       List.of("HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "EdDSA", AUTO);
 
   private static final Set<String> RSA = Set.of("RS256", "RS384", "RS512");

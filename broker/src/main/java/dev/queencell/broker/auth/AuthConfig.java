@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How callers are told apart.
+ * The settings of token authentication.
  *
  * @param enabled false lets everybody do everything
  * @param algorithm one of {@link Algorithms#NAMES}

@@ -1,6 +1,6 @@
 package dev.queencell.broker.auth;
 
-/** What a token may say that its bearer is. */
+/** A role that a token gives its bearer. */
 public enum Role {
   ADMIN,
   READ_WRITE,

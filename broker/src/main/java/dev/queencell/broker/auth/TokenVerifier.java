@@ -15,23 +15,13 @@ import tools.jackson.databind.node.ObjectNode;
  * the broker takes, then the signature must be good, and only then is a claim believed. Refusals
  * are the contract's texts. Thread-safe.
  */
-final class TokenVerifier {
-  private final AuthConfig config;
-  private final KeyRing keys;
-  private final InstantSource clock;
-
+record TokenVerifier(AuthConfig config, KeyRing keys, InstantSource clock) {
   /**
    * Whom a token stands for.
    *
    * @param subject null when it names none
    */
   record Bearer(String subject, Set<Role> roles) {}
-
-  TokenVerifier(AuthConfig config, KeyRing keys, InstantSource clock) {
-    this.config = config;
-    this.keys = keys;
-    this.clock = clock;
-  }
 
   /**
    * Whom a token stands for.

@@ -23,7 +23,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * The consumer groups of a broker: what they are at, and how they are moved and removed. Everything
+ * The consumer groups of a broker: their positions, and how they are moved and removed. Everything
  * is one tenant's; a group or queue of another is as good as missing. Thread-safe; throws like
  * {@link Engine}.
  *

@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What happened to queues, and what is in them now. History comes from counts per minute, never
- * from counting rows; answers include what the writer has counted but not written yet. Thread-safe.
+ * The history and the present contents of queues. History comes from counts per minute, never from
+ * counting rows; answers include what the writer has counted but not written yet. Thread-safe.
  *
  * <p>Reads history beside the writer and adds what it has not written yet. A write between the two
  * readings would make a minute count twice or not at all: then both are done again.

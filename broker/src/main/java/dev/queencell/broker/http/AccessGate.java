@@ -6,14 +6,8 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 
 /** Asks {@link AccessControl} before any route is looked for, and remembers who was let in. */
-public final class AccessGate {
+public record AccessGate(AccessControl access) {
   private static final String SUBJECT = "queencell.subject";
-
-  private final AccessControl access;
-
-  public AccessGate(AccessControl access) {
-    this.access = access;
-  }
 
   public void register(RoutesConfig routes) {
     if (access.enabled()) {

@@ -3,7 +3,7 @@ package dev.queencell.broker.http;
 import dev.queencell.http.selector.ClientProbes;
 
 /**
- * How the API serves.
+ * The settings of the HTTP API.
  *
  * @param port 0 takes a free one
  * @param tenancyHeader whether {@code x-queen-tenant} names the tenant; only behind a trusted proxy
@@ -28,7 +28,6 @@ public record ApiConfig(
     Autopilot autopilot,
     ClientProbes probes,
     long stopTimeoutMs) {
-
   /**
    * What a pop that asks for it may leave to the broker.
    *

@@ -2,7 +2,7 @@ package dev.queencell.broker.http;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What only the wire knows about itself, counted since the start. Thread-safe. */
+/** Counts of the HTTP layer since the start. Thread-safe. */
 public final class HttpCounters {
   /** Bytes of pop answers. */
   public final LongAdder popAnswerBytes = new LongAdder();

@@ -6,10 +6,10 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
 
 /**
- * What the name of a queue, a partition or a group and the id of a message may be. One rule
- * wherever one comes into being: it must have a place in a path, since that is how it is read and
- * deleted later. Where something is only looked for, or stands in no path, {@link #text} is enough:
- * older versions let in more, and that must still be found.
+ * Checks the names of queues, partitions and groups, and the ids of messages. One rule wherever one
+ * comes into being: it must have a place in a path, since that is how it is read and deleted later.
+ * Where something is only looked for, or stands in no path, {@link #text} is enough: older versions
+ * let in more, and that must still be found.
  */
 public final class Names {
   /** The partition of pushes that name none. */

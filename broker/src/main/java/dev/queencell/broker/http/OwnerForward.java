@@ -35,7 +35,11 @@ import java.util.regex.Pattern;
  * it hands the request to itself. What an owner may have done before it went away is asked again
  * only where that does no harm.
  */
-public final class OwnerForward {
+public record OwnerForward(
+    Engine engine,
+    Function<HttpRequest, CompletableFuture<HttpResponse<InputStream>>> client,
+    BodyBudget bodies,
+    HttpCounters counters) {
   /**
    * By this a proxy says how the lease is to be called. When the answer gets lost it asks again by
    * the same id, and what had been leased is given back first.
@@ -75,22 +79,6 @@ public final class OwnerForward {
 
   private static final String EPHEMERAL_POP = "/api/v1/ephemeral/pop";
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
-
-  private final Engine engine;
-  private final Function<HttpRequest, CompletableFuture<HttpResponse<InputStream>>> client;
-  private final BodyBudget bodies;
-  private final HttpCounters counters;
-
-  public OwnerForward(
-      Engine engine,
-      Function<HttpRequest, CompletableFuture<HttpResponse<InputStream>>> client,
-      BodyBudget bodies,
-      HttpCounters counters) {
-    this.engine = engine;
-    this.client = client;
-    this.bodies = bodies;
-    this.counters = counters;
-  }
 
   /** Whether another broker has handed this request on. */
   static boolean isForwarded(Context ctx) {

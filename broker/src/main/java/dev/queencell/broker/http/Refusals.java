@@ -18,18 +18,8 @@ import org.slf4j.LoggerFactory;
  * Answers to requests that no route answers: unknown paths, and everything that reaches a broker
  * which can't decide now. A standby has the owner answer, see {@link OwnerForward}.
  */
-public final class Refusals {
+public record Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
-
-  private final Engine engine;
-  private final OwnerForward forward;
-  private final HttpCounters counters;
-
-  public Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
-    this.engine = engine;
-    this.forward = forward;
-    this.counters = counters;
-  }
 
   /** The 404 for a queue, a message or the like. */
   public static HttpProblem notFound(String thing) {

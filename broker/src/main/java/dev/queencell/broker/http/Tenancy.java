@@ -7,8 +7,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Whose request it is. Without tenancy the header is never read, so that nobody can name a tenant;
- * with it, the proxy in front is trusted to set it.
+ * Finds the tenant of a request. Without tenancy the header is never read, so that nobody can name
+ * a tenant; with it, the proxy in front is trusted to set it.
  */
 public final class Tenancy {
   static final String HEADER = "x-queen-tenant";

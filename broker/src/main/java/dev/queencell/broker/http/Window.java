@@ -39,7 +39,10 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
       return fallback;
     }
     var time = Times.checked(text, "bad query: " + name);
-    return time.isBefore(EARLIEST) ? EARLIEST : time.isAfter(LATEST) ? LATEST : time;
+    if (time.isBefore(EARLIEST)) {
+      return EARLIEST;
+    }
+    return time.isAfter(LATEST) ? LATEST : time;
   }
 
   /** The end of the minute that {@code to} is in. */

@@ -53,15 +53,7 @@ public final class DatabaseSwitches implements Switches {
 
   @Override
   public void close() {
-    try {
-      if (session != null) {
-        session.close();
-      }
-    } catch (SQLException e) {
-      // It was gone already.
-      return;
-    } finally {
-      session = null;
-    }
+    Database.close(session);
+    session = null;
   }
 }

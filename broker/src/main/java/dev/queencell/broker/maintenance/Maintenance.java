@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is paused, as this broker knows it: its own changes at once, those of another broker within
- * {@link #REREAD_MS}. While the database is away what was known last holds. Until it is known for
- * the first time pushes count as paused: they are kept on disk then, where nothing is lost whatever
- * the switch says. Thread-safe.
+ * The pause switches as this broker knows them: its own changes at once, those of another broker
+ * within {@link #REREAD_MS}. While the database is away what was known last holds. Until it is
+ * known for the first time pushes count as paused: they are kept on disk then, where nothing is
+ * lost whatever the switch says. Thread-safe.
  */
 public final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);

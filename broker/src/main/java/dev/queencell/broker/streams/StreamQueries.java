@@ -18,10 +18,8 @@ import java.util.function.Consumer;
  * removes the state in steps, then opens the query with its new hash. After a crash in between, the
  * next registration finishes the work.
  */
-final class StreamQueries {
+record StreamQueries(EntryStore store) {
   static final int QUERIES_MAX = 10_000;
-
-  private final EntryStore store;
 
   /** What a registration has done. */
   enum Outcome {
@@ -30,10 +28,6 @@ final class StreamQueries {
     RESET,
     MISMATCH,
     DENIED
-  }
-
-  StreamQueries(EntryStore store) {
-    this.store = store;
   }
 
   Outcome register(UUID tenant, StreamQuery wanted, boolean reset) {

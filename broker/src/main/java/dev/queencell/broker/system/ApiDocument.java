@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What this API is, for programs ({@code /openapi.json}, OpenAPI 3.1) and for people ({@code
- * /docs}, a page that needs nothing from elsewhere). A test compares the document with what is
- * registered.
+ * The description of this API, for programs ({@code /openapi.json}, OpenAPI 3.1) and for people
+ * ({@code /docs}, a page that needs nothing from elsewhere). A test compares the document with what
+ * is registered.
  */
 public final class ApiDocument {
   private final byte[] document = read("openapi.json");

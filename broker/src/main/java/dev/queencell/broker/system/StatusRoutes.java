@@ -14,23 +14,9 @@ import java.io.IOException;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Health, status and metrics: what an operator asks, without a tenant. */
-public final class StatusRoutes {
+public record StatusRoutes(
+    Engine engine, ApiConfig config, BuildIdentity build, MetricsPages metrics, WarmUp warmUp) {
   private static final String ENGINE = "segments-rust";
-
-  private final Engine engine;
-  private final ApiConfig config;
-  private final BuildIdentity build;
-  private final MetricsPages metrics;
-  private final WarmUp warmUp;
-
-  public StatusRoutes(
-      Engine engine, ApiConfig config, BuildIdentity build, MetricsPages metrics, WarmUp warmUp) {
-    this.engine = engine;
-    this.config = config;
-    this.build = build;
-    this.metrics = metrics;
-    this.warmUp = warmUp;
-  }
 
   public void register(RoutesConfig routes) {
     routes.get("/health", this::health);

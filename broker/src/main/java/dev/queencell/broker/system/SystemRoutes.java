@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.function.Supplier;
 import tools.jackson.databind.node.ObjectNode;
 
-/** What operators and other brokers ask: pauses, the spool, what brokers share. */
+/** The routes for operators and other brokers: pauses, the spool, shared state. */
 public record SystemRoutes(Engine engine, Pushes pushes, Maintenance maintenance) {
   private static final String SYSTEM = "/api/v1/system/";
   private static final double BYTES_PER_MIB = 1024.0 * 1024.0;
