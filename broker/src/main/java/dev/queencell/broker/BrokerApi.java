@@ -7,6 +7,9 @@ import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.deadletters.ReplayRoutes;
 import dev.queencell.broker.deadletters.ReplayRunner;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.entries.DueEntries;
+import dev.queencell.broker.entries.EntryRoutes;
+import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.ephemeral.EphemeralRoutes;
 import dev.queencell.broker.fetch.FetchRoutes;
 import dev.queencell.broker.groups.BacklogSeries;
@@ -22,22 +25,28 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.kv.KvRoutes;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.message.AsyncMessages;
 import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.PopRoutes;
 import dev.queencell.broker.message.Pops;
+import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.move.MoveRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
+import dev.queencell.broker.streams.StreamRoutes;
 import dev.queencell.broker.system.ApiDocument;
 import dev.queencell.broker.system.MetricsPages;
 import dev.queencell.broker.system.StatusRoutes;
 import dev.queencell.broker.system.SystemRoutes;
+import dev.queencell.broker.timers.TimerFiring;
+import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
 import dev.queencell.broker.writer.QueuePurge;
@@ -51,6 +60,7 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The broker's HTTP API on an engine. The messages' own requests go without a thread, see {@link
@@ -88,61 +98,88 @@ public final class BrokerApi implements AutoCloseable {
     var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax());
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
-    var state = new StateApi(engine, calls, gates);
+    var store = new EntryStore(calls, gates.cipher());
+    var firing = new TimerFiring(calls, gates.cipher(), gates.maintenance());
+    var pruning = DueEntries.pruning(calls, gates.maintenance());
     var replays = new ReplayRunner(calls, gates.maintenance());
     var metrics =
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
-    metrics.add(registry -> new BacklogSeries(registry, calls, gates.maintenance())::refresh);
+    var meters = metrics.meters;
+    metrics.beforeScrape(new BacklogSeries(meters, calls, gates.maintenance())::refresh);
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
     var messages = new Messages(engine, gates.pushes());
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
-    var ephemeral = new EphemeralRoutes(calls, config, tenancy, bodies, gates.maintenance());
-    var fetch = new FetchRoutes(calls, tenancy, bodies, gates.maintenance(), gates.cipher());
-    var system = new SystemRoutes(engine, gates.pushes(), gates.maintenance());
+    var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
+    store.measure(meters);
+    firing.measure(meters);
+    ephemeral.measure(meters);
     // Checking a token may mean asking another server, and the routes add the headers for browsers.
     boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
     var async =
         needsThreads ? null : new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
-    var server =
-        HttpServer.start(
-            socket,
-            config.stopTimeoutMs(),
-            config.probes(),
-            routes -> {
-              crossOrigin(routes, config.corsOrigin());
-              console(routes, gates.access());
-              new AccessGate(gates.access()).register(routes);
-              // Routes are tried in this order: the busiest stand first.
-              new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
-              new PopRoutes(engine, pops, tenancy).register(routes);
-              state.register(routes, tenancy, bodies, metrics);
-              metrics.measured(ephemeral).register(routes);
-              var api = new ApiRoutes(routes, engine, tenancy, bodies);
-              new ConfigureRoute(engine).register(api);
-              new QueueRoutes(engine, new QueuePurge(calls), state.store::bytesOf).register(api);
-              new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher())
-                  .register(api);
-              new ReplayRoutes(replays).register(api);
-              new BrowseRoutes(calls, gates.cipher()).register(api);
-              new TraceRoutes(new Traces(calls), tenancy).register(api);
-              metrics.measured(fetch).register(routes);
-              new GroupRoutes(new Groups(calls), gates.maintenance()).register(api);
-              new OverviewRoutes(engine, analytics).register(api);
-              new AnalyticsRoutes(analytics).register(api);
-              new CellRoutes(analytics).register(api);
-              new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
-              system.register(api);
-              system.registerSwitch(api, Switches.Kind.FETCH, Json::object);
-              system.registerSwitch(api, Switches.Kind.EPHEMERAL, ephemeral::status);
-              new MoveRoutes(calls, tenancy, gates.cipher(), ephemeral::moved).register(routes);
-              new ApiDocument().register(routes);
-              refusals.register(routes);
-            },
-            new HttpServer.Async(async, async, null));
+    Consumer<RoutesConfig> all =
+        routes -> {
+          crossOrigin(routes, config.corsOrigin());
+          console(routes, gates.access());
+          new AccessGate(gates.access()).register(routes);
+          // Routes are tried in this order: the busiest stand first.
+          new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
+          new PopRoutes(engine, pops, tenancy).register(routes);
+          new TransactionRoutes(calls, store, tenancy, bodies, gates.maintenance())
+              .register(routes);
+          var api = new ApiRoutes(routes, engine, tenancy, bodies);
+          stateAndFetch(api, calls, gates, store, meters);
+          ephemeral.register(api);
+          management(api, calls, gates, store, replays, analytics);
+          new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
+          var system = new SystemRoutes(engine, gates.pushes(), gates.maintenance());
+          system.register(api);
+          system.registerSwitch(api, Switches.Kind.FETCH, Json::object);
+          system.registerSwitch(api, Switches.Kind.EPHEMERAL, ephemeral::status);
+          new MoveRoutes(calls, tenancy, gates.cipher(), ephemeral::moved).register(routes);
+          new ApiDocument().register(routes);
+          refusals.register(routes);
+        };
+    var threadless = new HttpServer.Async(async, async, null);
+    var server = HttpServer.start(socket, config.stopTimeoutMs(), config.probes(), all, threadless);
     replays.start();
     return new BrokerApi(
-        server, pops::close, ephemeral::close, replays::close, state::close, analytics::close);
+        server,
+        pops::close,
+        ephemeral::close,
+        replays::close,
+        firing::close,
+        pruning::close,
+        analytics::close);
+  }
+
+  private static void stateAndFetch(
+      ApiRoutes api, WriterCalls calls, Gates gates, EntryStore store, Meters meters) {
+    new KvRoutes(store, gates.maintenance(), meters).register(api);
+    new TimerRoutes(store, gates.maintenance()).register(api);
+    new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
+    new EntryRoutes(store, gates.maintenance()).register(api);
+    new FetchRoutes(calls, gates.maintenance(), gates.cipher(), meters).register(api);
+  }
+
+  private static void management(
+      ApiRoutes api,
+      WriterCalls calls,
+      Gates gates,
+      EntryStore store,
+      ReplayRunner replays,
+      Analytics analytics) {
+    new ConfigureRoute(api.engine()).register(api);
+    new QueueRoutes(api.engine(), new QueuePurge(calls), store::bytesOf).register(api);
+    new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
+    new ReplayRoutes(replays).register(api);
+    new BrowseRoutes(calls, gates.cipher()).register(api);
+    new TraceRoutes(new Traces(calls), api.tenancy()).register(api);
+    new GroupRoutes(new Groups(calls), gates.maintenance()).register(api);
+    new OverviewRoutes(api.engine(), analytics).register(api);
+    new AnalyticsRoutes(analytics).register(api);
+    new CellRoutes(analytics).register(api);
   }
 
   /** The port that is listened on. */

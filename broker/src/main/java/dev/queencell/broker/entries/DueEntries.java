@@ -1,6 +1,8 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.EntryRemoval;
@@ -60,6 +62,12 @@ public final class DueEntries implements AutoCloseable {
     this.paused = paused;
     this.riderOf = riderOf;
     thread = Thread.ofVirtual().name("due-" + kind.word()).start(this::run);
+  }
+
+  /** Starts the thread that prunes expired keys. */
+  public static DueEntries pruning(WriterCalls calls, Maintenance maintenance) {
+    return new DueEntries(
+        calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), EntryRemoval::new);
   }
 
   private void run() {

@@ -1,20 +1,14 @@
 package dev.queencell.broker.entries;
 
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.binder.MeterBinder;
-import java.io.IOException;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +16,10 @@ import java.util.TreeMap;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The operator's calls for key-value state, timers and streams: switches, metrics, and the deletion
- * of a tenant's entries.
+ * The operator's calls for key-value state, timers and streams: switches, and the deletion of a
+ * tenant's entries.
  */
-public record EntryRoutes(
-    EntryStore store, Tenancy tenancy, BodyBudget bodies, Maintenance maintenance)
-    implements MeterBinder {
+public record EntryRoutes(EntryStore store, Maintenance maintenance) {
   private static final int BODY_BYTES_MAX = 4 * 1024;
 
   /** Entries that one call deletes, so that it is answered within seconds. */
@@ -51,8 +43,8 @@ public record EntryRoutes(
               "streams",
               Switches.Kind.STREAMS));
 
-  public void register(RoutesConfig routes) {
-    routes.get("/api/v1/system/kv-timers", ctx -> Answer.send(ctx, 200, switches()));
+  public void register(ApiRoutes routes) {
+    routes.get("/api/v1/system/kv-timers", _ -> switches());
     routes.post("/api/v1/system/kv-timers", this::setSwitches);
     routes.delete("/api/v1/system/state", this::deleteTenant);
   }
@@ -64,52 +56,26 @@ public record EntryRoutes(
     return document.put("quotaTenants", 0).put("quotaAgeMs", 0).put("quotaHot", false);
   }
 
-  private void setSwitches(Context ctx) throws IOException {
+  private ObjectNode setSwitches(ApiRequest request) {
     var pauses = new EnumMap<Switches.Kind, Boolean>(Switches.Kind.class);
-    try (var body = bodies.read(ctx, BODY_BYTES_MAX)) {
-      var fields = Fields.of(body.bytes());
-      SWITCHES.forEach(
-          (name, kind) -> {
-            if (fields.has(name)) {
-              pauses.put(kind, !fields.flagOr(true, name));
-            }
-          });
-    }
+    var fields = request.body(BODY_BYTES_MAX, Fields::of);
+    SWITCHES.keySet().stream()
+        .filter(fields::has)
+        .forEach(name -> pauses.put(SWITCHES.get(name), !fields.flagOr(true, name)));
     if (pauses.isEmpty()) {
       throw HttpProblem.badRequest("name at least one of " + String.join(", ", SWITCHES.keySet()));
     }
     pauses.forEach(maintenance::set);
-    Answer.send(ctx, 200, switches().put("mirrored", true));
+    return switches().put("mirrored", true);
   }
 
-  private void deleteTenant(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
+  private Document deleteTenant(ApiRequest request) {
+    var tenant = request.tenant();
     long deleted = 0;
     for (var kind : DELETION_ORDER) {
       deleted += store.removeAll(tenant, kind, "", Long.MAX_VALUE, DELETED_MAX - deleted);
     }
-    Answer.send(
-        ctx,
-        200,
-        Json.object()
-            .put("deleted", deleted)
-            .put("complete", deleted < DELETED_MAX && store.bytesOf(tenant) == 0));
-  }
-
-  @Override
-  public void bindTo(MeterRegistry registry) {
-    for (var kind : EntryKey.Kind.values()) {
-      Gauge.builder("queencell.entries", () -> store.sum(null, kind).entries())
-          .description("Keys, pending timers, queries and state of streams")
-          .tag("kind", kind.word())
-          .register(registry);
-      Gauge.builder("queencell.entries.bytes", () -> store.sum(null, kind).bytes())
-          .description("Stored bytes of the entries")
-          .tag("kind", kind.word())
-          .register(registry);
-    }
-    Gauge.builder("queencell.entry.cache.bytes", store::cacheBytes)
-        .description("Entries in memory")
-        .register(registry);
+    return Document.of("deleted", deleted)
+        .put("complete", deleted < DELETED_MAX && store.bytesOf(tenant) == 0);
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -16,6 +17,7 @@ import dev.queencell.http.sql.Tx;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import tools.jackson.databind.util.RawValue;
 
@@ -40,8 +42,8 @@ public final class EntryStore {
   private final TransactionCalls transactions;
   private final PayloadCipher cipher;
 
-  /** A space and the number of its entries. */
-  public record Space(String space, long entries) {}
+  /** A namespace of the key-value state and the number of its keys. */
+  public record Namespace(String namespace, long keys) {}
 
   private record Counted(Entry entry, long spentBytes) {}
 
@@ -79,13 +81,13 @@ public final class EntryStore {
     return Stream.of(EntryKey.Kind.values()).mapToLong(kind -> sum(tenant, kind).bytes()).sum();
   }
 
-  EntrySums.Sum sum(UUID tenant, EntryKey.Kind kind) {
+  private EntrySums.Sum sum(UUID tenant, EntryKey.Kind kind) {
     return Optional.ofNullable(calls.termNow())
         .map(term -> term.writer.entries.sums.of(tenant, kind))
         .orElse(new EntrySums.Sum(0, 0));
   }
 
-  long cacheBytes() {
+  private long cacheBytes() {
     return Optional.ofNullable(calls.termNow())
         .map(term -> term.writer.entries.cacheBytes())
         .orElse(0L);
@@ -134,10 +136,11 @@ public final class EntryStore {
         SQL, tx -> tx.number("entries/count", prefix.tenant(), kind, prefix.space(), prefix.key()));
   }
 
-  /** A tenant's spaces of a kind, in byte order. */
-  public List<Space> spaces(UUID tenant, EntryKey.Kind kind) {
-    return calls.read(
-        SQL, tx -> tx.list("entries/spaces", Space.class, tenant, kind.word(), SPACES_MAX));
+  /** A tenant's namespaces, in byte order. */
+  public List<Namespace> namespaces(UUID tenant) {
+    Tx.Row<Namespace> namespace =
+        row -> new Namespace(row.getString("space"), row.getLong("entries"));
+    return list("entries/spaces", namespace, tenant, EntryKey.Kind.KV.word(), SPACES_MAX);
   }
 
   /**
@@ -152,7 +155,6 @@ public final class EntryStore {
     long removed = 0;
     var last = new EntryKey(tenant, kind, "", "");
     while (removed < enough) {
-
       var some =
           list(
               "entries/to_remove",
@@ -176,5 +178,17 @@ public final class EntryStore {
 
   private <T> List<T> list(String statement, Tx.Row<T> row, Object... parameters) {
     return calls.read(SQL, tx -> tx.list(statement, row, parameters));
+  }
+
+  public void measure(Meters meters) {
+    for (var kind : EntryKey.Kind.values()) {
+      String[] tags = {"kind", kind.word()};
+      DoubleSupplier count = () -> sum(null, kind).entries();
+      DoubleSupplier bytes = () -> sum(null, kind).bytes();
+      meters.gauge(
+          "queencell.entries", "Keys, pending timers, queries and state of streams", count, tags);
+      meters.gauge("queencell.entries.bytes", "Stored bytes of the entries", bytes, tags);
+    }
+    meters.gauge("queencell.entry.cache.bytes", "Entries in memory", this::cacheBytes);
   }
 }

@@ -40,7 +40,7 @@ final class Declarations {
     }
   }
 
-  record Deleted(boolean deleted, boolean declared) {}
+  record Deleted(String queue, boolean deleted, boolean declared) {}
 
   Declarations(WriterCalls calls, EphemeralQueues queues) {
     this.calls = calls;
@@ -108,7 +108,7 @@ final class Declarations {
           if (declared) {
             store(tenant, "undeclare", tenant, name);
           }
-          return new Deleted(queues.delete(tenant, name), declared);
+          return new Deleted(name, queues.delete(tenant, name), declared);
         });
   }
 

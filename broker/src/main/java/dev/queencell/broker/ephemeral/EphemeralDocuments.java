@@ -4,15 +4,14 @@ import static dev.queencell.broker.json.JsonOut.ascii;
 
 import dev.queencell.broker.ephemeral.EphemeralQueue.Drop;
 import dev.queencell.broker.ephemeral.EphemeralQueue.Popped;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.json.JsonOut;
-import dev.queencell.http.Json;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Ephemeral queues and their messages on the wire. */
 final class EphemeralDocuments {
@@ -41,51 +40,44 @@ final class EphemeralDocuments {
     return out.raw(']').raw('}');
   }
 
-  static ObjectNode listed(String name, EphemeralQueue queue) {
-    var row =
-        head(name, queue)
-            .put("depth", queue.messages.size())
-            .put("partitions", partitions(queue, queue.messages.keySet()).size())
-            .put("groups", queue.groups.size());
-    var drops = row.putObject("drops");
+  static Document listed(String name, EphemeralQueue queue) {
+    var drops = new Document();
     for (var why : Drop.values()) {
       drops.put(why.word(), queue.drops.getOrDefault(why, 0L));
     }
-    return row.putPOJO("options", queue.options);
+    return head(name, queue)
+        .put("depth", queue.messages.size())
+        .put("partitions", partitions(queue, queue.messages.keySet()).size())
+        .put("groups", queue.groups.size())
+        .put("drops", drops)
+        .put("options", queue.options);
   }
 
   /** The depth for a group; for null or an unknown group, everything that is kept. */
-  static ObjectNode depth(String name, EphemeralQueue queue, String groupName) {
+  static Document depth(String name, EphemeralQueue queue, String groupName) {
     var group = groupName == null ? null : queue.groups.get(groupName);
     var pending = group == null ? queue.messages.keySet() : group.pending();
     var sizes = partitions(queue, pending);
-    var depth =
-        head(name, queue)
-            .put("group", groupName)
-            .put("pending", pending.size())
-            .put("partitionsPending", sizes.size());
-    var partitions = depth.putArray("partitions");
-    sizes.forEach(
-        (partition, size) ->
-            partitions
-                .addObject()
-                .put("partition", partition)
-                .put("pending", size.getCount())
-                .put("bytes", size.getSum()));
-    var groups = depth.putArray("groups");
-    queue.groups.forEach(
-        (key, each) ->
-            groups
-                .addObject()
-                .put("group", key)
-                .put("pending", each.pending().size())
-                .put("skipped", each.skipped));
-    return depth;
+    return head(name, queue)
+        .put("group", groupName)
+        .put("pending", pending.size())
+        .put("partitionsPending", sizes.size())
+        .rows(
+            "partitions",
+            sizes,
+            (key, size) -> new PartitionRow(key, size.getCount(), size.getSum()))
+        .rows(
+            "groups",
+            queue.groups,
+            (key, each) -> new GroupRow(key, each.pending().size(), each.skipped));
   }
 
-  private static ObjectNode head(String name, EphemeralQueue queue) {
-    return Json.object()
-        .put("queue", name)
+  record PartitionRow(String partition, long pending, long bytes) {}
+
+  record GroupRow(String group, int pending, long skipped) {}
+
+  private static Document head(String name, EphemeralQueue queue) {
+    return Document.of("queue", name)
         .put("tier", queue.declared ? "declared" : "implicit")
         .put("bytes", queue.payloadBytes);
   }

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.ephemeral.EphemeralQueue.Popped;
 import dev.queencell.broker.http.Query;
+import dev.queencell.http.Interrupts;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
@@ -54,12 +55,13 @@ final class EphemeralPop implements AutoCloseable {
   }
 
   /** Waits. The deletion of the queue ends the wait, as does {@code over} once the pop is woken. */
-  void await(BooleanSupplier over) throws InterruptedException {
+  void await(BooleanSupplier over) {
     boolean done = over.getAsBoolean();
     while (!done) {
-      var _ = woken.tryAcquire(wakeNanos - queues.now(), TimeUnit.NANOSECONDS);
+      Interrupts.await(() -> woken.tryAcquire(wakeNanos - queues.now(), TimeUnit.NANOSECONDS));
       woken.drainPermits();
-      done = gone || over.getAsBoolean() || queues.find(tenant, name, this::attempt).orElse(true);
+      boolean ended = gone || Thread.currentThread().isInterrupted();
+      done = ended || over.getAsBoolean() || queues.find(tenant, name, this::attempt).orElse(true);
     }
   }
 

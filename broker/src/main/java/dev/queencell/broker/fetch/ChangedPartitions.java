@@ -12,7 +12,6 @@ import dev.queencell.http.sql.Tx;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import java.util.TreeMap;
@@ -96,7 +95,8 @@ record ChangedPartitions(WriterCalls calls) {
     var entries =
         body.require("entries").objects("entries", ENTRIES_MAX).stream().map(Entry::read).toList();
     long safeMicros = calls.onWriter(tenant, ChangedPartitions::tellSafeTime);
-    var answer = Json.object().put("safeTime", time(safeMicros)).put("safeTimeDegraded", false);
+    var answer =
+        Json.object().put("safeTime", Times.text(safeMicros)).put("safeTimeDegraded", false);
     var pages = answer.putArray("entries");
     int rowsLeft = rowsMax;
     for (var entry : entries) {
@@ -133,7 +133,7 @@ record ChangedPartitions(WriterCalls calls) {
           .put("id", row.id().toString())
           .put("lastOffset", row.lastOffset())
           .put("logStart", row.logStart())
-          .put("lastWriteAt", time(row.writtenMicros()));
+          .put("lastWriteAt", Times.text(row.writtenMicros()));
     }
     return rows.size() > limit ? page.put("next", rows.get(limit - 1).place().cursor()) : page;
   }
@@ -156,9 +156,5 @@ record ChangedPartitions(WriterCalls calls) {
       }
     }
     return List.copyOf(rows.values());
-  }
-
-  private static String time(long micros) {
-    return Times.text(Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
   }
 }

@@ -85,7 +85,7 @@ final class FetchAnswer {
       return view;
     }
     // Retention or a deletion took the rows after the writer had looked.
-    var boundsOnly = new FetchRequest(List.of(view.entry()), 0, 0);
+    var boundsOnly = new FetchRequest(List.of(view.entry()), 0, 0, 0);
     return calls
         .onWriter(tenant, writer -> LogView.of(writer, tenant, boundsOnly, null))
         .getFirst();

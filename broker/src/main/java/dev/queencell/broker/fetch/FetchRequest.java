@@ -11,7 +11,7 @@ import java.util.List;
  * @param waitMs 0: answer at once
  * @param bytesMax of the records of all entries
  */
-record FetchRequest(List<Entry> entries, int waitMs, int bytesMax) {
+record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes) {
   private static final int ENTRIES_MAX = 1_024;
   private static final int WAIT_MS_MAX = 30_000;
   private static final int ENTRY_BYTES_DEFAULT = 1024 * 1024;
@@ -36,12 +36,13 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax) {
     return name.isEmpty() ? Names.DEFAULT_PARTITION : name;
   }
 
-  static FetchRequest read(Fields body) {
+  static FetchRequest read(byte[] bytes) {
+    var body = Fields.of(bytes);
     var entries =
         body.require("entries").objects("entries", ENTRIES_MAX).stream().map(Entry::read).toList();
     int waitMs = (int) body.countOr(0, "maxWaitMs", 0, WAIT_MS_MAX);
     boolean waits = body.countOr(1, "minBytes", 0, 1) > 0 && !entries.isEmpty();
-    return new FetchRequest(
-        entries, waits ? waitMs : 0, (int) body.countOr(BYTES_MAX, "maxBytes", 1, BYTES_MAX));
+    int bytesMax = (int) body.countOr(BYTES_MAX, "maxBytes", 1, BYTES_MAX);
+    return new FetchRequest(entries, waits ? waitMs : 0, bytesMax, bytes.length);
   }
 }

@@ -1,11 +1,11 @@
 package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Interrupts;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,17 +45,21 @@ public final class BacklogSeries {
 
   private volatile Instant watchedSince;
 
-  public BacklogSeries(MeterRegistry registry, WriterCalls calls, Maintenance maintenance) {
+  public BacklogSeries(Meters meters, WriterCalls calls, Maintenance maintenance) {
     this.calls = calls;
     this.maintenance = maintenance;
-    backlog = gauge(registry, "backlog.messages", "Messages that a group has not completed");
-    age = gauge(registry, "oldest.age.seconds", "How long the oldest of them has been due");
-    idle = gauge(registry, "idle.seconds", "Since a consumer waited, popped or acknowledged");
-    paused = gauge(registry, "paused", "1 while the pops of the queue or the cell are paused");
-  }
-
-  private static MultiGauge gauge(MeterRegistry registry, String name, String text) {
-    return MultiGauge.builder("queencell.group." + name).description(text).register(registry);
+    backlog =
+        meters.series(
+            "queencell.group.backlog.messages", "Messages that a group has not completed");
+    age =
+        meters.series(
+            "queencell.group.oldest.age.seconds", "How long the oldest of them has been due");
+    idle =
+        meters.series(
+            "queencell.group.idle.seconds", "Since a consumer waited, popped or acknowledged");
+    paused =
+        meters.series(
+            "queencell.group.paused", "1 while the pops of the queue or the cell are paused");
   }
 
   /** Brings the series up to date; a broker that does not own the database has none. */

@@ -5,21 +5,24 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.http.Json;
 import io.javalin.http.Context;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A request to a management route. Each part is read, and may be refused, when a handler first asks
- * for it. Used by one thread.
+ * A request to a route of {@link ApiRoutes}. Each part is read, and may be refused, when a handler
+ * first asks for it. Used by one thread.
  */
 public final class ApiRequest {
   /** The cap of a body of a few fields. */
   public static final int BODY_BYTES_MAX = 64 * 1024;
 
-  private final Context ctx;
+  public final Context ctx;
   private final ApiRoutes api;
+  private final List<AutoCloseable> held = new ArrayList<>();
   private UUID tenant;
   private Query query;
 
@@ -67,6 +70,28 @@ public final class ApiRequest {
         .filter(name -> Names.textProblemOf(name) == null)
         .flatMap(name -> api.engine().queue(tenant(), name, group))
         .orElseThrow(() -> Refusals.notFound("Queue"));
+  }
+
+  /** Keeps a share of a budget until the answer is sent. */
+  public <T extends AutoCloseable> T hold(T share) {
+    held.add(share);
+    return share;
+  }
+
+  void release() throws Exception {
+    for (var share : held) {
+      share.close();
+    }
+  }
+
+  /** The body, which holds its share of the budget until the answer is sent. */
+  public byte[] body() {
+    return body(Integer.MAX_VALUE);
+  }
+
+  /** The same under a cap below the broker's. */
+  public byte[] body(int bytesMax) {
+    return hold(api.bodies().read(ctx, bytesMax)).bytes();
   }
 
   /** Hands the body to a function, which runs while the body holds its share of the budget. */

@@ -82,6 +82,14 @@ public final class Fields {
     return Stream.of("tenant", "tenantId", "tenant_id", "_tenant").anyMatch(values::containsKey);
   }
 
+  /** Refuses a body that {@link #namesTenant}. */
+  public Fields withoutTenant() {
+    if (namesTenant()) {
+      throw wrong("tenant", "comes from the request's identity");
+    }
+    return this;
+  }
+
   public boolean has(String name) {
     return raw(name) != null && new BodyScan(raw(name)).kind() != Kind.NULL;
   }

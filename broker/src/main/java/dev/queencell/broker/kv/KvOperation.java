@@ -24,16 +24,13 @@ sealed interface KvOperation {
     EntryKey key();
 
     /** Whether the whole call is undone when this operation loses. */
-    boolean required();
-  }
-
-  /** Reads a key. */
-  record Get(EntryKey key) implements OnKey {
-    @Override
-    public boolean required() {
+    default boolean required() {
       return false;
     }
   }
+
+  /** Reads a key. */
+  record Get(EntryKey key) implements OnKey {}
 
   /**
    * Replaces value and expiry.

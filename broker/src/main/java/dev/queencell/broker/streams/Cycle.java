@@ -2,6 +2,7 @@ package dev.queencell.broker.streams;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.AckByCount;
@@ -10,15 +11,12 @@ import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderMessages;
 import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterWork;
-import dev.queencell.http.Json;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * One step of a stream: state, output and acknowledgement in one commit. Without the live lease
@@ -33,17 +31,21 @@ final class Cycle implements Rider {
   private String error;
   private AckByCount.Done acked;
 
-  /** The first offset of the output for each partition and status. */
-  private final Map<Sink, Long> sinks =
+  /** The output for each partition and status. */
+  private final Map<Sink, Output> sinks =
       new TreeMap<>(
           Comparator.comparing(Sink::queue)
               .thenComparing(Sink::partition)
               .thenComparing(Sink::status));
 
-  /** The messages of each, which the proxy meters. */
-  private final Map<Sink, Integer> counts = new HashMap<>();
-
   private record Sink(String queue, String partition, String status) {}
+
+  /** The messages of a sink; the proxy meters their count. */
+  record Output(String queue, String partition, String status, int count, long baseOffset) {
+    Output plus(Output later) {
+      return new Output(queue, partition, status, count + later.count, baseOffset);
+    }
+  }
 
   Cycle(CycleBody body) {
     this.body = body;
@@ -117,14 +119,13 @@ final class Cycle implements Rider {
       }
     }
     sinks.clear();
-    counts.clear();
     var messages = messages(writer);
     for (var item : body.pushes()) {
       long original = messages.originalOffset(item);
       long offset = original < 0 ? messages.append(item) : original;
       var sink = new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate");
-      sinks.putIfAbsent(sink, offset);
-      counts.merge(sink, 1, Integer::sum);
+      sinks.merge(
+          sink, new Output(sink.queue, sink.partition, sink.status, 1, offset), Output::plus);
     }
     acked = body.ack() == null ? null : body.ack().apply(writer, partition);
   }
@@ -134,36 +135,22 @@ final class Cycle implements Rider {
   }
 
   /** The answer, after the cycle was applied or refused. */
-  ObjectNode document() {
+  Document document() {
     var document =
-        Json.object()
-            .put("success", error == null)
-            .put("query_id", address.queryId().toString())
-            .put("partition_id", address.partitionUuid().toString())
+        Document.of("success", error == null)
+            .put("query_id", address.queryId())
+            .put("partition_id", address.partitionUuid())
             .put("queueName", partition == null ? null : partition.queue.key.name())
             .put("state_ops_applied", error == null ? body.changes().size() : 0)
-            .putNull("ack_result");
-    var pushed = document.putArray("push_results");
-    if (error != null) {
-      return document.put("error", error);
-    }
-    sinks.forEach(
-        (sink, offset) ->
-            pushed
-                .addObject()
-                .put("queue", sink.queue())
-                .put("partition", sink.partition())
-                .put("status", sink.status())
-                .put("count", counts.get(sink))
-                .put("baseOffset", offset));
-    if (acked != null) {
-      document
-          .putObject("ack_result")
-          .put("success", true)
-          .put("count", acked.count())
-          .put("lease_released", acked.leaseReleased())
-          .put("dlq", false);
-    }
-    return document;
+            .put("ack_result", error == null && acked != null ? ackResult() : null)
+            .put("push_results", error == null ? sinks.values() : List.of());
+    return error == null ? document : document.put("error", error);
+  }
+
+  private Document ackResult() {
+    return Document.success()
+        .put("count", acked.count())
+        .put("lease_released", acked.leaseReleased())
+        .put("dlq", false);
   }
 }

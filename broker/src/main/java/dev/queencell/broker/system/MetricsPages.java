@@ -9,15 +9,14 @@ import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.JvmAllocation;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -35,7 +34,6 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
-import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import tools.jackson.databind.node.ObjectNode;
@@ -53,7 +51,7 @@ public final class MetricsPages {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
-  private final Meters meters = new Meters(registry);
+  public final Meters meters = new Meters(registry);
   private final QueueSeries series = new QueueSeries(meters);
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
 
@@ -91,12 +89,6 @@ public final class MetricsPages {
     meters.counter("queencell.http.redirects", "Requests sent to the owner", http.redirects::sum);
     meters.counter("queencell.http.unavailable", "Requests refused for now", http.unavailable::sum);
     meters.gauge("queencell.http.body.budget.free.bytes", "Free request budget", bodies::freeBytes);
-  }
-
-  /** Adds the meters of a subject that counts for itself. */
-  public <T extends MeterBinder> T measured(T subject) {
-    subject.bindTo(registry);
-    return subject;
   }
 
   /** The JSON page. Rates are 0 by contract: whoever wants one takes two pages. */
@@ -140,11 +132,9 @@ public final class MetricsPages {
     return database;
   }
 
-  /**
-   * Lets a subject register series; the function's result brings them up to date before a scrape.
-   */
-  public void add(Function<MeterRegistry, Runnable> subject) {
-    beforeScrape.add(subject.apply(registry));
+  /** Has a subject bring its series up to date before each scrape. */
+  public void beforeScrape(Runnable refresh) {
+    beforeScrape.add(refresh);
   }
 
   /** The Prometheus text page; one at a time, since a refresh replaces series. */

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.Metering.QueueDepth;
 import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.engine.Metering.TenantCounts;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import io.micrometer.core.instrument.MultiGauge;

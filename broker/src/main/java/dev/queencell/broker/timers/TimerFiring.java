@@ -6,6 +6,7 @@ import com.github.luben.zstd.ZstdException;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.entries.DueEntries;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
@@ -18,10 +19,6 @@ import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterWork;
 import dev.queencell.http.HttpProblem;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -35,7 +32,7 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>A timer whose payload can't be opened or unpacked is tried again later, and becomes a dead
  * letter in the end.
  */
-public final class TimerFiring implements MeterBinder, AutoCloseable {
+public final class TimerFiring implements AutoCloseable {
   private static final int ATTEMPTS_MAX = 5;
 
   /** Doubles with each attempt. */
@@ -170,17 +167,13 @@ public final class TimerFiring implements MeterBinder, AutoCloseable {
     }
   }
 
-  @Override
-  public void bindTo(MeterRegistry registry) {
-    FunctionCounter.builder("queencell.timers.fired", fired, LongAdder::sum)
-        .description("Timers that became messages")
-        .register(registry);
-    FunctionCounter.builder("queencell.timers.failed", failed, LongAdder::sum)
-        .description("Tries to fire that failed")
-        .register(registry);
-    Gauge.builder("queencell.timers.lag.seconds", due::lagSeconds)
-        .description("How long the oldest due timer has waited")
-        .register(registry);
+  public void measure(Meters meters) {
+    meters.counter("queencell.timers.fired", "Timers that became messages", fired::sum);
+    meters.counter("queencell.timers.failed", "Tries to fire that failed", failed::sum);
+    meters.gauge(
+        "queencell.timers.lag.seconds",
+        "How long the oldest due timer has waited",
+        due::lagSeconds);
   }
 
   @Override

@@ -72,10 +72,7 @@ sealed interface TimerOperation {
   }
 
   static void refuseOwnFields(Fields fields) {
-    if (fields.namesTenant()) {
-      throw fields.wrong("tenant", "comes from the request's identity");
-    }
-    for (var name : fields.names()) {
+    for (var name : fields.withoutTenant().names()) {
       if (name.startsWith("_") || REFUSED.contains(name)) {
         throw fields.wrong(
             Utf8.storable(name, Limits.NAME_BYTES_MAX),

@@ -1,63 +1,51 @@
 package dev.queencell.broker.timers;
 
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.AccessGate;
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.http.Json;
-import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import io.javalin.http.Handler;
 import java.util.List;
-import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/v1/timers}: schedule, cancel, look. No pause refuses a cancel. */
-public record TimerRoutes(
-    Engine engine, EntryStore store, Tenancy tenancy, BodyBudget bodies, Maintenance maintenance) {
+public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private static final String ONE = "/api/v1/timers/{queue}/<timerKey>";
   private static final int PREFIX_BYTES_MAX = 128;
 
-  public void register(RoutesConfig routes) {
-    routes.post("/api/v1/timers", coded(this::batch));
-    routes.get("/api/v1/timers/{queue}", coded(this::list));
-    routes.get(ONE, coded(this::peek));
-    routes.delete(ONE, coded(this::cancel));
+  public void register(ApiRoutes api) {
+    var routes = api.wrapped(route -> Refusal.coded("timers", api.engine(), route));
+    routes.post("/api/v1/timers", this::batch);
+    routes.get("/api/v1/timers/{queue}", this::list);
+    routes.get(ONE, this::peek);
+    routes.delete(ONE, this::cancel);
   }
 
-  private Handler coded(Function<Context, ObjectNode> route) {
-    return Refusal.coded("timers", engine, ctx -> Answer.send(ctx, 200, route.apply(ctx)));
+  private Document batch(ApiRequest request) {
+    var fields = Fields.ofBatch(request.body()).require("operations");
+    TimerOperation.refuseOwnFields(fields);
+    var operations = fields.objects("operations", TimerBatch.OPERATIONS_MAX);
+    return Document.of("results", run(request, operations));
   }
 
-  private ObjectNode batch(Context ctx) {
-    try (var body = bodies.read(ctx)) {
-      var fields = Fields.ofBatch(body.bytes()).require("operations");
-      TimerOperation.refuseOwnFields(fields);
-      return Json.object()
-          .putPOJO("results", run(ctx, fields.objects("operations", TimerBatch.OPERATIONS_MAX)));
-    }
+  private ObjectNode cancel(ApiRequest request) {
+    var cancel = inPath(request).with("op", "cancel").with("txn", request.query().text("txn"));
+    return run(request, List.of(cancel)).getFirst();
   }
 
-  private ObjectNode cancel(Context ctx) {
-    return run(
-            ctx, List.of(inPath(ctx).with("op", "cancel").with("txn", Query.of(ctx).text("txn"))))
-        .getFirst();
-  }
-
-  private List<ObjectNode> run(Context ctx, List<Fields> operations) {
-    var tenant = tenancy.of(ctx);
-    var batch = new TimerBatch(tenant, AccessGate.subject(ctx), operations);
+  private List<ObjectNode> run(ApiRequest request, List<Fields> operations) {
+    var tenant = request.tenant();
+    var batch = new TimerBatch(tenant, AccessGate.subject(request.ctx), operations);
     if (batch.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw Refusal.paused("timers");
     }
@@ -67,8 +55,8 @@ public record TimerRoutes(
     return batch.results();
   }
 
-  private ObjectNode peek(Context ctx) {
-    var key = TimerOperation.keyOf(tenancy.of(ctx), inPath(ctx));
+  private ObjectNode peek(ApiRequest request) {
+    var key = TimerOperation.keyOf(request.tenant(), inPath(request));
     var found =
         store
             .page(Range.of(key, "").only(List.of(key.key())), 1, true, EntryPage.BYTES_MAX)
@@ -77,11 +65,11 @@ public record TimerRoutes(
     return found.isEmpty() ? answer : answer.setAll(PendingTimer.document(found.getFirst()));
   }
 
-  private ObjectNode list(Context ctx) {
-    var query = Query.of(ctx);
+  private ObjectNode list(ApiRequest request) {
+    var query = request.query();
     var mode = query.text("mode");
     if ("count".equals(mode)) {
-      return Json.object().put("count", store.count(prefix(ctx, countedPrefix(query))));
+      return Json.object().put("count", store.count(prefix(request, countedPrefix(query))));
     }
     if (mode != null) {
       throw new Refusal(400, "timers_read_mode_unknown", "mode is count, or absent for a list");
@@ -90,12 +78,12 @@ public record TimerRoutes(
       throw new Refusal(400, "timers_count_mode_required", "prefix needs mode=count");
     }
     var after =
-        inPath(ctx)
+        inPath(request)
             .with("after", query.text("after"))
             .textOr("", "after", TimerOperation.KEY_BYTES_MAX);
     int limit = Math.clamp(query.integer("limit", EntryPage.ROWS_DEFAULT), 1, EntryPage.ROWS_MAX);
     return store
-        .page(Range.of(prefix(ctx, ""), after), limit, false, EntryPage.BYTES_MAX)
+        .page(Range.of(prefix(request, ""), after), limit, false, EntryPage.BYTES_MAX)
         .document(PendingTimer::document);
   }
 
@@ -116,13 +104,14 @@ public record TimerRoutes(
     return prefix;
   }
 
-  private EntryKey prefix(Context ctx, String prefix) {
-    return new EntryKey(tenancy.of(ctx), EntryKey.Kind.TIMER, inPath(ctx).name("queue"), prefix);
+  private EntryKey prefix(ApiRequest request, String prefix) {
+    return new EntryKey(
+        request.tenant(), EntryKey.Kind.TIMER, inPath(request).name("queue"), prefix);
   }
 
-  private static Fields inPath(Context ctx) {
+  private static Fields inPath(ApiRequest request) {
     var fields = Fields.of(new byte[0]);
-    ctx.pathParamMap().forEach(fields::with);
+    request.ctx.pathParamMap().forEach(fields::with);
     return fields;
   }
 }

@@ -9,7 +9,6 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
-import java.util.UUID;
 
 /** {@code /api/v1/traces}: clients' notes on their messages. */
 public record TraceRoutes(Traces traces, Tenancy tenancy) {
@@ -27,10 +26,7 @@ public record TraceRoutes(Traces traces, Tenancy tenancy) {
 
   private Document record(ApiRequest request) {
     var tenant = request.tenant();
-    return request.body(BODY_BYTES_MAX, body -> record(tenant, TraceBody.parse(body)));
-  }
-
-  private Document record(UUID tenant, TraceBody trace) {
+    var trace = TraceBody.parse(request.body(BODY_BYTES_MAX));
     if (PartitionId.parse(trace.partitionId()) == null && !tenancy.isEnabled()) {
       var why = "invalid input syntax for type uuid: \"%s\"".formatted(trace.partitionId());
       throw new HttpProblem(500, "trace failed: " + why, null);

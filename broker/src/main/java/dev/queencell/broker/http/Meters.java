@@ -1,14 +1,15 @@
-package dev.queencell.broker.system;
+package dev.queencell.broker.http;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 
 /** Registers meters that read their value at a scrape. Tags are names and values in turn. */
-record Meters(MeterRegistry registry) {
-  void counter(String name, String text, DoubleSupplier value, String... tags) {
+public record Meters(MeterRegistry registry) {
+  public void counter(String name, String text, DoubleSupplier value, String... tags) {
     // The registry holds its meters' objects weakly; a supplier in that place would vanish.
     FunctionCounter.builder(name, registry, _ -> value.getAsDouble())
         .description(text)
@@ -16,11 +17,18 @@ record Meters(MeterRegistry registry) {
         .register(registry);
   }
 
-  void gauge(String name, String text, DoubleSupplier value, String... tags) {
+  public void gauge(String name, String text, DoubleSupplier value, String... tags) {
     Gauge.builder(name, value::getAsDouble).description(text).tags(tags).register(registry);
   }
 
-  MultiGauge series(String name, String text) {
+  public MultiGauge series(String name, String text) {
     return MultiGauge.builder(name).description(text).register(registry);
+  }
+
+  /** Registers a counter that the caller adds to. */
+  public LongAdder adder(String name, String text, String... tags) {
+    var count = new LongAdder();
+    counter(name, text, count::sum, tags);
+    return count;
   }
 }
