@@ -109,7 +109,7 @@ public final class Cells {
     if (slug.isPresent()) {
       return resolve(tx, slug.get());
     }
-    throw tx.list("cells/list", Cell.class, 1).isEmpty()
+    throw tx.list("cells/list", UUID.class, 1).isEmpty()
         ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells makes one")
         : Refusal.conflict(
             "cell: every cell for this plan is full; raise a capacity or name a cell");

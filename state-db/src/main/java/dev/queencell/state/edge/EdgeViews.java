@@ -21,16 +21,6 @@ public final class EdgeViews {
   private EdgeViews() {}
 
   /**
-   * The cluster of a slug.
-   *
-   * @throws HttpProblem 404 {@code cluster_unknown}
-   */
-  public static ObjectNode clusterBySlug(Tx tx, String slug) throws SQLException {
-    var id = tx.one("edge/id_of_slug", UUID.class, slug);
-    return clusterById(tx, id.orElseThrow(() -> Refusal.clusterUnknown(slug)));
-  }
-
-  /**
    * The cluster of an id.
    *
    * @throws HttpProblem 404 {@code cluster_unknown}
@@ -85,7 +75,10 @@ public final class EdgeViews {
         row.retain(
             "id", "slug", "tenant_id", "broker_tenant_uuid", "plan_code", "cell", "features");
     view.put("status", status.wireName());
-    EffectiveLimits.write(limits, view.putObject("limits"));
+    var shown = view.putObject("limits");
+    for (var limit : Limit.values()) {
+      shown.put(limit.column(), limits.get(limit));
+    }
     view.putObject("blocks").put("storage", storage).put("monthly", monthly);
     return view;
   }

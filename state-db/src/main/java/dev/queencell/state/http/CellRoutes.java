@@ -1,7 +1,7 @@
 package dev.queencell.state.http;
 
+import static dev.queencell.state.control.Ledger.ROWS_MAX;
 import static dev.queencell.state.http.Answers.json;
-import static dev.queencell.state.http.Answers.tree;
 
 import dev.queencell.http.Json;
 import dev.queencell.state.control.Cells;
@@ -9,13 +9,11 @@ import dev.queencell.state.control.Ledger;
 import dev.queencell.state.move.Moves;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 
 /** {@code /api/cp}: the cells with their brokers, and the moves of clusters between them. */
 record CellRoutes(Ledger ledger) {
-  private record Use(String slug, long clusters) {}
 
   private static final List<String> CLASSES = List.of("shared", "dedicated");
   private static final long CAPACITY_MAX = 1_000_000;
@@ -24,7 +22,8 @@ record CellRoutes(Ledger ledger) {
 
   void addTo(RoutesConfig routes) {
     routes.post("/api/cp/cells", json(this::register));
-    routes.get("/api/cp/cells", json(ctx -> list()));
+    routes.get(
+        "/api/cp/cells", json(_ -> Answers.of("cells", ledger.rows("cells/list", ROWS_MAX))));
     routes.post("/api/cp/cells/{slug}/brokers", json(this::join));
     routes.post("/api/cp/clusters/{ref}/move", json(this::move));
     routes.get("/api/cp/clusters/{ref}/move", json(this::lastMove));
@@ -47,15 +46,6 @@ record CellRoutes(Ledger ledger) {
             body.optional("class").choice(CLASSES),
             body.optional("cell_secret").headerSecret());
     return Answers.made(ledger.write(tx -> Cells.register(tx, wanted)));
-  }
-
-  private Object list() {
-    var all = ledger.list("cells/list", Cells.Cell.class, Ledger.ROWS_MAX);
-    var counts = new HashMap<String, Long>();
-    ledger.list("cells/use", Use.class).forEach(use -> counts.put(use.slug(), use.clusters()));
-    return Answers.of(
-        "cells",
-        all.stream().map(cell -> tree(cell).put("clusters", counts.get(cell.slug()))).toList());
   }
 
   private Object join(Context ctx) {

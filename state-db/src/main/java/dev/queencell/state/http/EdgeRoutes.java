@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.Numbers;
+import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.edge.ChangeFeed;
@@ -54,7 +55,7 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
 
   private Object clusterBySlug(Context ctx) {
     var slug = Field.path(ctx, "slug", "slug").slug();
-    return ledger.read(tx -> EdgeViews.clusterBySlug(tx, slug));
+    return ledger.read(tx -> EdgeViews.clusterById(tx, Clusters.bySlug(tx, slug).id()));
   }
 
   private ObjectNode clusterById(Context ctx) {

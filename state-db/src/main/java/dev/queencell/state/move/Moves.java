@@ -58,7 +58,7 @@ public final class Moves {
     tx.change("moves/take_turn");
     var cluster = Clusters.lock(tx, clusterId);
     var target = Cells.resolve(tx, cell).slug();
-    var last = tx.one("moves/last", Move.class, clusterId);
+    var last = last(tx, clusterId);
     var same = last.filter(move -> move.target().equals(target));
     boolean underWay = last.filter(Move::holdsCluster).isPresent();
     if (underWay && same.isEmpty()) {
@@ -69,19 +69,10 @@ public final class Moves {
       return same;
     }
     requireMovable(tx, cluster, target);
-    tx.change(
-        "moves/begin",
-        clusterId,
-        cluster.slug(),
-        cluster.tenantId(),
-        cluster.brokerTenantUuid(),
-        cluster.cell(),
-        target,
-        maxSeconds,
-        dropEphemeral);
+    tx.change("moves/begin", cluster.cell(), target, maxSeconds, dropEphemeral, clusterId);
     var meta = Json.object().put("from", cluster.cell()).put("to", target);
     tx.audit(Target.of(cluster), "cluster_move_begun", meta);
-    return tx.one("moves/last", Move.class, clusterId);
+    return last(tx, clusterId);
   }
 
   private static void requireMovable(Tx tx, Clusters.Cluster cluster, String target)

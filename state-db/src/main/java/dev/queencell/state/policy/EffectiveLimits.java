@@ -25,7 +25,7 @@ public final class EffectiveLimits {
   public static Map<Limit, Long> of(Map<Limit, Long> plan, JsonNode overrides) {
     var merged = new EnumMap<Limit, Long>(Limit.class);
     for (var limit : Limit.values()) {
-      var value = merge(plan.get(limit), overrides == null ? null : overrides.get(limit.column()));
+      var value = one(limit, plan.get(limit), overrides);
       if (value != null) {
         merged.put(limit, value);
       }
@@ -47,22 +47,12 @@ public final class EffectiveLimits {
   }
 
   /**
-   * Merges one limit that no other is derived from.
+   * Merges one limit, without the default of a burst.
    *
    * @param plan the plan's value, or null for unlimited
    */
-  public static Long one(Limit limit, Long plan, ObjectNode overrides) {
-    return merge(plan, overrides.get(limit.column()));
-  }
-
-  /** Writes all limits, null for unlimited. */
-  public static void write(Map<Limit, Long> limits, ObjectNode into) {
-    for (var limit : Limit.values()) {
-      into.put(limit.column(), limits.get(limit));
-    }
-  }
-
-  private static Long merge(Long plan, JsonNode override) {
+  public static Long one(Limit limit, Long plan, JsonNode overrides) {
+    var override = overrides == null ? null : overrides.get(limit.column());
     if (override == null) {
       return plan;
     }

@@ -55,7 +55,7 @@ public final class Deletion {
       return Purge.of(true, before);
     }
     tx.change("purges/begin", tenant.tenantId());
-    tx.audit(tenant.target(), "tenant_purge_begun", meta(before));
+    tx.audit(tenant.target(), "tenant_purge_begun", meta(tx, tenant));
     return Purge.of(true, deletable(tx, tenant));
   }
 
@@ -86,8 +86,8 @@ public final class Deletion {
           "tenant %s is not purged yet; its messages would stay at the broker".formatted(slug),
           "not_purged");
     }
+    var meta = meta(tx, tenant).put("forced", force);
     deleteRows(tx, tenant.tenantId(), clusters);
-    var meta = meta(clusters).put("forced", force);
     tx.audit(tenant.target(), "tenant_deleted", meta);
     return Optional.of(clusters.stream().map(Progress::slug).toList());
   }
@@ -121,16 +121,9 @@ public final class Deletion {
     return clusters;
   }
 
-  /** What the audit trail keeps of the clusters: they are still found when their rows are gone. */
-  private static ObjectNode meta(List<Progress> clusters) {
-    var meta = Json.object();
-    var list = meta.putArray("clusters");
-    for (var cluster : clusters) {
-      list.addObject()
-          .put("id", cluster.id().toString())
-          .put("slug", cluster.slug())
-          .put("broker_tenant_uuid", cluster.brokerTenantUuid().toString());
-    }
-    return meta;
+  /** The clusters' names for the audit trail, where they are found when their rows are gone. */
+  private static ObjectNode meta(Tx tx, Tenant tenant) throws SQLException {
+    var clusters = tx.list("clusters/of_tenant", ObjectNode.class, tenant.tenantId());
+    return Json.object().putPOJO("clusters", clusters);
   }
 }

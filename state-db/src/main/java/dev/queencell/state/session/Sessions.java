@@ -121,10 +121,8 @@ public final class Sessions {
   }
 
   private Optional<Person> lookUp(Tx tx, Claims claims) throws SQLException {
-    if (tx.holds("sessions/revoked", claims.jti())) {
-      return Optional.empty();
-    }
-    return tx.one("sessions/person", Account.class, claims.userId())
+
+    return tx.one("sessions/person", Account.class, claims.userId(), claims.jti())
         .map(account -> new Person(claims, account, rules.operators() && account.isOperator()));
   }
 

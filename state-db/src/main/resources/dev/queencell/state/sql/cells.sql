@@ -20,7 +20,10 @@ WHERE slug = ?1 AND (base_url, standby_urls, capacity_slots, region, class, cell
 RETURNING id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret;
 
 -- name: list
-SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
+-- clusters_cell
+SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class,
+       cell_secret IS NOT NULL AS has_secret,
+       (SELECT count(*) FROM queen_proxy.clusters c WHERE c.cell_id = cells.id) AS clusters
 FROM queen_proxy.cells
 ORDER BY slug
 LIMIT ?;
@@ -30,11 +33,6 @@ LIMIT ?;
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
 FROM queen_proxy.cells
 WHERE slug = ?1 OR id::text = lower(?1);
-
--- name: use
--- clusters_cell
-SELECT l.slug, (SELECT count(*) FROM queen_proxy.clusters c WHERE c.cell_id = l.id) AS clusters
-FROM queen_proxy.cells l;
 
 -- name: roomiest
 -- clusters_cell. Among the cells of the plan's class, or among all where that class has none. A cell

@@ -41,10 +41,6 @@ WHERE c.slug > ?
 ORDER BY c.slug
 LIMIT ?;
 
--- name: id_of_slug
--- clusters_slug_key
-SELECT id FROM queen_proxy.clusters WHERE slug = ?;
-
 -- name: feed_position
 SELECT f.epoch,
        coalesce((SELECT max(seq) FROM queen_proxy.changes), 0) AS last_seq,

@@ -20,8 +20,10 @@ LIMIT 1;
 
 -- name: begin
 INSERT INTO queen_proxy.moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral)
-SELECT greatest(max(id) + 1, (extract(epoch FROM now()) * 1000000)::bigint), ?, ?, ?, ?, ?, ?, ?, ?
-FROM queen_proxy.moves;
+SELECT greatest((SELECT max(id) + 1 FROM queen_proxy.moves), (extract(epoch FROM now()) * 1000000)::bigint),
+  id, slug, tenant_id, broker_tenant_uuid, ?, ?, ?, ?
+FROM queen_proxy.clusters
+WHERE id = ?;
 
 -- name: claim
 -- moves_due. Whoever takes one has it for a while; others pass over it.

@@ -5,13 +5,11 @@ FROM queen_proxy.users
 WHERE email = ? AND password_hash IS NOT NULL;
 
 -- name: person
+-- Yields nothing for a session that was ended.
 SELECT u.tenant_id, t.slug AS tenant_slug, u.email, u.is_operator
 FROM queen_proxy.users u
 JOIN queen_proxy.tenants t ON t.id = u.tenant_id
-WHERE u.id = ?;
-
--- name: revoked
-SELECT EXISTS (SELECT 1 FROM queen_proxy.revoked_tokens WHERE jti = ?) AS found;
+WHERE u.id = ? AND NOT EXISTS (SELECT FROM queen_proxy.revoked_tokens WHERE jti = ?);
 
 -- name: revoke
 INSERT INTO queen_proxy.revoked_tokens (jti, expires_at)
