@@ -146,7 +146,6 @@ final class Ownership {
     // A writer that still waits for its commit waits for a server that does not answer.
     writer.journal().close();
     thread.join(JOIN_MS);
-    retention.close();
     writer.reader.close();
     var left = new ArrayList<>(writer.notRepeated());
     left.addAll(writer.waiting());
@@ -159,6 +158,8 @@ final class Ownership {
       }
     }
     leftPops.forEach(PopWork::waitForTerm);
+    // Last, because its thread may wait for one of the works above.
+    retention.close();
     return Optional.ofNullable(doubt);
   }
 }

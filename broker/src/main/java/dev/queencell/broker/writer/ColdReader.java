@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -40,6 +42,7 @@ public final class ColdReader {
   private final EngineCounters counters;
   private final List<Runnable> afterCommit = new ArrayList<>();
   private final Map<Partition, List<WantedId>> wantedIds = new HashMap<>();
+  private final Set<WantedId> unansweredIds = ConcurrentHashMap.newKeySet();
   private final ExecutorService executor =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("reader").factory());
   private volatile Connection connection;
@@ -120,16 +123,27 @@ public final class ColdReader {
     afterCommit.add(() -> run(question, then));
   }
 
-  /** Finds the id of one message; the zero id when it is gone. A pass reads each segment once. */
+  /**
+   * Finds the id of one message; the zero id when the message is gone or the term ends first. A
+   * pass reads each segment once.
+   */
   void messageId(Partition partition, long offset, Consumer<UUID> then) {
-    wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(new WantedId(offset, then));
+    var wanted = new WantedId(offset, then);
+    unansweredIds.add(wanted);
+    wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(wanted);
+  }
+
+  private void answer(WantedId wanted, UUID id) {
+    if (unansweredIds.remove(wanted)) {
+      wanted.then().accept(id);
+    }
   }
 
   private void readIds(Partition partition, List<WantedId> wanted) {
     var source = partition.source();
     read(
         reader -> ids(reader, source, wanted),
-        ids -> wanted.forEach(each -> each.then().accept(ids.get(each.offset()))));
+        ids -> wanted.forEach(each -> answer(each, ids.get(each.offset()))));
   }
 
   /** Holds one segment at a time. */
@@ -205,7 +219,9 @@ public final class ColdReader {
     return connection != null;
   }
 
+  /** Closes the session, after the writer's thread has ended. */
   public void close() {
+    unansweredIds.forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
     executor.execute(() -> Database.close(connection));
     executor.shutdown();
   }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
@@ -199,9 +200,11 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   }
 
   @Override
-  public boolean again() {
-    unreadOriginals = 0;
-    return true;
+  public void refuse(EngineUnavailableException why) {
+    // A durable push waits only for the ids of originals, and must not be sent again.
+    if (!committed) {
+      super.refuse(why);
+    }
   }
 
   @Override

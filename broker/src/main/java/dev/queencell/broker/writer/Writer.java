@@ -110,8 +110,8 @@ public final class Writer {
   /** Works until it is stopped. What it throws ends the term; see {@link #unfinished()}. */
   public void run() throws SQLException, InterruptedException {
     try {
-      for (var work = repeated.poll(); work != null && !stopping; work = repeated.poll()) {
-        gathered.add(work);
+      while (!stopping && !repeated.isEmpty()) {
+        gathered.add(repeated.remove());
         pass();
       }
       while (!stopping) {

@@ -14,10 +14,12 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -49,6 +51,32 @@ class EngineRestartIT {
     cell.ack(cell.pop("survive", 1).getFirst(), AckStatus.COMPLETED);
     cell.restart();
     assertEquals(List.of("2", "3"), texts(cell.pop("survive", 10)));
+  }
+
+  @Test
+  void aDurablePushIsAnsweredWhenTheTermEndsBeforeItsOriginalIsRead() throws Exception {
+    cell.pushWithId("original", "p", "old", "1");
+    cell.restart();
+    // Reads the window, so that the next read is the one of the original's id.
+    cell.pushWithId("original", "p", "other", "2");
+    try (var session =
+            DriverManager.getConnection(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+        var statement = session.createStatement()) {
+      statement.execute(
+          "SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_activity"
+              + " WHERE datname = current_database() AND application_name = 'queencell-reader'");
+    }
+    var items =
+        List.of(
+            new PushItem("original", "p", Slice.utf8("old"), null, Slice.utf8("\"again\"")),
+            new PushItem("original", "p", null, null, Slice.utf8("\"3\"")));
+
+    var outcomes = cell.engine.push(EngineFixture.TENANT, items);
+
+    assertEquals(PushOutcome.Status.DUPLICATE, outcomes.getFirst().status());
+    assertEquals(PushOutcome.UNKNOWN_ID, outcomes.getFirst().messageId());
+    assertEquals(PushOutcome.Status.QUEUED, outcomes.getLast().status());
+    assertEquals(List.of("1", "2", "3"), texts(cell.pop("original", 10)));
   }
 
   @Test
