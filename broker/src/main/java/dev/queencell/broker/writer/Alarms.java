@@ -1,68 +1,60 @@
 package dev.queencell.broker.writer;
 
 import java.util.PriorityQueue;
+import java.util.function.Predicate;
 
 /**
- * What the writer must do at an instant though nobody asks: end parked pops and leases, show
- * delayed messages. Monotonic time. Used by one thread.
+ * Subjects that become due at an instant, earliest first. All instants are of one clock, which may
+ * wrap around. Used by one thread.
  */
-final class Alarms {
-  /** Fewer cancelled entries than this are not worth a sweep. */
+final class Alarms<T> {
+  /** A smaller heap is not worth a sweep for cancelled alarms. */
   private static final int SWEEP_MIN = 1024;
 
-  private final PriorityQueue<Alarm> heap =
-      new PriorityQueue<>((a, b) -> Long.compare(a.atNanos - b.atNanos, 0));
+  private final PriorityQueue<Alarm<T>> heap =
+      new PriorityQueue<>((a, b) -> Long.compare(a.at - b.at, 0));
+  private int sweepSize = SWEEP_MIN;
 
-  private int cancelled;
+  /** An entry; cancelling lets go of its subject at once, its place in the heap goes later. */
+  static final class Alarm<T> {
+    final long at;
+    private T subject;
 
-  /** An entry; cancelling lets go of what it holds at once, its place in the heap goes later. */
-  final class Alarm {
-    final long atNanos;
-    private Runnable action;
-
-    private Alarm(long atNanos, Runnable action) {
-      this.atNanos = atNanos;
-      this.action = action;
+    Alarm(long at, T subject) {
+      this.at = at;
+      this.subject = subject;
     }
 
     void cancel() {
-      if (action != null) {
-        action = null;
-        cancelled++;
-      }
+      subject = null;
     }
   }
 
-  Alarm at(long nanoTime, Runnable action) {
-    if (cancelled > SWEEP_MIN && cancelled > heap.size() / 2) {
-      heap.removeIf(alarm -> alarm.action == null);
-      cancelled = 0;
+  Alarm<T> at(long instant, T subject) {
+    if (heap.size() > sweepSize) {
+      removeIf(any -> false);
     }
-    var alarm = new Alarm(nanoTime, action);
+    var alarm = new Alarm<>(instant, subject);
     heap.add(alarm);
     return alarm;
   }
 
-  /** How long until the next is due; at most {@code maxNanos}, 0 when one is due now. */
-  long untilNextNanos(long nanoTime, long maxNanos) {
-    while (!heap.isEmpty() && heap.peek().action == null) {
-      heap.remove();
-      cancelled--;
-    }
-    return heap.isEmpty() ? maxNanos : Math.clamp(heap.peek().atNanos - nanoTime, 0, maxNanos);
+  /** Removes the alarms of some subjects, and all cancelled ones. */
+  void removeIf(Predicate<T> gone) {
+    heap.removeIf(alarm -> alarm.subject == null || gone.test(alarm.subject));
+    sweepSize = SWEEP_MIN + 2 * heap.size();
   }
 
-  /** Runs all that is due. */
-  void fire(long nanoTime) {
-    while (!heap.isEmpty() && heap.peek().atNanos - nanoTime <= 0) {
-      var alarm = heap.remove();
-      var action = alarm.action;
-      alarm.action = null;
-      if (action == null) {
-        cancelled--;
-      } else {
-        action.run();
-      }
+  /** The time until the next alarm, at most {@code max}; 0 when one is due. */
+  long untilNext(long now, long max) {
+    while (!heap.isEmpty() && heap.peek().subject == null) {
+      heap.remove();
     }
+    return heap.isEmpty() ? max : Math.clamp(heap.peek().at - now, 0, max);
+  }
+
+  /** Takes the earliest subject that is due; null for none. */
+  T takeDue(long now) {
+    return untilNext(now, 1) == 0 ? heap.remove().subject : null;
   }
 }

@@ -6,7 +6,7 @@ package dev.queencell.broker.writer;
  *
  * @param alarm ends it
  */
-record CursorRest(Why why, Alarms.Alarm alarm) {
+record CursorRest(Why why, Alarms.Alarm<Runnable> alarm) {
   /** The option that makes it rest. */
   enum Why {
     /** Its next message is not to be seen yet. */

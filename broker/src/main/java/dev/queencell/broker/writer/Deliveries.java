@@ -17,7 +17,7 @@ public final class Deliveries {
   public final PopDiscovery discovery = new PopDiscovery(this);
   final PopMatch match;
   final OpenCommit commit;
-  final Alarms alarms;
+  final Alarms<Runnable> alarms;
   final ColdReader reader;
   final QueueDirectory directory;
   final QueueMinutes history;
@@ -25,7 +25,7 @@ public final class Deliveries {
 
   Deliveries(
       OpenCommit commit,
-      Alarms alarms,
+      Alarms<Runnable> alarms,
       ColdReader reader,
       QueueDirectory directory,
       QueueMinutes history,

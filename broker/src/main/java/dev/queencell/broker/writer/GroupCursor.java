@@ -133,7 +133,7 @@ public final class GroupCursor {
   public long untilRetryNanos(long nanoTime) {
     return rest == null || rest.why() != CursorRest.Why.RETRY
         ? 0
-        : Math.max(0, rest.alarm().atNanos - nanoTime);
+        : Math.max(0, rest.alarm().at - nanoTime);
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */

@@ -23,7 +23,7 @@ public final class Lease {
   public final UUID id;
   public final long end;
   public long deadlineNanos;
-  Alarms.Alarm alarm;
+  Alarms.Alarm<Runnable> alarm;
 
   /** It is in memory only, see {@link Leases}. */
   boolean unwritten;

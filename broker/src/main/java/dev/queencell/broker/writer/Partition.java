@@ -73,21 +73,8 @@ public final class Partition {
 
   public long newestAtMicros;
 
-  /** Its place among those of which something becomes too old, or null. */
-  Due due;
-
-  /**
-   * When something of a partition becomes due; without the partition when it has another by now.
-   */
-  static final class Due {
-    Partition partition;
-    final long atMicros;
-
-    Due(Partition partition, long atMicros) {
-      this.partition = partition;
-      this.atMicros = atMicros;
-    }
-  }
+  /** The next look of retention at the partition, by the message clock; or null. */
+  Alarms.Alarm<Partition> due;
 
   private GroupCursor[] cursors = NO_CURSORS;
 

@@ -17,14 +17,15 @@ final class PopFill {
   private static final long BEFORE_END_NANOS = 20 * NANOS_PER_MS;
 
   private long untilNanos;
-  private Alarms.Alarm alarm;
+  private Alarms.Alarm<Runnable> alarm;
 
   /**
    * Whether the pop is not to be served in this pass.
    *
    * @param touch has the group looked at once more
    */
-  boolean holds(Alarms alarms, Consumer<Group> touch, Group group, PopWork pop, long nanoTime) {
+  boolean holds(
+      Alarms<Runnable> alarms, Consumer<Group> touch, Group group, PopWork pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
     if (holdMs == 0 || pop.request.waitMs() <= 0 || pop.request.batch() == 1) {
       return false;
@@ -43,7 +44,7 @@ final class PopFill {
       end();
       return false;
     }
-    if (alarm == null || until - alarm.atNanos < 0) {
+    if (alarm == null || until - alarm.at < 0) {
       end();
       alarm = alarms.at(until, () -> touch.accept(group));
     }

@@ -51,7 +51,7 @@ public final class PopWork extends Work implements PopTicket {
   /** The group it waits in; null for a discovery pop. Set by the writer. */
   Group group;
 
-  Alarms.Alarm alarm;
+  Alarms.Alarm<Runnable> alarm;
   final PopReads reads = new PopReads();
 
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);

@@ -26,7 +26,7 @@ public final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
 
   private final OpenCommit commit;
-  private final Alarms alarms;
+  private final Alarms<Runnable> alarms;
   private final ProcessSampler sampler;
   private final Set<Queue> touched = new LinkedHashSet<>();
   private int minute;
@@ -49,7 +49,7 @@ public final class QueueMinutes {
   /** The counts of one queue, for other threads. */
   public record Counted(Named queue, QueueCounts counts) {}
 
-  QueueMinutes(OpenCommit commit, Alarms alarms, ProcessSampler sampler) {
+  QueueMinutes(OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
     this.commit = commit;
     this.alarms = alarms;
     this.sampler = sampler;

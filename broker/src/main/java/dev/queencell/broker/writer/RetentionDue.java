@@ -2,11 +2,9 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.Partition.Due;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -36,19 +34,13 @@ public final class RetentionDue {
   private static final long SECONDS_PER_DAY = 86_400L;
   private static final long RETRY_MICROS = 1_000_000L;
 
-  /** Fewer cancelled entries than this are not worth a sweep. */
-  private static final int SWEEP_MIN = 1024;
-
   private final OpenCommit commit;
   private final QueueDirectory directory;
   private final QueueMinutes history;
   private final DedupBudget windows;
   private final Deliveries delivery;
   private final long cleanupMicros;
-  private final PriorityQueue<Due> due =
-      new PriorityQueue<>((a, b) -> Long.compare(a.atMicros, b.atMicros));
-
-  private int cancelled;
+  private final Alarms<Partition> due = new Alarms<>();
 
   /** Empty for longer than the cleanup wants; may hold some that are in use again. */
   public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
@@ -56,7 +48,7 @@ public final class RetentionDue {
   private volatile long nextMicros = Long.MAX_VALUE;
 
   /** Stands for a partition that was taken and has not come back. */
-  private static final Due TAKEN = new Due(null, 0);
+  private static final Alarms.Alarm<Partition> TAKEN = new Alarms.Alarm<>(0, null);
 
   /**
    * A partition whose dead rows are to be deleted.
@@ -85,7 +77,7 @@ public final class RetentionDue {
       return;
     }
     long at = dueMicros(partition);
-    if (partition.due == null ? at != Long.MAX_VALUE : at < partition.due.atMicros) {
+    if (partition.due == null ? at != Long.MAX_VALUE : at < partition.due.at) {
       // An empty partition waits for its cleanup; its first segment may be due long before.
       cancel(partition);
       add(partition, at);
@@ -93,15 +85,9 @@ public final class RetentionDue {
   }
 
   private void cancel(Partition partition) {
-    if (partition.due == null) {
-      return;
-    }
-    partition.due.partition = null;
-    partition.due = null;
-    cancelled++;
-    if (cancelled > SWEEP_MIN && cancelled > due.size() / 2) {
-      due.removeIf(entry -> entry.partition == null);
-      cancelled = 0;
+    if (partition.due != null) {
+      partition.due.cancel();
+      partition.due = null;
     }
   }
 
@@ -122,13 +108,12 @@ public final class RetentionDue {
   }
 
   private void add(Partition partition, long at) {
-    partition.due = new Due(partition, at);
-    due.add(partition.due);
-    told();
+    partition.due = due.at(at, partition);
+    publishNext();
   }
 
-  private void told() {
-    nextMicros = due.isEmpty() ? Long.MAX_VALUE : due.peek().atMicros;
+  private void publishNext() {
+    nextMicros = due.untilNext(0, Long.MAX_VALUE);
   }
 
   private long dueMicros(Partition partition) {
@@ -155,11 +140,10 @@ public final class RetentionDue {
   public List<Partition> take(int partitionsMax) {
     var taken = new ArrayList<Partition>();
     long now = commit.createdAtMicros();
-    while (taken.size() < partitionsMax && !due.isEmpty() && due.peek().atMicros <= now) {
-      var partition = due.remove().partition;
+    while (taken.size() < partitionsMax) {
+      var partition = due.takeDue(now);
       if (partition == null) {
-        cancelled--;
-        continue;
+        break;
       }
       partition.due = null;
       if (!directory.isThere(partition)) {
@@ -177,7 +161,7 @@ public final class RetentionDue {
         waitForGroup(partition);
       }
     }
-    told();
+    publishNext();
     return taken;
   }
 
@@ -193,10 +177,9 @@ public final class RetentionDue {
 
   /** Forgets the partitions of a queue that goes; their time may be days away. */
   void drop(Queue queue) {
-    due.removeIf(entry -> entry.partition == null || entry.partition.queue == queue);
-    cancelled = 0;
+    due.removeIf(partition -> partition.queue == queue);
     unused.removeIf(partition -> partition.queue == queue);
-    told();
+    publishNext();
   }
 
   private static boolean mayExpire(Partition partition, long now) {

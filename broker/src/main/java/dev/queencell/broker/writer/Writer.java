@@ -60,7 +60,7 @@ public final class Writer {
   private final CommitPace pace;
   private final MessageClock clock;
   private final TailCache cache;
-  private final Alarms alarms = new Alarms();
+  private final Alarms<Runnable> alarms = new Alarms<>();
   private final SegmentPacker packer =
       new SegmentPacker(Runtime.getRuntime().availableProcessors());
   private final EngineCounters counters;
@@ -117,7 +117,7 @@ public final class Writer {
       while (!stopping) {
         inbox.pause(pace);
         long now = System.nanoTime();
-        long wait = alarms.untilNextNanos(now, untilCheckpointNanos(now));
+        long wait = alarms.untilNext(now, untilCheckpointNanos(now));
         inbox.gather(gathered, wait, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
         pass();
       }
@@ -149,7 +149,9 @@ public final class Writer {
     for (turn = 0; turn < gathered.size(); turn++) {
       process(gathered.get(turn));
     }
-    alarms.fire(now);
+    for (var due = alarms.takeDue(now); due != null; due = alarms.takeDue(now)) {
+      due.run();
+    }
     sealSegments();
     delivery.match.run(now);
     flush(now);

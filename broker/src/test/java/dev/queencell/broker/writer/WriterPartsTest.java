@@ -132,19 +132,20 @@ class WriterPartsTest {
 
   @Test
   void alarmsFireInOrderAndCancelledOnesNever() {
-    var alarms = new Alarms();
-    var fired = new ArrayList<String>();
-    alarms.at(30, () -> fired.add("late"));
-    var cancelled = alarms.at(20, () -> fired.add("cancelled"));
-    alarms.at(10, () -> fired.add("early"));
-    cancelled.cancel();
-    assertEquals(10, alarms.untilNextNanos(0, 100));
-    alarms.fire(25);
-    assertEquals(List.of("early"), fired);
-    assertEquals(5, alarms.untilNextNanos(25, 100));
-    alarms.fire(30);
-    assertEquals(List.of("early", "late"), fired);
-    assertEquals(100, alarms.untilNextNanos(30, 100));
+    var alarms = new Alarms<String>();
+    alarms.at(30, "late");
+    alarms.at(20, "cancelled").cancel();
+    alarms.at(10, "early");
+    // Enough of them for several sweeps.
+    for (int i = 0; i < 5_000; i++) {
+      alarms.at(i, "cancelled").cancel();
+    }
+    assertEquals(10, alarms.untilNext(0, 100));
+    assertEquals("early", alarms.takeDue(25));
+    assertNull(alarms.takeDue(25));
+    assertEquals(5, alarms.untilNext(25, 100));
+    assertEquals("late", alarms.takeDue(30));
+    assertEquals(100, alarms.untilNext(30, 100));
   }
 
   private static final class Item extends Work {
