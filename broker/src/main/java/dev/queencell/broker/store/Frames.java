@@ -2,6 +2,7 @@ package dev.queencell.broker.store;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -79,11 +80,10 @@ public final class Frames {
 
   /** Grows a buffer of frames. Not thread-safe. */
   public static final class Writer {
-    private byte[] buffer;
-    private int size;
+    private ByteBuffer out;
 
     public Writer(int capacityBytes) {
-      buffer = new byte[capacityBytes];
+      out = ByteBuffer.allocate(capacityBytes);
     }
 
     /** Adds a frame; {@link Frames#sizeBytes} says which parts may be missing. */
@@ -95,52 +95,40 @@ public final class Frames {
         Slice payload,
         int delaySeconds) {
       int length = Frames.sizeBytes(transactionId, traceId, producer, payload, delaySeconds);
-      reserve(length);
-      int at = size;
-      INT.set(buffer, at, length - 4);
-      buffer[at + 4] =
-          (byte)
-              ((transactionId == null ? FLAG_TRANSACTION_IS_ID : 0)
-                  | (traceId == null ? 0 : FLAG_TRACE)
-                  | (producer == null ? 0 : FLAG_PRODUCER)
-                  | (delaySeconds > 0 ? FLAG_DELAY : 0));
-      LONG.set(buffer, at + 5, id.getMostSignificantBits());
-      LONG.set(buffer, at + 13, id.getLeastSignificantBits());
-      at += FIXED_BYTES;
-      if (transactionId != null) {
-        at = shortBytes(at, transactionId);
+      if (length > out.remaining()) {
+        out = ByteBuffer.allocate(2 * out.capacity() + length).put(out.flip());
       }
-      if (traceId != null) {
-        LONG.set(buffer, at, traceId.getMostSignificantBits());
-        LONG.set(buffer, at + 8, traceId.getLeastSignificantBits());
-        at += 16;
-      }
-      if (producer != null) {
-        at = shortBytes(at, producer);
-      }
+      int flags =
+          (transactionId == null ? FLAG_TRANSACTION_IS_ID : 0)
+              | (traceId == null ? 0 : FLAG_TRACE)
+              | (producer == null ? 0 : FLAG_PRODUCER)
+              | (delaySeconds > 0 ? FLAG_DELAY : 0);
+      out.putInt(length - 4).put((byte) flags);
+      putId(id);
+      putText(transactionId);
+      putId(traceId);
+      putText(producer);
       if (delaySeconds > 0) {
-        INT.set(buffer, at, delaySeconds);
-        at += 4;
-        buffer[FLAGS_AT] |= FLAG_SOME_DELAY;
+        out.putInt(delaySeconds);
+        out.array()[FLAGS_AT] |= FLAG_SOME_DELAY;
       }
-      System.arraycopy(payload.array(), payload.offset(), buffer, at, payload.length());
-      size += length;
+      out.put(payload.array(), payload.offset(), payload.length());
     }
 
     /** The frames so far, in an array of their exact size. */
     public byte[] toBytes() {
-      return size == buffer.length ? buffer : Arrays.copyOf(buffer, size);
+      return out.hasRemaining() ? Arrays.copyOf(out.array(), out.position()) : out.array();
     }
 
-    private int shortBytes(int at, Slice bytes) {
-      SHORT.set(buffer, at, (short) bytes.length());
-      System.arraycopy(bytes.array(), bytes.offset(), buffer, at + 2, bytes.length());
-      return at + 2 + bytes.length();
+    private void putId(UUID id) {
+      if (id != null) {
+        out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+      }
     }
 
-    private void reserve(int more) {
-      if (size + more > buffer.length) {
-        buffer = Arrays.copyOf(buffer, Math.max(size + more, buffer.length * 2));
+    private void putText(Slice text) {
+      if (text != null) {
+        out.putShort((short) text.length()).put(text.array(), text.offset(), text.length());
       }
     }
   }
@@ -159,7 +147,6 @@ public final class Frames {
     private int traceAt;
     private int producerAt;
     private int delaySeconds;
-    private int end;
 
     public Reader(byte[] frames) {
       this.frames = frames;
@@ -171,7 +158,7 @@ public final class Frames {
         return false;
       }
       at = nextAt;
-      end = at + 4 + (int) INT.get(frames, at);
+      nextAt = at + 4 + (int) INT.get(frames, at);
       flags = frames[at + 4];
       int cursor = at + FIXED_BYTES;
       if ((flags & FLAG_TRANSACTION_IS_ID) == 0) {
@@ -192,7 +179,6 @@ public final class Frames {
         cursor += 4;
       }
       payloadAt = cursor;
-      nextAt = end;
       return true;
     }
 
@@ -247,7 +233,7 @@ public final class Frames {
     }
 
     public Slice payload() {
-      return new Slice(frames, payloadAt, end - payloadAt);
+      return new Slice(frames, payloadAt, nextAt - payloadAt);
     }
 
     /**
@@ -262,7 +248,7 @@ public final class Frames {
     }
 
     public int payloadLength() {
-      return end - payloadAt;
+      return nextAt - payloadAt;
     }
 
     private int shortAt(int index) {

@@ -15,20 +15,16 @@ import java.util.UUID;
  */
 final class OpenSegment {
   final long base;
-  private final List<UUID> ids = new ArrayList<>(1);
 
-  /**
-   * Framed only when the segment is sealed: then their size is known, and nothing is copied twice.
-   */
-  private final List<PushItem> items = new ArrayList<>(1);
-
-  /** One per message, null where it has none; shorter when the last ones have none. */
-  private final List<UUID> traceIds = new ArrayList<>(0);
+  /** Framed only at the sealing: then their size is known, and nothing is copied twice. */
+  private final List<Message> messages = new ArrayList<>(1);
 
   private int framesBytes;
 
-  /** One per message, null where it is not to be kept; shorter when the last ones are null. */
-  private final List<TransactionKey> keys = new ArrayList<>(0);
+  /** The number of messages up to the last one with a key. */
+  private int keyed;
+
+  private record Message(UUID id, PushItem item, UUID traceId, TransactionKey key) {}
 
   OpenSegment(long base) {
     this.base = base;
@@ -44,54 +40,42 @@ final class OpenSegment {
     framesBytes +=
         Frames.sizeBytes(
             item.transactionId(), traceId, item.producer(), item.payload(), item.delaySeconds());
-    if (key != null) {
-      addAt(ids.size(), keys, key);
-    }
-    if (traceId != null) {
-      addAt(ids.size(), traceIds, traceId);
-    }
-    items.add(item);
-    ids.add(id);
-  }
-
-  private static <T> void addAt(int index, List<T> list, T value) {
-    while (list.size() < index) {
-      list.add(null);
-    }
-    list.add(value);
+    messages.add(new Message(id, item, traceId, key));
+    keyed = key == null ? keyed : messages.size();
   }
 
   long next() {
-    return base + ids.size();
+    return base + messages.size();
   }
 
   /** The id of the message at an offset of this segment. */
   UUID idAt(long offset) {
-    return ids.get((int) (offset - base));
+    return messages.get((int) (offset - base)).id();
   }
 
   Segment seal(long createdAtMicros) {
     var writer = new Frames.Writer(framesBytes);
-    for (int i = 0; i < items.size(); i++) {
-      var item = items.get(i);
+    for (var message : messages) {
+      var item = message.item();
       writer.add(
-          ids.get(i),
+          message.id(),
           item.transactionId(),
-          i < traceIds.size() ? traceIds.get(i) : null,
+          message.traceId(),
           item.producer(),
           item.payload(),
           item.delaySeconds());
     }
-    return new Segment(base, ids.size(), createdAtMicros, writer.toBytes());
+    return new Segment(base, messages.size(), createdAtMicros, writer.toBytes());
   }
 
   /** The keys in offset order, 16 bytes each and zero for none; null when none are kept. */
   byte[] keyBytes() {
-    if (keys.isEmpty()) {
+    if (keyed == 0) {
       return null;
     }
-    var bytes = ByteBuffer.allocate(keys.size() * TransactionKey.BYTES);
-    for (var key : keys) {
+    var bytes = ByteBuffer.allocate(keyed * TransactionKey.BYTES);
+    for (int i = 0; i < keyed; i++) {
+      var key = messages.get(i).key();
       bytes.putLong(key == null ? 0 : key.high()).putLong(key == null ? 0 : key.low());
     }
     return bytes.array();
