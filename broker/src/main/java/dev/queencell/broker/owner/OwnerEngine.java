@@ -24,8 +24,10 @@ import dev.queencell.broker.writer.QueueTasks;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.sql.PrimaryStatus;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -219,10 +221,7 @@ public final class OwnerEngine implements Engine {
     terms.close();
     loop.close();
     reads.close();
-    try {
-      loopThread.join(CLOSE_MS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    // The thread of a scratch engine has never started.
+    Interrupts.await(() -> loopThread.isAlive() && loopThread.join(Duration.ofMillis(CLOSE_MS)));
   }
 }

@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.PushWork;
 import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.Work;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.NewerSchemaException;
 import java.sql.Connection;
@@ -128,18 +129,17 @@ final class OwnerLoop implements Runnable {
         if (epoch.isPresent()) {
           own(control, epoch.get());
           return;
-        } else {
-          // Another one owns it: what it did since, only it can tell.
-          database.primary().forgetFailedCommit();
-          forgetDoubts();
-          repeated.refuse();
-          var owner = OwnerRow.read(control).url();
-          boolean predecessor =
-              config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
-          // What is left of a broker at this place ends soon: requests wait for that.
-          terms.become(predecessor ? Role.LOADING : Role.STANDBY, null, owner);
-          isClosing(predecessor ? PREDECESSOR_POLL_MS : STANDBY_POLL_MS);
         }
+        // Another broker is the owner, and its writes hide the outcome of a commit in doubt.
+        database.primary().forgetFailedCommit();
+        forgetDoubts();
+        repeated.refuse();
+        var owner = OwnerRow.read(control).url();
+        boolean predecessor =
+            config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
+        // What is left of a broker at this place ends soon: requests wait for that.
+        terms.become(predecessor ? Role.LOADING : Role.STANDBY, null, owner);
+        isClosing(predecessor ? PREDECESSOR_POLL_MS : STANDBY_POLL_MS);
       }
     }
   }
@@ -175,8 +175,7 @@ final class OwnerLoop implements Runnable {
       serving = null;
       over.countDown();
       if (!isClosing(0)) {
-        // The renewal may hang on a server that is gone; what comes next opens a session of its
-        // own.
+        // The renewal may hang on a server that is gone; the next term opens another session.
         control.abort(Runnable::run);
       }
       renewer.join();
@@ -271,27 +270,20 @@ final class OwnerLoop implements Runnable {
   private void refuseOldDoubts() {
     for (var doubt : doubts) {
       if (System.nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
-        doubt.answers().forEach(work -> work.refuse(inDoubt()));
+        doubt.refuse(Work.class);
       }
     }
   }
 
   /** A standby may stay away for long, and the spool takes the pushes that have transaction ids. */
   private void refusePushesInDoubt() {
-    doubts.stream()
-        .flatMap(doubt -> doubt.answers().stream())
-        .filter(PushWork.class::isInstance)
-        .forEach(push -> push.refuse(inDoubt()));
+    doubts.forEach(doubt -> doubt.refuse(PushWork.class));
   }
 
-  /** This broker will not learn what became of them. */
+  /** Gives up the commits in doubt, whose outcome this broker will not learn. */
   private void forgetDoubts() {
-    doubts.forEach(doubt -> doubt.answers().forEach(work -> work.refuse(inDoubt())));
+    doubts.forEach(doubt -> doubt.refuse(Work.class));
     doubts.clear();
-  }
-
-  private static EngineUnavailableException inDoubt() {
-    return EngineUnavailableException.inDoubt("the database went away during the commit");
   }
 
   private boolean isClosing(long waitMs) throws InterruptedException {

@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.Work;
 import dev.queencell.broker.writer.Writer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +32,7 @@ final class Ownership {
   private final Retention retention;
   private final RepeatedWorks repeated;
   private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
-  private final Set<PopWork> leftPops = new LinkedHashSet<>();
+  private final Set<PopWork> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
   private volatile boolean refusal;
   private volatile Doubt doubt;
 
@@ -47,6 +48,12 @@ final class Ownership {
           pop.doubted();
         }
       }
+    }
+
+    /** Tells the works of a kind that nobody knows the outcome. */
+    void refuse(Class<? extends Work> kind) {
+      var why = EngineUnavailableException.inDoubt("the database went away during the commit");
+      answers.stream().filter(kind::isInstance).forEach(work -> work.refuse(why));
     }
   }
 
@@ -117,9 +124,7 @@ final class Ownership {
    */
   private boolean isLeftPop(Work work) {
     if (work instanceof PopWork pop) {
-      synchronized (leftPops) {
-        leftPops.add(pop);
-      }
+      leftPops.add(pop);
       return true;
     }
     return false;
@@ -157,7 +162,7 @@ final class Ownership {
         repeated.waits(work);
       }
     }
-    leftPops.forEach(PopWork::waitForTerm);
+    List.copyOf(leftPops).forEach(PopWork::waitForTerm);
     // Last, because its thread may wait for one of the works above.
     retention.close();
     return Optional.ofNullable(doubt);

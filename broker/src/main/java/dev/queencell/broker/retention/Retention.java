@@ -17,8 +17,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +54,6 @@ public final class Retention implements Runnable {
   private final Slots slots;
   private final Reclaimer reclaimer;
   private final HistoryPruner pruner;
-  private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
 
   /** Written by this thread once it runs; closed by others, which ends what it is at. */
@@ -101,7 +98,7 @@ public final class Retention implements Runnable {
   public void run() {
     try {
       long waitMs = config.intervalMs();
-      while (!isClosing(waitMs)) {
+      while (!term.awaitEnd(waitMs)) {
         waitMs = config.intervalMs();
         try {
           if (connection.isClosed()) {
@@ -109,27 +106,21 @@ public final class Retention implements Runnable {
           }
           cycle(connection);
           waitMs = term.queues.rowsLeft.get() ? 0 : waitMs;
-        } catch (OwnershipLostException e) {
-          return;
         } catch (SQLException | EngineUnavailableException e) {
-          if (!isClosing(0)) {
+          if (!term.isOver()) {
             LOG.warn("retention is held up: {}", e.getMessage());
             LOG.debug("cause", e);
           }
         }
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    } catch (OwnershipLostException | InterruptedException e) {
+      // The next term has a retention of its own.
     }
-  }
-
-  private boolean isClosing(long waitMs) throws InterruptedException {
-    return closing.await(waitMs, TimeUnit.MILLISECONDS);
   }
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    while (!isClosing(0) && term.writer.retention.nextMicros() <= slots.nowMicros()) {
+    while (!term.isOver() && term.writer.retention.nextMicros() <= slots.nowMicros()) {
       if (!expire(store)) {
         break;
       }
@@ -154,7 +145,7 @@ public final class Retention implements Runnable {
   }
 
   /** Takes away what is due of some partitions; false when there were none. */
-  private boolean expire(RetentionStore store) throws SQLException, InterruptedException {
+  private boolean expire(RetentionStore store) throws SQLException {
     var due = onWriter(writer -> writer.retention.take(PARTITIONS_MAX));
     if (due.isEmpty()) {
       return false;
@@ -163,21 +154,15 @@ public final class Retention implements Runnable {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var heads = store.heads(due.stream().map(RetentionDue::start).toList(), headsMax);
       var dead = onWriter(writer -> writer.retention.expire(due, heads));
-      sweep(store, dead.stream().map(Dead::start).toList());
+      var starts = dead.stream().map(Dead::start).toList();
+      while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
+        // There may be more.
+      }
       WriterCalls.joined(term.tell(null, writer -> writer.retention.swept(dead)));
       return true;
     } catch (SQLException e) {
       putBack(due);
       throw e;
-    }
-  }
-
-  private void sweep(RetentionStore store, List<RetentionDue.Start> starts)
-      throws SQLException, InterruptedException {
-    while (!starts.isEmpty()
-        && !isClosing(0)
-        && store.sweep(starts, config.batchSize()) == config.batchSize()) {
-      // There may be more.
     }
   }
 
@@ -203,7 +188,7 @@ public final class Retention implements Runnable {
   private boolean reclaim(Connection session) throws SQLException, InterruptedException {
     long begin = System.nanoTime();
     for (long start = begin; start - begin < RECLAIM_NANOS; start = System.nanoTime()) {
-      if (!reclaimer.step(session) || isClosing((System.nanoTime() - start) / 1_000_000)) {
+      if (!reclaimer.step(session) || term.awaitEnd((System.nanoTime() - start) / 1_000_000)) {
         return false;
       }
     }
@@ -220,9 +205,8 @@ public final class Retention implements Runnable {
     return WriterCalls.joined(term.ask(null, body));
   }
 
-  /** Ends what is under way. */
+  /** Cuts the statement under way; the term is over, or never began. */
   public void close() {
-    closing.countDown();
     try {
       connection.abort(Runnable::run);
       thread.join(JOIN_MS);
