@@ -54,34 +54,4 @@ public record PopRequest(
     /** The default; what autopilot would have chosen is counted. */
     SHADOW
   }
-
-  /** The same wish, its lease called so. */
-  public PopRequest leasedAs(UUID id) {
-    return id == null ? this : changed(waitMs, id);
-  }
-
-  /** The same wish, answered at once. */
-  public PopRequest withoutWait() {
-    return changed(0, leaseId);
-  }
-
-  private PopRequest changed(long newWaitMs, UUID newLeaseId) {
-    return new PopRequest(
-        tenant,
-        queue,
-        partition,
-        namespace,
-        task,
-        group,
-        batch,
-        partitions,
-        autoAck,
-        newWaitMs,
-        leaseSeconds,
-        fromNew,
-        from,
-        width,
-        conflation,
-        newLeaseId);
-  }
 }

@@ -96,7 +96,12 @@ record PopQuery(
 
   /** The wish of a pop on this route. */
   PopRequest request(
-      UUID tenant, String queue, String partition, long waitMs, PopAnswer.Chosen chosen) {
+      UUID tenant,
+      String queue,
+      String partition,
+      long waitMs,
+      PopAnswer.Chosen chosen,
+      UUID leaseId) {
     var width =
         partitionsSent
             ? PopRequest.Width.SENT
@@ -121,7 +126,7 @@ record PopQuery(
         from,
         width,
         conflation,
-        null);
+        leaseId);
   }
 
   private static boolean fromNew(String mode, String from, boolean fallback) {

@@ -95,10 +95,8 @@ public final class Pops implements AutoCloseable {
   Pop start(UUID tenant, String queue, String partition, PopQuery query, String leaseId) {
     long waitMs = query.longPoll() ? engineWaitMs(query.timeoutMs()) : 0;
     var chosen = query.chosen(queue, partition, config.autopilot().batch());
-    var request =
-        query
-            .request(tenant, queue, partition, waitMs, chosen)
-            .leasedAs(leaseId == null ? null : Uuids.parse(leaseId));
+    var lease = leaseId == null ? null : Uuids.parse(leaseId);
+    var request = query.request(tenant, queue, partition, waitMs, chosen, lease);
     var pop = new Pop(engine.pop(request), query, queue == null ? "" : queue, chosen);
     maintenance.onPopPause(pop.endWait);
     return pop;

@@ -123,7 +123,7 @@ public final class Group {
   void park(PopWork pop) {
     if (pop.request.partition() == null) {
       parked.add(pop);
-      if (!pop.waits()) {
+      if (!pop.waits) {
         impatient.add(pop);
       }
     } else {

@@ -21,8 +21,8 @@ public record PopCalls(Terms terms, WriterCalls calls, EngineCounters counters)
       throw terms.refusal();
     }
     // One more waiting consumer than there is room for is answered at once; it will ask again.
-    boolean room = request.waitMs() <= 0 || counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
-    var work = new PopWork(room ? request : request.withoutWait(), this, System.nanoTime());
+    boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
+    var work = new PopWork(request, waits, this);
     enter(work);
     return work;
   }
@@ -39,7 +39,7 @@ public record PopCalls(Terms terms, WriterCalls calls, EngineCounters counters)
 
   @Override
   public CompletableFuture<?> nextTerm(PopWork pop) {
-    return pop.waits()
+    return pop.waits
         ? terms.servingParked(pop.tenant)
         : terms.serving(pop.tenant, WriterCalls.deadlineNanos(pop.cameNanos));
   }

@@ -63,7 +63,7 @@ public final class PopDiscovery {
         return false;
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
-      boolean waitsForReads = !pop.waits() || pop.reads.haveBegun();
+      boolean waitsForReads = !pop.waits || pop.reads.haveBegun();
       return waitsForReads || (!group.ready.isEmpty() && group.queue.matches(pop.request));
     }
 

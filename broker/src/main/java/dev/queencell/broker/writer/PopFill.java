@@ -27,7 +27,7 @@ final class PopFill {
   boolean holds(
       Alarms<Runnable> alarms, Consumer<Group> touch, Group group, PopWork pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
-    if (holdMs == 0 || pop.request.waitMs() <= 0 || pop.request.batch() == 1) {
+    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
       return false;
     }
     long there = available(group, pop);

@@ -41,7 +41,7 @@ public final class PopWaits {
       group.lastPopMicros = delivery.commit.createdAtMicros();
       delivery.match.touched.add(group);
     }
-    if (pop.waits()) {
+    if (pop.waits) {
       // Not in this pass: a pop whose time ran out in the inbox still gets what is there.
       long now = System.nanoTime();
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
@@ -88,7 +88,7 @@ public final class PopWaits {
    * A pop that does not wait is answered in the pass it came in, unless a read is under way for it.
    */
   void endIfImpatient(PopWork pop, boolean readUnderWay) {
-    if (pop.waits() || readUnderWay || pop.isOver()) {
+    if (pop.waits || readUnderWay || pop.isOver()) {
       return;
     }
     leave(pop);

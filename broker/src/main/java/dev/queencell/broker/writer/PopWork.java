@@ -44,9 +44,12 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   public final PopRequest request;
-  public final long cameNanos;
+  final long cameNanos = System.nanoTime();
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
+
+  /** The client waits for messages, and not only for an answer. */
+  final boolean waits;
 
   /** The group it waits in; null for a discovery pop. Set by the writer. */
   Group group;
@@ -70,12 +73,12 @@ public final class PopWork extends Work implements PopTicket {
   private PopResult served;
   private int messages;
 
-  public PopWork(PopRequest request, Calls calls, long nanoTime) {
+  PopWork(PopRequest request, boolean waits, Calls calls) {
     super(request.tenant());
     this.request = request;
     this.calls = calls;
-    this.cameNanos = nanoTime;
-    this.deadlineNanos = nanoTime + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
+    this.waits = waits;
+    this.deadlineNanos = cameNanos + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
   }
 
   /**
@@ -113,7 +116,7 @@ public final class PopWork extends Work implements PopTicket {
 
   /** Nobody will serve it. Whoever waits for messages is told that there are none. */
   private void letGo(Throwable why) {
-    if (waits()) {
+    if (waits) {
       endEmpty();
     } else if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.completeExceptionally(why);
@@ -122,12 +125,7 @@ public final class PopWork extends Work implements PopTicket {
 
   /** Its client's wait is over, and nobody may come again to end it. */
   private boolean isLate() {
-    return waits() && System.nanoTime() - deadlineNanos >= 0;
-  }
-
-  /** Whether its client waits for messages, and not only for an answer. */
-  public boolean waits() {
-    return request.waitMs() > 0;
+    return waits && System.nanoTime() - deadlineNanos >= 0;
   }
 
   /** Leaves the place where it waits for a term, if it does. */
@@ -234,7 +232,7 @@ public final class PopWork extends Work implements PopTicket {
 
   /** What a pop acknowledges by itself comes no second time: it must not be called nothing. */
   private boolean endsInDoubt() {
-    return waits() && !request.autoAck();
+    return waits && !request.autoAck();
   }
 
   /** Ends it without messages; what it may have been leased is given back once that is known. */

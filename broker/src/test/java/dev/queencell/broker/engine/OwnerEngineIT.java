@@ -107,7 +107,7 @@ class OwnerEngineIT {
   @Test
   void whoAsksByTheSameLeaseIdAgainGetsWhatWasLeasedForALostAnswer() throws Exception {
     cell.push("lost", "p", "a", "b");
-    var request = request("lost", null, PopRequest.QUEUE_MODE, 1).leasedAs(UUID.randomUUID());
+    var request = PopRequests.namingItsLease(TENANT, "lost", PopRequest.QUEUE_MODE, 0);
     cell.engine.pop(request).result().get(10, TimeUnit.SECONDS);
     var again = cell.engine.pop(request).result().get(10, TimeUnit.SECONDS);
     assertEquals(request.leaseId(), again.leaseId());
@@ -119,10 +119,7 @@ class OwnerEngineIT {
 
   @Test
   void ofTwoPopsWithOneLeaseIdTheOneThatLeavesTakesNothingFromTheOther() throws Exception {
-    var request =
-        PopRequests.plain(
-                TENANT, "twice", null, null, null, "g", 1, 1, false, 15_000, 0, false, null)
-            .leasedAs(UUID.randomUUID());
+    var request = PopRequests.namingItsLease(TENANT, "twice", "g", 15_000);
     var left = cell.engine.pop(request);
     var stays = cell.engine.pop(request);
     cell.push("twice", "p", "a");

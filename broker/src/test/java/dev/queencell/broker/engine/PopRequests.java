@@ -40,4 +40,25 @@ public final class PopRequests {
         false,
         null);
   }
+
+  /** A pop for one message that brings a new lease id. */
+  static PopRequest namingItsLease(UUID tenant, String queue, String group, long waitMs) {
+    return new PopRequest(
+        tenant,
+        queue,
+        null,
+        null,
+        null,
+        group,
+        1,
+        1,
+        false,
+        waitMs,
+        0,
+        false,
+        null,
+        PopRequest.Width.SENT,
+        false,
+        UUID.randomUUID());
+  }
 }
