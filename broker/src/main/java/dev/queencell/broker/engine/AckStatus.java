@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-/** What a consumer says about a message, after the contract's normalisation. */
+/** A consumer's word on a message. Of two for the same message, the one declared later wins. */
 public enum AckStatus {
   COMPLETED,
   RETRY,

@@ -100,7 +100,7 @@ final class Slots {
     }
     short current = open.get(ring).number();
     term.writer.slots.moveOn(ring, current);
-    if (tx.onTables(table, current).one("slots/used", Boolean.class).orElseThrow()) {
+    if (tx.onTables(table, current).holds("slots/used")) {
       term.writer.slots.slot(ring);
     }
   }

@@ -103,7 +103,7 @@ public final class AckRules {
     for (int i = 0; i < offsets.length; i++) {
       if (offsets[i] >= 0 && statuses[i] != AckStatus.COMPLETED) {
         if (offsets[i] < signalAt
-            || (offsets[i] == signalAt && strength(statuses[i]) > strength(signal))) {
+            || (offsets[i] == signalAt && statuses[i].compareTo(signal) > 0)) {
           signalAt = offsets[i];
           signal = statuses[i];
         }
@@ -134,14 +134,5 @@ public final class AckRules {
     }
     boolean file = signal == AckStatus.DLQ || before.deadLetters();
     return new Decision(signalAt, true, true, 0, file ? signalAt : -1, signalAt);
-  }
-
-  private static int strength(AckStatus status) {
-    return switch (status) {
-      case DLQ -> 3;
-      case FAILED -> 2;
-      case RETRY -> 1;
-      case COMPLETED -> 0;
-    };
   }
 }

@@ -40,9 +40,8 @@ public final class PostgresReader {
   /** Settings that matter, by name. */
   public Map<String, String> settings() throws SQLException {
     var settings = new LinkedHashMap<String, String>();
-    for (var row : tx.list("postgres_settings", PostgresReader::columns)) {
-      settings.put((String) row.get("name"), (String) row.get("value"));
-    }
+    tx.visit(
+        "postgres_settings", row -> settings.put(row.getString("name"), row.getString("value")));
     return settings;
   }
 

@@ -175,11 +175,6 @@ public final class ColdReader {
         then);
   }
 
-  /** Finds for each partition of a queue the first offset written since an instant, if any. */
-  void startsSince(Queue queue, long sinceMicros, Consumer<Map<Long, Long>> then) {
-    read(reader -> reader.firstOffsetsSince(queue.id, sinceMicros), then);
-  }
-
   /** Finds the first offset at or after {@code from} written since an instant; or the end. */
   void startSince(Partition partition, long from, long sinceMicros, Consumer<Long> then) {
     var source = partition.source();

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.PopRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 
 /**
  * Where a group starts. The first queue-wide pop of a group registers it and places its cursor on
@@ -33,10 +34,8 @@ public final class GroupStart {
       subscribe(delivery, group, request);
     }
     group.seeded = true;
-    if (group.mode.equals(ALL)) {
-      placeAll(delivery, group, true);
-    } else if (fresh && group.mode.equals(NEW)) {
-      placeAll(delivery, group, false);
+    if (group.mode.equals(ALL) || (fresh && group.mode.equals(NEW))) {
+      placeAll(delivery, group);
     } else {
       placeSince(delivery, group);
     }
@@ -57,7 +56,8 @@ public final class GroupStart {
     }
   }
 
-  private static void placeAll(Deliveries delivery, Group group, boolean atBeginning) {
+  /** Gives a group a cursor on each partition where it has none; returns the new ones. */
+  private static List<GroupCursor> addCursors(Group group, boolean atBeginning) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
       if (partition.cursor(group) == null) {
@@ -65,6 +65,11 @@ public final class GroupStart {
         placed.add(partition.addCursor(group, nextWanted - 1));
       }
     }
+    return placed;
+  }
+
+  private static void placeAll(Deliveries delivery, Group group) {
+    var placed = addCursors(group, group.mode.equals(ALL));
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(cursor -> write(delivery, cursor));
       delivery.commit.rows().group(group.toRow());
@@ -105,11 +110,6 @@ public final class GroupStart {
     }
   }
 
-  private static void place(
-      Deliveries delivery, Group group, Partition partition, long nextWanted) {
-    write(delivery, partition.addCursor(group, nextWanted - 1));
-  }
-
   private static void write(Deliveries delivery, GroupCursor placed) {
     if (placed.committed >= placed.partition.firstOffset && !placed.gone) {
       // Without a row the cursor would be at the beginning after a restart.
@@ -121,14 +121,10 @@ public final class GroupStart {
   /** Places the cursors by the subscription's instant, once that has been read. */
   private static void placeSince(Deliveries delivery, Group group) {
     int seeding = begin(group);
-    for (var partition : group.queue.partitions.values()) {
-      if (partition.cursor(group) == null) {
-        partition.addCursor(group, partition.nextOffset - 1);
-      }
-    }
-    delivery.reader.startsSince(
-        group.queue,
-        group.subscribedFromMicros,
+    addCursors(group, false);
+    long sinceMicros = group.subscribedFromMicros;
+    delivery.reader.read(
+        reader -> reader.firstOffsetsSince(group.queue.id, sinceMicros),
         starts -> {
           var placed = new ArrayList<GroupCursor>();
           for (var partition : group.queue.partitions.values()) {
@@ -156,11 +152,11 @@ public final class GroupStart {
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from);
     } else if (!group.isQueueMode() && request.fromNew()) {
-      place(delivery, group, partition, partition.nextOffset);
+      write(delivery, partition.addCursor(group, partition.nextOffset - 1));
       return;
     }
     if (sinceMicros <= 0) {
-      place(delivery, group, partition, partition.firstOffset);
+      write(delivery, partition.addCursor(group, partition.firstOffset - 1));
       return;
     }
     var cursor = partition.addCursor(group, partition.nextOffset - 1);

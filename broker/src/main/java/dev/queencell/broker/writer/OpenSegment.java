@@ -44,10 +44,6 @@ final class OpenSegment {
     keyed = key == null ? keyed : messages.size();
   }
 
-  long next() {
-    return base + messages.size();
-  }
-
   /** The id of the message at an offset of this segment. */
   UUID idAt(long offset) {
     return messages.get((int) (offset - base)).id();

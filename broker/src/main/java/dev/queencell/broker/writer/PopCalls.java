@@ -41,7 +41,7 @@ public record PopCalls(Terms terms, WriterCalls calls, EngineCounters counters)
   public CompletableFuture<?> nextTerm(PopWork pop) {
     return pop.waits
         ? terms.servingParked(pop.tenant)
-        : terms.serving(pop.tenant, WriterCalls.deadlineNanos(pop.cameNanos));
+        : terms.serving(pop.tenant, pop.cameNanos + WriterCalls.ANSWER_NANOS_MAX);
   }
 
   @Override

@@ -9,15 +9,9 @@ import java.util.UUID;
  * Empties a queue. The first offset of each partition moves to its end, and every cursor with it,
  * so live leases end. Retention deletes the rows later. Thread-safe.
  */
-public final class QueuePurge {
+public record QueuePurge(WriterCalls calls) {
   /** A purge of more partitions is several commits, so that others are served between. */
   private static final int PARTITIONS_PER_COMMIT = 1_000;
-
-  private final WriterCalls calls;
-
-  public QueuePurge(WriterCalls calls) {
-    this.calls = calls;
-  }
 
   /**
    * Deletes the kept messages.

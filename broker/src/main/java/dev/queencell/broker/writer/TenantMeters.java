@@ -43,16 +43,10 @@ public final class TenantMeters {
   }
 
   /** The counters of a tenant; asked once per queue, then kept with it. */
-  public Counters of(UUID tenant) {
-    var known = own.get(tenant);
-    if (known != null) {
-      return known;
-    }
-    synchronized (own) {
-      return own.size() < TENANTS_MAX
-          ? own.computeIfAbsent(tenant, key -> new Counters())
-          : own.getOrDefault(tenant, other);
-    }
+  synchronized Counters of(UUID tenant) {
+    return own.size() < TENANTS_MAX
+        ? own.computeIfAbsent(tenant, key -> new Counters())
+        : own.getOrDefault(tenant, other);
   }
 
   /** All series by label. */

@@ -23,13 +23,7 @@ import java.util.stream.Collectors;
  * Brings transactions to the writer, each as one {@link TransactionWork}, and decides which lease
  * each of their acknowledgements is held to. Thread-safe.
  */
-public final class TransactionCalls {
-
-  private final WriterCalls calls;
-
-  public TransactionCalls(WriterCalls calls) {
-    this.calls = calls;
-  }
+public record TransactionCalls(WriterCalls calls) {
 
   private record AckKey(String partitionId, String group) {}
 

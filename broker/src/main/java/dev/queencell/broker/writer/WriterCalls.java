@@ -30,7 +30,7 @@ public final class WriterCalls {
    * An answer that takes longer is given as not done, or as in doubt: a little before published
    * clients stop waiting, which is after 30 s.
    */
-  private static final long ANSWER_NANOS_MAX = 28_000_000_000L;
+  static final long ANSWER_NANOS_MAX = 28_000_000_000L;
 
   private final Terms terms;
   private final ReadSessions reads;
@@ -83,12 +83,7 @@ public final class WriterCalls {
 
   /** When a request that comes now is to be answered at the latest. */
   static long deadlineNanos() {
-    return deadlineNanos(System.nanoTime());
-  }
-
-  /** The same for one that came a while ago. */
-  public static long deadlineNanos(long cameNanos) {
-    return cameNanos + ANSWER_NANOS_MAX;
+    return System.nanoTime() + ANSWER_NANOS_MAX;
   }
 
   /** The term that serves now; null between terms and on a standby. Does not wait. */

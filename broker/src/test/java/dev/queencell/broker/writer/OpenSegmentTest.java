@@ -23,7 +23,7 @@ class OpenSegmentTest {
     open.add(new UUID(0, 1), item(null, null, "1", 0), null, null);
     open.add(new UUID(0, 2), item("chosen", "somebody", "[2]", 30), TRACE, KEY);
     open.add(new UUID(0, 3), item(null, null, "{}", 0), null, null);
-    assertEquals(43, open.next());
+    assertEquals(43, open.seal(0).end());
     assertEquals(new UUID(0, 2), open.idAt(41));
 
     var segment = open.seal(1_000);
