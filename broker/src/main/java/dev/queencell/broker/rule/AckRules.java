@@ -15,7 +15,7 @@ public final class AckRules {
   public static final long BEYOND_LEASE = -3;
 
   /**
-   * What the cursor knew.
+   * The cursor and its queue's options before the acknowledgements.
    *
    * @param countsDeliveries a {@code retry} counts like a failure, and what was counted is of the
    *     message at the cursor alone: completing any begins anew
@@ -30,7 +30,7 @@ public final class AckRules {
       boolean countsDeliveries) {}
 
   /**
-   * What follows.
+   * The cursor after the acknowledgements.
    *
    * @param committed the new cursor
    * @param release the batch ends here: the rest, if any, is free again

@@ -228,7 +228,7 @@ final class DedupWindows {
         });
   }
 
-  /** A work has what it needed, or needs it no more. */
+  /** Unpins the windows and verdicts that stayed for a work. */
   void release(Work work) {
     var own = needs.isEmpty() ? null : needs.remove(work);
     if (own != null) {

@@ -6,7 +6,7 @@ import dev.queencell.broker.store.Database;
 import java.util.function.Consumer;
 
 /**
- * What an engine is made of.
+ * The settings of an engine.
  *
  * @param ownUrl where this broker serves; a standby sends clients to the owner's
  * @param tailCacheBytes recent segments kept unpacked in memory

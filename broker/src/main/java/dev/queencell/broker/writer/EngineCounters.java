@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.Metering;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What has happened since the process started, over all terms. Thread-safe. */
+/** The engine's counters since the process started, over all terms. Thread-safe. */
 public final class EngineCounters {
   final LongAdder pushRequests = new LongAdder();
   final LongAdder pushMessages = new LongAdder();

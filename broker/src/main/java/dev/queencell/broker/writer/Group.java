@@ -49,7 +49,7 @@ public final class Group {
   /** Its last pop took a message that had waited for long: pacing must not slow its consumers. */
   boolean behind;
 
-  /** How often that began in this term: a read that comes late must not pass for the newest. */
+  /** Counts the seedings of this term: a read that comes late must not pass for the newest. */
   int seedings;
 
   /** Cursors with something to deliver, in turn. May hold some that are not any more. */
@@ -100,12 +100,12 @@ public final class Group {
         createdAtMicros);
   }
 
-  /** Whether partitions that come now are its own. */
+  /** Whether the group gets a cursor on each new partition. */
   boolean subscribes() {
     return registered && seeded;
   }
 
-  /** Everybody who waits for it. */
+  /** The pops that wait in the group. */
   public List<PopWork> waiting() {
     var all = new ArrayList<>(parked);
     pinned.values().forEach(all::addAll);
@@ -154,7 +154,7 @@ public final class Group {
     return due;
   }
 
-  /** True when it was waiting here. */
+  /** Removes a pop; true when the pop was waiting here. */
   boolean unpark(PopWork pop) {
     var partition = pop.request.partition();
     if (partition == null) {

@@ -44,7 +44,7 @@ public final class GroupCursor {
   /** It was deleted; a read or an alarm that still holds it must bring nothing back. */
   boolean gone;
 
-  /** Why it is not looked at though it may have something to deliver; null: it is. */
+  /** The rest that keeps the partition from being delivered; null for none. */
   CursorRest rest;
 
   /** Segments that a read brought for the next delivery, whatever the cache has room for. */
@@ -53,7 +53,7 @@ public final class GroupCursor {
   /** Will be written by the commit that is being filled. */
   boolean dirty;
 
-  /** Times it was moved from outside; what was read for the place before does not count then. */
+  /** Counts the moves from outside; a read that began before a move is discarded. */
   int moves;
 
   /** Offsets below are known to be gone, though not completed; 0 when nothing is known. */
@@ -119,7 +119,7 @@ public final class GroupCursor {
     return partition.cachedAt(offset);
   }
 
-  /** Nothing can be taken from it now, whatever it has. */
+  /** Whether pops must pass the cursor over, even with messages pending. */
   boolean isHeld() {
     return lease != null
         || fetching
@@ -150,7 +150,7 @@ public final class GroupCursor {
     return nextWanted() < partition.nextOffset;
   }
 
-  /** All that it has not completed is gone, and nothing has come since. */
+  /** Whether retention has emptied the partition ahead of the cursor. */
   boolean isBehindGap() {
     return partition.firstOffset == partition.nextOffset && committed + 1 < partition.nextOffset;
   }

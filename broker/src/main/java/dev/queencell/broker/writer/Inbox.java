@@ -12,14 +12,14 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * What waits for the writer. Tenants take turns: each gather takes a share of every tenant's queue
- * in rotation, so that one tenant's flood can't starve another's acknowledgement; within a tenant
- * order is kept. Thread-safe for many producers and the writer's thread.
+ * The works that wait for the writer. Tenants take turns: each gather takes a share of every
+ * tenant's queue in rotation, so that one tenant's flood can't starve another's acknowledgement;
+ * within a tenant order is kept. Thread-safe for many producers and the writer's thread.
  *
  * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
  */
 public final class Inbox {
-  /** What one tenant gets in one turn. */
+  /** The bounds of one tenant's turn. */
   private static final int TURN_WORKS = 64;
 
   private static final long TURN_BYTES = 256 * 1024;
@@ -50,7 +50,7 @@ public final class Inbox {
   private boolean waiting;
   private boolean woken;
 
-  /** So many callers have more to ask. */
+  /** The number of open bursts, see {@link #holdOn}. */
   private int held;
 
   Inbox(WorkMeters meters) {
@@ -151,7 +151,7 @@ public final class Inbox {
     }
   }
 
-  /** The same caller has no more. */
+  /** Ends the burst that {@link #holdOn} began. */
   public void goOn() {
     lock.lock();
     try {

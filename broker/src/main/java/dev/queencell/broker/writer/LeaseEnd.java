@@ -3,9 +3,9 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
- * What follows when a lease ends without a word of its holder, who may have died of a message. By
- * itself it costs nothing. Where a queue has expired leases counted, the message is given up in the
- * end, so that what stands behind it is delivered. Nobody knows which message it was of a lease for
+ * The expiry of a lease without a word of its holder, who may have died of a message. By itself it
+ * costs nothing. Where a queue has expired leases counted, the message is given up in the end, so
+ * that what stands behind it is delivered. Nobody knows which message it was of a lease for
  * several: those come again one by one, and only a lease for a single one is held against it.
  *
  * <p>What is counted beyond {@code retryLimit} is in memory only: a new owner begins anew. Used by
@@ -15,7 +15,7 @@ final class LeaseEnd {
   private LeaseEnd() {}
 
   /**
-   * What a cursor knows from there on.
+   * The cursor's state after the expiry.
    *
    * @param retries counted towards {@code retryLimit}
    * @param unanswered leases in a row that have ended so

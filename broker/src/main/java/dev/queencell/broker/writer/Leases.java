@@ -127,7 +127,7 @@ public final class Leases {
     }
   }
 
-  /** Whoever asks by the same lease id again has not got what it covers. */
+  /** Takes back the leases of an id that a pop names again: the first answer was lost. */
   void askedAgain(PopWork pop) {
     for (var cursor : held(pop.tenant, pop.request.leaseId())) {
       if (cursor.group.name.equals(pop.request.group())) {

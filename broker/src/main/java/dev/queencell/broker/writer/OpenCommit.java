@@ -64,7 +64,7 @@ public final class OpenCommit {
     answers.add(work);
   }
 
-  /** A consumer of the group is answered with it. */
+  /** Notes that the commit answers a consumer of the group, who may be falling behind. */
   void serves(Group group) {
     if (group.behind) {
       behind.add(group.queue.key.tenant());
@@ -83,7 +83,7 @@ public final class OpenCommit {
     }
   }
 
-  /** Takes the cursors in that have changed, and tells of each whose it is. */
+  /** Adds the rows of the changed cursors, and reports the partition of each. */
   void closeCursors(long nanoTime, Consumer<Partition> changed) {
     for (var cursor : dirtyCursors) {
       cursor.dirty = false;

@@ -54,7 +54,7 @@ public final class Partition {
   /** Rows below {@link #firstOffset} may still be in the database. */
   boolean sweepDue;
 
-  /** Something of it is too old, but not completed by every group. */
+  /** Old segments stay because a group has not completed them. */
   boolean waitsForGroup;
 
   /** When a group last took or completed something, seconds since the epoch; 0 for unknown. */
@@ -98,7 +98,7 @@ public final class Partition {
     this.sweepDue = contents.sweepDue();
   }
 
-  /** What its row says; true between passes, when no segment is open. */
+  /** The values for the partition's row; true between passes, when no segment is open. */
   Contents contents() {
     return new Contents(
         firstOffset,
@@ -120,7 +120,7 @@ public final class Partition {
     retainedBytes += packedBytes;
   }
 
-  /** It has so many dead letters more, or less. */
+  /** Changes the dead-letter counts of the partition and its queue. */
   public void addDeadLetters(long more) {
     deadLetters += more;
     queue.deadLetters.addAndGet(more);
@@ -141,7 +141,7 @@ public final class Partition {
     return new Source(id, queue.hashSlotMax);
   }
 
-  /** There is nothing in it, and nobody is at it. */
+  /** Whether the partition is empty, and no lease, read or commit needs it. */
   boolean isIdle() {
     if (firstOffset < nextOffset || sweepDue || windowLoading || windowPins > 0) {
       return false;

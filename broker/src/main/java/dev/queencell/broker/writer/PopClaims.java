@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What one pop gets: spans of partitions, from the cursors on, without gaps, within the pop's
+ * The claims of one pop: spans of partitions, from the cursors on, without gaps, within the pop's
  * budget of messages and the answer's budget of bytes. First they are only offered, so that a pop
  * that has to wait for a read leaves them to others. Taking leases them (or, with auto-ack,
  * completes them) in memory and marks the cursors for the open commit. Used by the writer's thread,
@@ -48,7 +48,7 @@ final class PopClaims {
   private final boolean patient;
   private int wanted;
 
-  /** Of those wanted, what the reads under way are for. */
+  /** The wanted messages that the reads under way will bring. */
   private int coming;
 
   private int width;

@@ -40,10 +40,10 @@ public final class PopDiscovery {
     boolean everything;
     final Set<PopWork> pops = new HashSet<>();
 
-    /** New ones, or ones that got a message. */
+    /** Queues that are new or got a message. */
     final Set<Queue> queues = new LinkedHashSet<>();
 
-    /** Some that may have ready partitions. */
+    /** Groups that may have ready partitions. */
     final Set<Group> groups = new LinkedHashSet<>();
 
     /** In plain loops: it is asked for every pop that waits. */

@@ -18,7 +18,7 @@ public final class PopWork extends Work implements PopTicket {
   /** How long before the client's own deadline it is answered. */
   private static final long ANSWER_EARLY_NANOS = 10_000_000;
 
-  /** What a pop needs of the outside. */
+  /** A pop's way to the term that serves. */
   interface Calls {
     /**
      * Ends when there is a term, or there is none for it; cancelled by a pop that waits no more.
@@ -114,7 +114,7 @@ public final class PopWork extends Work implements PopTicket {
             });
   }
 
-  /** Nobody will serve it. Whoever waits for messages is told that there are none. */
+  /** Ends a pop that gets no term: a long poll without messages, any other with the refusal. */
   private void letGo(Throwable why) {
     if (waits) {
       endEmpty();
@@ -154,7 +154,7 @@ public final class PopWork extends Work implements PopTicket {
     return messages;
   }
 
-  /** A group is asked for it, whose policy shows in every answer. */
+  /** Notes a group's conflation policy, which every answer of the pop shows. */
   void asks(Group asked) {
     policy = policy.and(asked.conflation, request);
   }
@@ -230,7 +230,7 @@ public final class PopWork extends Work implements PopTicket {
     }
   }
 
-  /** What a pop acknowledges by itself comes no second time: it must not be called nothing. */
+  /** Whether a pop in doubt may end empty. With auto-ack that would hide lost messages. */
   private boolean endsInDoubt() {
     return waits && !request.autoAck();
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * What of the writer's partitions has become too old, by the age of the oldest segment of each. A
+ * Finds the partitions that are due for retention, by the age of the oldest segment of each. A
  * partition stands here when something of it can become due; nothing is looked for in any other.
  * One whose old segments wait for a slow group stands here again when that group has completed
  * something.
@@ -24,7 +24,7 @@ public final class RetentionDue {
   public record Head(long end, long createdAtMicros, int bytes) {}
 
   /**
-   * What is kept of a partition begins here.
+   * The first kept offset of a partition.
    *
    * @param slotMax the highest slot that its queue has ever written
    */
@@ -42,7 +42,7 @@ public final class RetentionDue {
   private final long cleanupMicros;
   private final Alarms<Partition> due = new Alarms<>();
 
-  /** Empty for longer than the cleanup wants; may hold some that are in use again. */
+  /** Partitions that are due for the cleanup; some may be in use again. */
   public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
 
   private volatile long nextMicros = Long.MAX_VALUE;
@@ -71,7 +71,7 @@ public final class RetentionDue {
     return nextMicros;
   }
 
-  /** Something of a partition may become due that could not before; or it has become empty. */
+  /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
   public void watch(Partition partition) {
     if (partition.due == TAKEN || partition.waitsForGroup) {
       return;
@@ -91,7 +91,7 @@ public final class RetentionDue {
     }
   }
 
-  /** What was said before of when a partition is due counts for nothing. */
+  /** Computes a partition's due time anew, also when it becomes later. */
   void watchAnew(Partition partition) {
     partition.waitsForGroup = false;
     if (partition.due != TAKEN) {

@@ -12,9 +12,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What this broker is to its database, and the requests that wait until it serves: those that come
- * while it loads or its database is away, and those whose term ended before anything of them was
- * done. They enter the next term oldest first, and there tenants take turns as ever.
+ * The role of this broker, and the requests that wait until it serves: those that come while it
+ * loads or its database is away, and those whose term ended before anything of them was done. They
+ * enter the next term oldest first, and there tenants take turns as ever.
  *
  * <p>A tenant may have as many requests here as there are free places, so that whoever fills the
  * room leaves half of it to others. Thread-safe.
@@ -50,9 +50,7 @@ public final class Terms {
 
   private volatile State state = new State(Role.LOADING, null, null);
 
-  /**
-   * Those of the last term: they hold while the next one loads, so that nothing of them is spooled.
-   */
+  /** The last term's moving tenants, whose pushes must not be spooled while the next one loads. */
   private volatile MovingTenants moving = new MovingTenants();
 
   private record State(Role role, Term term, String ownerUrl) {}
@@ -94,7 +92,7 @@ public final class Terms {
     return state.term();
   }
 
-  /** The term that serves now, for those who have something better to do than to wait. */
+  /** The term that serves now; throws the refusal between terms. */
   public Term required() {
     var now = state;
     if (now.term() == null) {

@@ -11,7 +11,7 @@ import java.util.UUID;
 public abstract class Work {
   public final UUID tenant;
 
-  /** Commits that it was in and that PostgreSQL refused. */
+  /** The number of refused commits that carried the work. */
   public int strikes;
 
   /** When it came to the writer's inbox. */
@@ -21,7 +21,7 @@ public abstract class Work {
     this.tenant = tenant;
   }
 
-  /** What it is counted as. */
+  /** The kind under which the metrics count the work. */
   WorkKind kind() {
     return WorkKind.MAINT;
   }
@@ -31,15 +31,15 @@ public abstract class Work {
     return 0;
   }
 
-  /** What it holds in memory while it waits; decides how much one commit gathers. */
+  /** The bytes that the waiting work holds; they decide how much one commit gathers. */
   long bytes() {
     return 0;
   }
 
-  /** The commit that carries it is durable. */
+  /** Answers the request; the work's commit is durable. */
   public abstract void answer();
 
-  /** It was not done, or nobody can tell any more. */
+  /** Refuses the request: the work was not done, or its commit is in doubt. */
   public abstract void refuse(EngineUnavailableException why);
 
   /**
@@ -50,7 +50,7 @@ public abstract class Work {
     return false;
   }
 
-  /** PostgreSQL refuses what it would write. */
+  /** Fails the request for good, because PostgreSQL refuses its rows. */
   public void fail() {
     refuse(new EngineUnavailableException("the database has refused the commit", null));
   }

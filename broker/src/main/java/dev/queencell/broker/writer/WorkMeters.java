@@ -42,19 +42,19 @@ public final class WorkMeters {
     byKind.get(work.kind()).arrived.increment();
   }
 
-  /** The writer has taken it up. */
+  /** Counts a work that the writer has taken from the inbox. */
   void admitted(Work work, long nanoTime) {
     var counters = byKind.get(work.kind());
     counters.admitted.increment();
     counters.waitNanos.add(Math.max(0, nanoTime - work.arrivedNanos));
   }
 
-  /** The writer will never take it up. */
+  /** Counts a work that was left in a closed inbox. */
   void refused(Work work) {
     byKind.get(work.kind()).refused.increment();
   }
 
-  /** A commit is durable that carried all of these. */
+  /** Counts the works of a durable commit. */
   void committed(List<Work> works) {
     // Summed up here first: a commit carries many works of few kinds.
     var sums = new EnumMap<WorkKind, Sum>(WorkKind.class);

@@ -107,7 +107,7 @@ public final class Writer {
     this.retention = new RetentionDue(delivery, dedup.budget, config.retention());
   }
 
-  /** Works until it is stopped. What it throws ends the term; see {@link #unfinished()}. */
+  /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
   public void run() throws SQLException, InterruptedException {
     try {
       while (!stopping && !repeated.isEmpty()) {
@@ -129,7 +129,7 @@ public final class Writer {
   }
 
   /**
-   * What it was at when it failed.
+   * The works and the commit of the pass in which the writer failed.
    *
    * @param works that were gathered
    * @param turn which of them was being processed; their number when all had been
@@ -137,7 +137,7 @@ public final class Writer {
    */
   public record Unfinished(List<Work> works, int turn, List<Work> answers, Commit commit) {}
 
-  /** After its thread has ended. */
+  /** The failed pass; call this after the writer's loop has ended. */
   public Unfinished unfinished() {
     return new Unfinished(List.copyOf(gathered), turn, List.copyOf(commit.answers), commit.rows());
   }
@@ -365,7 +365,7 @@ public final class Writer {
     wanted.forEach((partition, keys) -> dedup.load(partition, keys, work, then));
   }
 
-  /** All that waits on the writer, for a read or for messages; after its thread has ended. */
+  /** The works that wait for a read or for messages; after its thread has ended. */
   public List<Work> waiting() {
     var waiting = new ArrayList<Work>(held);
     for (var pop : delivery.pops.allParked()) {
@@ -380,7 +380,7 @@ public final class Writer {
     repeated.add(work);
   }
 
-  /** What was to be repeated and has not been; after the thread has ended. */
+  /** The repeated works that have not had their turn; after the thread has ended. */
   public List<Work> notRepeated() {
     return List.copyOf(repeated);
   }

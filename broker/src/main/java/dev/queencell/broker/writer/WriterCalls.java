@@ -168,7 +168,7 @@ public final class WriterCalls {
     }
   }
 
-  /** What went wrong, out of what a future wraps it in; null for null. */
+  /** A future's failure without its wrapper; null for null. */
   static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()

@@ -31,7 +31,7 @@ public final class WriterTask<T> extends WriterWork<T> {
     }
   }
 
-  /** What the writer does for itself, like taking up what was read, belongs to its term. */
+  /** The writer's own tasks, such as the result of a read, belong to their term. */
   @Override
   public boolean again() {
     return !tenant.equals(HOUSE);
