@@ -16,17 +16,17 @@ import java.util.Set;
  * What retention reads and deletes of partitions that are there: their oldest segments, and dead
  * rows. All by primary key and in bounded numbers. Not thread-safe: one per session.
  */
-final class RetentionStore {
+public final class RetentionStore {
   private static final Statements SQL = Statements.beside(RetentionStore.class);
 
   private final Tx tx;
 
-  RetentionStore(Connection connection) {
+  public RetentionStore(Connection connection) {
     this.tx = new Tx(connection, SQL);
   }
 
   /** For each partition the oldest segments that it keeps, in order, up to a number for each. */
-  Map<Long, List<Head>> heads(List<Start> starts, int headsMax) throws SQLException {
+  public Map<Long, List<Head>> heads(List<Start> starts, int headsMax) throws SQLException {
     var slotsMax = starts.stream().map(Start::slotMax).toArray(Short[]::new);
     Map<Long, List<Head>> found = new HashMap<>();
     Tx.Visitor add =
@@ -40,7 +40,7 @@ final class RetentionStore {
   }
 
   /** Deletes dead rows of slot 0; returns how many, {@code rowsMax} when there may be more. */
-  int sweep(List<Start> starts, int rowsMax) throws SQLException {
+  public int sweep(List<Start> starts, int rowsMax) throws SQLException {
     return tx.change(
         "retention_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
   }
