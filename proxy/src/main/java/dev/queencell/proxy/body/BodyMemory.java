@@ -1,5 +1,7 @@
 package dev.queencell.proxy.body;
 
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Interrupts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -43,7 +45,7 @@ public final class BodyMemory {
     this.free = new Semaphore((int) Math.min(Integer.MAX_VALUE, bytes / UNIT_BYTES), true);
   }
 
-  /** What one request holds; for one thread at a time. */
+  /** The memory of one request; for one thread at a time. */
   public final class Share implements AutoCloseable {
     private int units;
     private boolean unlimited;
@@ -65,17 +67,13 @@ public final class BodyMemory {
       return unlimited;
     }
 
-    private void take(long bytes) throws ExhaustedException {
+    private void take(long bytes) {
       if (unlimited || tryTake(bytes)) {
         return;
       }
-      try {
-        unlimited = lastResort.tryAcquire(WAIT_MS_MAX, TimeUnit.MILLISECONDS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+      unlimited = Interrupts.await(() -> lastResort.tryAcquire(WAIT_MS_MAX, TimeUnit.MILLISECONDS));
       if (!unlimited) {
-        throw new ExhaustedException();
+        throw HttpProblem.unavailable("too many request bytes in flight", "overloaded", null);
       }
     }
 
@@ -119,11 +117,11 @@ public final class BodyMemory {
    * @param bytesMax of a body whose length is unknown
    * @return the body, longer than {@code bytesMax} when there was more of it; shorter than
    *     announced when it broke off
-   * @throws ExhaustedException when there was no memory for it in time
+   * @throws HttpProblem 503 when there was no memory for it in time
    * @throws IOException when the connection broke, or the body came to a stand
    */
   public byte[] read(InputStream in, long announced, long bytesMax, Share share)
-      throws IOException, ExhaustedException {
+      throws IOException {
     long whole = announced < 0 ? bytesMax + 1 : announced;
     var body = new byte[(int) Math.min(whole, UNCOUNTED_BYTES_MAX)];
     int length = 0;
@@ -150,8 +148,7 @@ public final class BodyMemory {
     return exact;
   }
 
-  private static byte[] grown(byte[] body, long whole, boolean isAnnounced, Share share)
-      throws ExhaustedException {
+  private static byte[] grown(byte[] body, long whole, boolean isAnnounced, Share share) {
     long wanted = Math.min(whole, (long) GROWTH * body.length);
     if (body.length >= PROVEN_BYTES) {
       // Without an announcement the whole is what there may be at most.

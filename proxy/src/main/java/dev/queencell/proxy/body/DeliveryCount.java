@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 /**
  * Counts the elements of the top-level {@code messages} list of a pop's answer while it streams by,
  * a state machine: no allocation, no buffering, any split into pieces. What is not such an answer
- * counts nothing.
+ * counts nothing. It does not build on {@link ScalarScan}, since a shared walk is slower for both.
  *
  * <p>Not thread-safe; one use.
  */

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.body;
 
+import dev.queencell.http.HttpProblem;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +50,7 @@ public final class PushScan {
   public record Pair(String queue, String partition) {}
 
   /**
-   * What was found.
+   * The result of a scan.
    *
    * @param items pushed messages
    * @param largestIndex index of the message with the largest payload; -1 without messages
@@ -115,7 +116,7 @@ public final class PushScan {
    *
    * @param wantsPairs whether the partitions are needed; leaving them out saves their strings
    * @return what was found, or null when the body is not JSON and the broker has to say so
-   * @throws UnreadableBodyException for a body that the broker might read where this can't
+   * @throws HttpProblem 400 for a body that the broker might read where this can't
    */
   public static Found scan(byte[] body, Shape shape, boolean wantsPairs) {
     refuseWideEncodings(body);
@@ -127,8 +128,7 @@ public final class PushScan {
         scan.stateOperations(parser, shape == Shape.TIMERS);
       }
     } catch (StreamConstraintsException e) {
-      throw new UnreadableBodyException(
-          "bad body: nested deeper than %d levels".formatted(DEPTH_MAX));
+      throw unreadable("bad body: nested deeper than %d levels".formatted(DEPTH_MAX));
     } catch (JacksonException e) {
       return null;
     }
@@ -329,8 +329,13 @@ public final class PushScan {
   private static void refuseWideEncodings(byte[] body) {
     for (int i = 0; i < Math.min(body.length, 4); i++) {
       if (body[i] == 0 || body[i] == (byte) 0xfe || body[i] == (byte) 0xff) {
-        throw new UnreadableBodyException("bad body: it takes JSON in UTF-8");
+        throw unreadable("bad body: it takes JSON in UTF-8");
       }
     }
+  }
+
+  /** Refuses a body that must not pass uncounted. */
+  private static HttpProblem unreadable(String text) {
+    return new HttpProblem(400, text, "invalid_request");
   }
 }

@@ -3,7 +3,6 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.proxy.body.ExhaustedException;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
@@ -246,8 +245,6 @@ final class Admission {
       body = edge.memory.read(http.body(), announced, bytesMax, exchange.share);
     } catch (IOException e) {
       throw HttpServer.brokenBody(e);
-    } catch (ExhaustedException e) {
-      throw Refusals.passing(503, e.getMessage(), "overloaded", 1);
     } finally {
       http.hurryNoMore();
     }

@@ -2,7 +2,6 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.proxy.body.PushScan;
-import dev.queencell.proxy.body.UnreadableBodyException;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.ClusterUse;
@@ -65,7 +64,8 @@ final class LimitCheck {
    * nothing.
    */
   PushScan.Found look(byte[] body, PushScan.Shape shape) {
-    var found = scan(body, shape, limits.capsQueues() && shape != PushScan.Shape.EPHEMERAL);
+    var found =
+        PushScan.scan(body, shape, limits.capsQueues() && shape != PushScan.Shape.EPHEMERAL);
     if (found == null) {
       rules.notes.unreadable(cluster);
       return null;
@@ -212,14 +212,6 @@ final class LimitCheck {
                   .formatted(items)
               : "message rate limit exceeded";
       refuse("messages", Refusals.rateLimited(reason, waitSeconds));
-    }
-  }
-
-  private static PushScan.Found scan(byte[] body, PushScan.Shape shape, boolean wantsPairs) {
-    try {
-      return PushScan.scan(body, shape, wantsPairs);
-    } catch (UnreadableBodyException e) {
-      throw Refusals.invalidRequest(e.getMessage());
     }
   }
 

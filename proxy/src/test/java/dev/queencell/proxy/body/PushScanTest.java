@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -153,16 +154,14 @@ class PushScanTest {
             StandardCharsets.UTF_32BE)) {
       var body = "{\"items\":[{\"payload\":1}]}".getBytes(charset);
       assertThrows(
-          UnreadableBodyException.class,
-          () -> PushScan.scan(body, PushScan.Shape.PUSH, false),
-          charset.name());
+          HttpProblem.class, () -> PushScan.scan(body, PushScan.Shape.PUSH, false), charset.name());
     }
   }
 
   @Test
   void nestingBeyondTheBoundIsRefusedAndUpToItIsNot() {
     assertEquals(1, push(nested(PushScan.DEPTH_MAX - 10)).items());
-    assertThrows(UnreadableBodyException.class, () -> push(nested(PushScan.DEPTH_MAX + 10)));
+    assertThrows(HttpProblem.class, () -> push(nested(PushScan.DEPTH_MAX + 10)));
   }
 
   @Test
