@@ -93,21 +93,16 @@ public final class Document {
       case Slice payload -> out.raw(payload.array(), payload.offset(), payload.length());
       case String text -> out.string(text);
       case Document document -> {
-        int begin = out.raw('{').size();
-        document.fields.forEach(
-            (name, field) -> write(next(out, begin).string(name).raw(':'), field));
+        out.raw('{');
+        document.fields.forEach((name, field) -> write(out.comma().string(name).raw(':'), field));
         yield out.raw('}');
       }
       case List<?> elements -> {
-        int begin = out.raw('[').size();
-        elements.forEach(element -> write(next(out, begin), element));
+        out.raw('[');
+        elements.forEach(element -> write(out.comma(), element));
         yield out.raw(']');
       }
       case null, default -> out.raw(bytes(value));
     };
-  }
-
-  private static JsonOut next(JsonOut out, int begin) {
-    return out.size() == begin ? out : out.raw(',');
   }
 }

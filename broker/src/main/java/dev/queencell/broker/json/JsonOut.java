@@ -25,7 +25,7 @@ public final class JsonOut {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
   private static final long ONES = 0x0101010101010101L;
   private static final long MICROS_PER_SECOND = 1_000_000;
-  private static final int UUID_CHARS = 36;
+  public static final int UUID_CHARS = 36;
 
   private byte[] buffer;
   private int size;
@@ -72,16 +72,28 @@ public final class JsonOut {
 
   /** Bytes that were written to this buffer before, once more. */
   public JsonOut again(int offset, int length) {
-    reserve(length);
-    System.arraycopy(buffer, offset, buffer, size, length);
-    size += length;
-    return this;
+    return raw(buffer, offset, length);
   }
 
   public JsonOut raw(char c) {
     reserve(1);
     buffer[size++] = (byte) c;
     return this;
+  }
+
+  /** The comma before an element or a field; nothing before the first one. */
+  public JsonOut comma() {
+    byte last = buffer[size - 1];
+    return last == '[' || last == '{' ? this : raw(',');
+  }
+
+  /** Begins a field whose name needs no escapes. */
+  public JsonOut field(String name) {
+    comma().raw('"').reserve(name.length());
+    for (int i = 0; i < name.length(); i++) {
+      buffer[size++] = (byte) name.charAt(i);
+    }
+    return raw('"').raw(':');
   }
 
   public JsonOut bool(boolean value) {

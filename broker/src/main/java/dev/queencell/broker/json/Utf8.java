@@ -3,12 +3,15 @@ package dev.queencell.broker.json;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.regex.Pattern;
 
 /** Checks bytes for well-formed UTF-8 (RFC 3629), eight ASCII bytes at a step. */
 public final class Utf8 {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
   private static final long HIGH_BITS = 0x8080808080808080L;
+
+  private static final Pattern UNSTORABLE = Pattern.compile("[\\x00\\p{Cs}]");
 
   private Utf8() {}
 
@@ -61,14 +64,8 @@ public final class Utf8 {
       return null;
     }
     var cut = text.length() <= charsMax ? text : text.substring(0, charsMax);
-    var clean = cut.replace('\0', '\ufffd');
-    return encodedLength(clean) >= 0
-        ? clean
-        : clean
-            .codePoints()
-            .map(c -> c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE ? 0xfffd : c)
-            .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
-            .toString();
+    boolean isClean = cut.indexOf('\0') < 0 && encodedLength(cut) >= 0;
+    return isClean ? cut : UNSTORABLE.matcher(cut).replaceAll("\ufffd");
   }
 
   /** The length of the multi-byte sequence that starts here; 0 when it is malformed. */

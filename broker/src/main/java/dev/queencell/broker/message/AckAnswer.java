@@ -28,11 +28,8 @@ final class AckAnswer {
     var ending = new JsonOut(ITEM_BYTES);
     out.raw('[');
     for (int i = 0; i < items.size(); i++) {
-      if (i > 0) {
-        out.raw(',');
-      }
       var outcome = outcomes.get(i);
-      out.raw(INDEX).number(i);
+      out.comma().raw(INDEX).number(i);
       out.raw(TRANSACTION_ID).string(items.get(i).transactionId());
       if (i == 0 || !outcome.equals(outcomes.get(i - 1))) {
         ending.clear();

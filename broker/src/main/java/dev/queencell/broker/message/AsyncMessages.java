@@ -21,34 +21,19 @@ import java.util.function.Function;
  * starts (for a share of the body budget, for the meaning of a name) is left to {@link
  * MessageRoutes} and {@link PopRoutes}.
  */
-public final class AsyncMessages implements AsyncRoutes<AsyncExchange> {
+public record AsyncMessages(
+    Engine engine,
+    Messages messages,
+    Tenancy tenancy,
+    BodyBudget bodies,
+    Refusals refusals,
+    Pops pops)
+    implements AsyncRoutes<AsyncExchange> {
   /** Reading more than this takes the selector's thread away from the others for too long. */
   private static final long BODY_BYTES_MAX = 256 * 1024;
 
   private static final String QUEUE = "/api/v1/pop/queue/";
   private static final String PARTITION = "/partition/";
-
-  private final Engine engine;
-  private final Messages messages;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-  private final Refusals refusals;
-  private final Pops pops;
-
-  public AsyncMessages(
-      Engine engine,
-      Messages messages,
-      Tenancy tenancy,
-      BodyBudget bodies,
-      Refusals refusals,
-      Pops pops) {
-    this.engine = engine;
-    this.messages = messages;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
-    this.refusals = refusals;
-    this.pops = pops;
-  }
 
   @Override
   public boolean begin(AsyncExchange exchange) {
@@ -155,15 +140,15 @@ public final class AsyncMessages implements AsyncRoutes<AsyncExchange> {
   }
 
   private void pop(AsyncExchange exchange, String queue, String partition) {
-    var tenant = tenancy.of(exchange);
-    var query = pops.query(Query.parse(exchange.query()));
+    var leaseId = exchange.header(OwnerForward.LEASE_HEADER);
+    var query =
+        pops.query(tenancy.of(exchange), queue, partition, Query.parse(exchange.query()), leaseId);
     var paused = pops.paused(query);
     if (paused != null) {
       paused.send(exchange, () -> {});
       return;
     }
-    var leaseId = exchange.header(OwnerForward.LEASE_HEADER);
-    var pop = pops.start(tenant, queue, partition, query, leaseId);
+    var pop = pops.start(query);
     if (pop.waits()) {
       pop.park(exchange::glance, exchange::watch, () -> exchange.execute(exchange::abandon));
     } else if (leaseId == null) {

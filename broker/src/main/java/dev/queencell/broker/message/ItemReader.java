@@ -11,6 +11,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
+import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ final class ItemReader {
   private static final String[] ACK_FIELDS = {
     "transactionId", "partitionId", "leaseId", "status", "error", "consumerGroup"
   };
+  private static final int REASON_CHARS_MAX = 4096;
   private static final Slice NO_PAYLOAD = Slice.utf8("{}");
   private static final Slice NO_ID = Slice.of(new byte[0]);
 
@@ -179,7 +181,7 @@ final class ItemReader {
         case "partitionId" -> partitionId = textOrNull(field, lastPartitionId);
         case "leaseId" -> leaseId = textOrNull(field, lastLeaseId);
         case "status" -> status = AckStatus.of(textOrNull(field, "completed"));
-        case "error" -> error = AckReason.read(scan);
+        case "error" -> error = reason();
         case "consumerGroup" -> group = group(field);
         default -> scan.skip();
       }
@@ -199,6 +201,23 @@ final class ItemReader {
         lastAck.group(),
         new AckItem(
             transactionId, last.partitionId(), last.status(), last.leaseId(), last.error()));
+  }
+
+  /**
+   * Reads why a consumer failed. The reason is for people, so it never refuses a call: a value that
+   * is no text is taken as written, and a long one is cut.
+   */
+  private String reason() {
+    if (scan.skipNull()) {
+      return null;
+    }
+    if (scan.kind() == Kind.STRING) {
+      return Utf8.storable(scan.text(null), REASON_CHARS_MAX);
+    }
+    var json = scan.raw();
+    // No character takes more than four bytes, so one that is cut in half is not kept.
+    int length = Math.min(json.length(), 4 * REASON_CHARS_MAX);
+    return Utf8.storable(new Slice(json.array(), json.offset(), length).text(), REASON_CHARS_MAX);
   }
 
   /** Reads a group's name; none means the queue mode. */

@@ -19,19 +19,11 @@ import java.util.function.Function;
  * Pushes and acknowledgements from their body to their {@link Reply}, whether {@link AsyncMessages}
  * or {@link MessageRoutes} has read them. Thread-safe.
  */
-public final class Messages {
+public record Messages(Engine engine, Pushes pushes) {
   private static final int RETRY_AFTER_SECONDS = 1;
 
   /** A proxy repeats a push within this time. */
   private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
-
-  private final Engine engine;
-  private final Pushes pushes;
-
-  public Messages(Engine engine, Pushes pushes) {
-    this.engine = engine;
-    this.pushes = pushes;
-  }
 
   /**
    * A call under way. The outcome comes on a thread that must not be held up: another one writes

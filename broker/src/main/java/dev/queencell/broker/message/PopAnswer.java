@@ -4,7 +4,6 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
 
 /**
@@ -25,7 +24,6 @@ final class PopAnswer {
   private static final byte[] CHOSEN_PARTITIONS = JsonOut.ascii("\"partitions\":");
   private static final byte[] CHOSEN_BATCH = JsonOut.ascii("\"batch\":");
   private static final byte[] CHOSEN_WAIT = JsonOut.ascii("\"waitMs\":");
-  private static final byte[] COMMA = JsonOut.ascii(",");
   private static final byte[] ID = JsonOut.ascii("{\"id\":\"");
   private static final byte[] TRANSACTION_ID = JsonOut.ascii("\",\"transactionId\":");
   private static final byte[] TRACE_ID = JsonOut.ascii(",\"traceId\":");
@@ -35,13 +33,12 @@ final class PopAnswer {
   private static final byte[] ATTEMPT = JsonOut.ascii(",\"deliveryAttempt\":");
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
-  private static final int UUID_CHARS = 36;
 
   /** Keys, ids and names of one message beside its frame; a first guess of the buffer's size. */
   private static final int MESSAGE_OVERHEAD_BYTES = 420;
 
   /**
-   * What autopilot chose without the engine; 0: it did not choose that.
+   * The values that autopilot chose without the engine; 0: it did not choose that.
    *
    * @param batch messages wanted
    * @param waitMs how long the pop may wait
@@ -121,37 +118,31 @@ final class PopAnswer {
       }
     }
     out.raw(']');
-    policy();
-    autopilot(chosen);
-    return out.raw('}');
-  }
-
-  private void policy() {
     if (result.policy().conflation()) {
       out.raw(CONFLATION);
     }
     if (result.policy().conflict()) {
       out.raw(CONFLICT);
     }
+    autopilot(chosen);
+    return out.raw('}');
   }
 
   /** A conflating group decides for itself. */
   private void autopilot(Chosen chosen) {
-    if (result.policy().conflation()) {
-      return;
-    }
-    int start = out.size();
-    chosen(start, CHOSEN_PARTITIONS, result.width());
-    chosen(start, CHOSEN_BATCH, chosen.batch());
-    chosen(start, CHOSEN_WAIT, chosen.waitMs());
-    if (out.size() > start) {
+    boolean chose = result.width() > 0 || chosen.batch() > 0 || chosen.waitMs() > 0;
+    if (chose && !result.policy().conflation()) {
+      out.raw(AUTOPILOT);
+      chosen(CHOSEN_PARTITIONS, result.width());
+      chosen(CHOSEN_BATCH, chosen.batch());
+      chosen(CHOSEN_WAIT, chosen.waitMs());
       out.raw('}');
     }
   }
 
-  private void chosen(int start, byte[] name, long value) {
+  private void chosen(byte[] name, long value) {
     if (value > 0) {
-      out.raw(out.size() == start ? AUTOPILOT : COMMA).raw(name).number(value);
+      out.comma().raw(name).number(value);
     }
   }
 
@@ -165,20 +156,17 @@ final class PopAnswer {
         throw new IllegalStateException(
             "a segment ends after %d of %d messages".formatted(i, run.count()));
       }
-      if (out.buffer()[out.size() - 1] == '}') {
-        out.raw(',');
-      }
       message(frames);
       out.raw(time).number(run.firstOffset() + i).raw('}');
     }
   }
 
   private void message(Frames.Reader frame) {
-    out.raw(ID);
+    out.comma().raw(ID);
     int idAt = out.size();
     out.uuid(frame.idHigh(), frame.idLow()).raw(TRANSACTION_ID);
     if (frame.transactionIsId()) {
-      out.raw('"').again(idAt, UUID_CHARS).raw('"');
+      out.raw('"').again(idAt, JsonOut.UUID_CHARS).raw('"');
     } else {
       out.string(frame.transactionId());
     }
@@ -190,8 +178,7 @@ final class PopAnswer {
     } else {
       out.raw(opened);
     }
-    Slice producer = frame.producer();
-    out.raw(PRODUCER).string(producer);
+    out.raw(PRODUCER).string(frame.producer());
   }
 
   private void lease(JsonOut to) {

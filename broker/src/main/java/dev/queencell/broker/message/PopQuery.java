@@ -8,45 +8,25 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
 import dev.queencell.http.HttpProblem;
-import java.time.Instant;
 import java.util.UUID;
 
 /**
- * The query parameters of a pop, with their defaults.
+ * The path and the query parameters of a pop, with their defaults.
  *
- * @param batch as it was sent, or the default
- * @param batchSent whether it was sent
- * @param partitionsSent whether {@code partitions} was sent
- * @param group never null
  * @param timeoutMs from 0 up to the limit; counts only for a long poll
- * @param timeoutSent whether {@code timeout} was sent
- * @param autopilot who takes the knobs that were not sent
  */
-record PopQuery(
-    int batch,
-    boolean batchSent,
-    int partitions,
-    boolean partitionsSent,
-    boolean autoAck,
-    boolean longPoll,
-    long timeoutMs,
-    boolean timeoutSent,
-    int leaseSeconds,
-    String group,
-    boolean fromNew,
-    Instant from,
-    boolean conflation,
-    ApiConfig.Autopilot.Mode autopilot,
-    String namespace,
-    String task) {
+record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.Chosen chosen) {
   private static final int BATCH_DEFAULT = 200;
 
   /**
-   * Reads them.
+   * Reads the parameters; {@link Pops#start} checks the names from the path.
    *
+   * @param queue null for a discovery pop
+   * @param partition null for any
    * @throws HttpProblem 400 when one can't be read, or when they contradict each other
    */
-  static PopQuery of(Query query, ApiConfig config) {
+  static PopQuery of(
+      UUID tenant, String queue, String partition, Query query, UUID leaseId, ApiConfig config) {
     var group = query.text("consumerGroup");
     boolean autoAck = query.flag("autoAck");
     boolean queueMode = group == null || group.equals(PopRequest.QUEUE_MODE);
@@ -55,78 +35,55 @@ record PopQuery(
       throw HttpProblem.badRequest("conflation needs a consumerGroup and no autoAck");
     }
     var from = query.text("subscriptionFrom");
-    return new PopQuery(
-        Math.clamp(query.integer("batch", BATCH_DEFAULT), 1, Limits.BATCH_MAX),
-        query.text("batch") != null,
-        query.integer("partitions", 1),
-        query.text("partitions") != null,
-        autoAck,
-        query.flag("wait"),
+    int batch = Math.clamp(query.integer("batch", BATCH_DEFAULT), 1, Limits.BATCH_MAX);
+    int partitions = query.integer("partitions", 1);
+    boolean longPoll = query.flag("wait");
+    long timeoutMs =
         Math.clamp(
-            (long) query.integer("timeout", config.popDefaultTimeoutMs()), 0, Limits.WAIT_MS_MAX),
-        query.text("timeout") != null,
-        Math.min(query.integer("leaseSeconds", 0), Limits.LEASE_SECONDS_MAX),
-        queueMode ? PopRequest.QUEUE_MODE : Names.checked(group, "consumerGroup"),
-        !queueMode && fromNew(query.text("subscriptionMode"), from, config.subscribeFromNew()),
-        queueMode || from == null ? null : Times.parse(from),
-        conflation,
-        query.flag("autopilot") && group != null && !conflation
-            ? config.autopilot().mode()
-            : Mode.OFF,
-        checkedOrNull(query, "namespace"),
-        checkedOrNull(query, "task"));
+            (long) query.integer("timeout", config.popDefaultTimeoutMs()), 0, Limits.WAIT_MS_MAX);
+    int leaseSeconds = Math.min(query.integer("leaseSeconds", 0), Limits.LEASE_SECONDS_MAX);
+    var groupName = queueMode ? PopRequest.QUEUE_MODE : Names.checked(group, "consumerGroup");
+    boolean fromNew =
+        !queueMode && fromNew(query.text("subscriptionMode"), from, config.subscribeFromNew());
+    var fromInstant = queueMode || from == null ? null : Times.parse(from);
+    boolean piloted = query.flag("autopilot") && group != null && !conflation;
+    var namespace = checkedOrNull(query, "namespace");
+    var task = checkedOrNull(query, "task");
+
+    // Autopilot chooses the parameters that a pop of a whole queue has not sent.
+    var mode = piloted && queue != null && partition == null ? config.autopilot().mode() : Mode.OFF;
+    var chosen =
+        new PopAnswer.Chosen(
+            mode == Mode.ON && query.text("batch") == null ? config.autopilot().batch() : 0,
+            mode == Mode.ON && longPoll && query.text("timeout") == null ? timeoutMs : 0);
+    var request =
+        new PopRequest(
+            tenant,
+            queue,
+            partition,
+            queue == null ? namespace : null,
+            queue == null ? task : null,
+            groupName,
+            chosen.batch() > 0 ? chosen.batch() : batch,
+            partitions,
+            autoAck,
+            longPoll ? Pops.engineWaitMs(timeoutMs) : 0,
+            leaseSeconds,
+            fromNew,
+            fromInstant,
+            query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT,
+            conflation,
+            leaseId);
+    return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 
-  /** The mode of autopilot for a pop on this route. */
-  private Mode mode(String queue, String partition) {
-    return queue != null && partition == null ? autopilot : Mode.OFF;
-  }
-
-  /**
-   * What autopilot chooses for a pop on this route.
-   *
-   * @param autopilotBatch messages wanted where it chooses
-   */
-  PopAnswer.Chosen chosen(String queue, String partition, int autopilotBatch) {
-    boolean chooses = mode(queue, partition) == Mode.ON;
-    return new PopAnswer.Chosen(
-        chooses && !batchSent ? autopilotBatch : 0,
-        chooses && longPoll && !timeoutSent ? timeoutMs : 0);
-  }
-
-  /** The wish of a pop on this route. */
-  PopRequest request(
-      UUID tenant,
-      String queue,
-      String partition,
-      long waitMs,
-      PopAnswer.Chosen chosen,
-      UUID leaseId) {
-    var width =
-        partitionsSent
-            ? PopRequest.Width.SENT
-            : switch (mode(queue, partition)) {
-              case ON -> PopRequest.Width.AUTOPILOT;
-              case SHADOW -> PopRequest.Width.SHADOW;
-              case OFF -> PopRequest.Width.DEFAULT;
-            };
-    return new PopRequest(
-        tenant,
-        queue == null ? null : Names.text(queue, "queue"),
-        partition == null ? null : Names.text(partition, "partition"),
-        queue == null ? namespace : null,
-        queue == null ? task : null,
-        group,
-        chosen.batch() > 0 ? chosen.batch() : batch,
-        partitions,
-        autoAck,
-        waitMs,
-        leaseSeconds,
-        fromNew,
-        from,
-        width,
-        conflation,
-        leaseId);
+  /** Who chooses the number of partitions when the client has not. */
+  private static PopRequest.Width width(Mode autopilot) {
+    return switch (autopilot) {
+      case ON -> PopRequest.Width.AUTOPILOT;
+      case SHADOW -> PopRequest.Width.SHADOW;
+      case OFF -> PopRequest.Width.DEFAULT;
+    };
   }
 
   private static boolean fromNew(String mode, String from, boolean fallback) {

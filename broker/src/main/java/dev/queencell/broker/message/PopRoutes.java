@@ -18,21 +18,11 @@ import java.io.IOException;
 import java.util.List;
 
 /** The three routes of {@link Pops}, for requests with a thread. */
-public final class PopRoutes {
+public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
 
   private static final String DISCOVERY = "/api/v1/pop";
   private static final String QUEUE = DISCOVERY + "/queue/{queue}";
   private static final String PARTITION = QUEUE + "/partition/{partition}";
-
-  private final Engine engine;
-  private final Pops pops;
-  private final Tenancy tenancy;
-
-  public PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
-    this.engine = engine;
-    this.pops = pops;
-    this.tenancy = tenancy;
-  }
 
   public void register(RoutesConfig routes) {
     routes.get(QUEUE, ctx -> pop(ctx, queue(ctx), null));
@@ -55,9 +45,9 @@ public final class PopRoutes {
 
   private void pop(Context ctx, String queue, String partition) throws IOException {
     ctx.res().setHeader(Pops.CACHE_CONTROL, Pops.NO_STORE);
-    var tenant = tenancy.of(ctx);
-    var query = pops.query(Query.of(ctx));
-    if (queue == null && query.namespace() == null && query.task() == null) {
+    var leaseId = ctx.header(OwnerForward.LEASE_HEADER);
+    var query = pops.query(tenancy.of(ctx), queue, partition, Query.of(ctx), leaseId);
+    if (queue == null && query.request().namespace() == null && query.request().task() == null) {
       refuseDiscovery(ctx);
       return;
     }
@@ -66,7 +56,7 @@ public final class PopRoutes {
       paused.send(ctx);
       return;
     }
-    var pop = pops.start(tenant, queue, partition, query, ctx.header(OwnerForward.LEASE_HEADER));
+    var pop = pops.start(query);
     await(ctx, pop);
     if (!pop.claim()) {
       Answer.nothing(ctx);

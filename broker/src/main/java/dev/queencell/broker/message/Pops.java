@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Uuids;
@@ -30,7 +31,7 @@ import java.util.function.Function;
  * alone.
  */
 public final class Pops implements AutoCloseable {
-  /** What was taken once must not come again from somebody's cache. */
+  /** Delivered messages must not come again from somebody's cache. */
   static final String CACHE_CONTROL = "Cache-Control";
 
   static final String NO_STORE = "no-store";
@@ -39,8 +40,8 @@ public final class Pops implements AutoCloseable {
   private static final long ENGINE_MARGIN_MS = 25;
 
   /**
-   * What it did not answer this much before the client's deadline is given up; without a thread, at
-   * the next look.
+   * A pop that the engine has not answered this much before the client's deadline is given up;
+   * without a thread, at the next look.
    */
   private static final long DEADLINE_MARGIN_MS = 10;
 
@@ -73,8 +74,10 @@ public final class Pops implements AutoCloseable {
     this.counters = counters;
   }
 
-  PopQuery query(Query query) {
-    return PopQuery.of(query, config);
+  /** Reads a pop; {@code leaseId} comes from {@link OwnerForward#LEASE_HEADER}, null for none. */
+  PopQuery query(UUID tenant, String queue, String partition, Query query, String leaseId) {
+    var lease = leaseId == null ? null : Uuids.parse(leaseId);
+    return PopQuery.of(tenant, queue, partition, query, lease, config);
   }
 
   /** The reply while an operator has paused pops; else null. Only conflating consumers are told. */
@@ -82,22 +85,17 @@ public final class Pops implements AutoCloseable {
     if (!maintenance.popPaused()) {
       return null;
     }
-    return query.conflation() ? Reply.ok(PopAnswer.paused()) : Reply.NOTHING;
+    return query.request().conflation() ? Reply.ok(PopAnswer.paused()) : Reply.NOTHING;
   }
 
-  /**
-   * Starts a pop.
-   *
-   * @param queue null for a discovery pop
-   * @param partition null for any
-   * @param leaseId from {@link OwnerForward#LEASE_HEADER}; null for none
-   */
-  Pop start(UUID tenant, String queue, String partition, PopQuery query, String leaseId) {
-    long waitMs = query.longPoll() ? engineWaitMs(query.timeoutMs()) : 0;
-    var chosen = query.chosen(queue, partition, config.autopilot().batch());
-    var lease = leaseId == null ? null : Uuids.parse(leaseId);
-    var request = query.request(tenant, queue, partition, waitMs, chosen, lease);
-    var pop = new Pop(engine.pop(request), query, queue == null ? "" : queue, chosen);
+  /** Checks the names from the path, and starts the pop. */
+  Pop start(PopQuery query) {
+    var request = query.request();
+    var queue = request.queue() == null ? "" : Names.text(request.queue(), "queue");
+    if (request.partition() != null) {
+      Names.text(request.partition(), "partition");
+    }
+    var pop = new Pop(engine.pop(request), query, queue);
     maintenance.onPopPause(pop.endWait);
     return pop;
   }
@@ -117,7 +115,6 @@ public final class Pops implements AutoCloseable {
     private final PopTicket ticket;
     private final PopQuery query;
     private final String queue;
-    private final PopAnswer.Chosen chosen;
     private final long deadlineNanos;
     private final AtomicBoolean over = new AtomicBoolean();
     private final Runnable endWait;
@@ -132,12 +129,11 @@ public final class Pops implements AutoCloseable {
     /** Guarded by this. */
     private ClientWatch later;
 
-    private Pop(PopTicket ticket, PopQuery query, String queue, PopAnswer.Chosen chosen) {
+    private Pop(PopTicket ticket, PopQuery query, String queue) {
       this.ticket = ticket;
       this.endWait = ticket::endWait;
       this.query = query;
       this.queue = queue;
-      this.chosen = chosen;
       this.deadlineNanos = System.nanoTime() + deadlineMs(query.timeoutMs()) * 1_000_000;
     }
 
@@ -227,7 +223,7 @@ public final class Pops implements AutoCloseable {
         return empty(result.policy());
       }
       try {
-        var json = PopAnswer.write(result, queue, query.group(), chosen, cipher);
+        var json = PopAnswer.write(result, queue, query.request().group(), query.chosen(), cipher);
         counters.popAnswerBytes.add(json.size());
         return Reply.of(200, json);
       } catch (RuntimeException | Error e) {
@@ -242,7 +238,7 @@ public final class Pops implements AutoCloseable {
         return paused;
       }
       return policy.conflation() || policy.conflict()
-          ? Reply.ok(PopAnswer.empty(policy, queue, query.group()))
+          ? Reply.ok(PopAnswer.empty(policy, queue, query.request().group()))
           : Reply.NOTHING;
     }
 

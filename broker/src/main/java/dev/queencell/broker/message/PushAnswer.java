@@ -21,7 +21,6 @@ public final class PushAnswer {
   private static final byte[] BUFFERED = JsonOut.ascii(",\"status\":\"buffered\"}");
   private static final byte[] FAILED = JsonOut.ascii(",\"status\":\"failed\"}");
   private static final byte[] FAILED_WITH = JsonOut.ascii(",\"status\":\"failed\",\"error\":");
-  private static final int UUID_CHARS = 36;
   private static final int ITEM_BYTES = 320;
 
   private PushAnswer() {}
@@ -32,12 +31,9 @@ public final class PushAnswer {
     String lastQueue = null;
     out.raw('[');
     for (int i = 0; i < items.size(); i++) {
-      if (i > 0) {
-        out.raw(',');
-      }
       var item = items.get(i);
       var outcome = outcomes.get(i);
-      out.raw(INDEX).number(i);
+      out.comma().raw(INDEX).number(i);
       ids(out, outcome);
       if (!item.queue().equals(lastQueue)) {
         lastQueue = item.queue();
@@ -70,11 +66,11 @@ public final class PushAnswer {
     out.raw(MESSAGE_ID);
     int idAt = out.size();
     out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
-    out.raw(MESSAGE_ID_ALIAS).again(idAt, UUID_CHARS);
+    out.raw(MESSAGE_ID_ALIAS).again(idAt, JsonOut.UUID_CHARS);
     out.raw(TRANSACTION_ID);
     int transactionAt = out.size();
     if (outcome.transactionId() == null) {
-      out.raw('"').again(idAt, UUID_CHARS).raw('"');
+      out.raw('"').again(idAt, JsonOut.UUID_CHARS).raw('"');
     } else {
       out.string(outcome.transactionId());
     }

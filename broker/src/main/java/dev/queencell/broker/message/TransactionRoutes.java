@@ -15,7 +15,6 @@ import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
@@ -93,20 +92,12 @@ public final class TransactionRoutes {
   private static JsonOut document(TransactionBody body, Outcome outcome, List<ObjectNode> riders) {
     var out = new JsonOut(body.operations().size() * RESULT_BYTES + RESULT_BYTES);
     // The call's own id; it names nothing else.
-    out.raw(JsonOut.ascii("{\"transactionId\":")).uuid(UUID.randomUUID());
-    out.raw(JsonOut.ascii(",\"success\":true,\"results\":["));
+    out.raw('{').field("transactionId").uuid(UUID.randomUUID());
+    out.field("success").bool(true).field("results").raw('[');
     for (int i = 0; i < body.operations().size(); i++) {
-      if (i > 0) {
-        out.raw(',');
-      }
       result(out, i, body.operations().get(i), outcome.results().get(i));
     }
-    for (int i = 0; i < riders.size(); i++) {
-      if (i + body.operations().size() > 0) {
-        out.raw(',');
-      }
-      out.raw(Json.bytes(riders.get(i)));
-    }
+    riders.forEach(rider -> out.comma().raw(Json.bytes(rider)));
     return out.raw(']').raw('}');
   }
 
@@ -130,34 +121,29 @@ public final class TransactionRoutes {
   }
 
   private static void result(JsonOut out, int index, Operation operation, Result result) {
-    out.raw(JsonOut.ascii("{\"index\":")).number(index);
+    out.comma().raw('{').field("index").number(index);
     switch (operation) {
       case Push(var item, _) -> {
-        out.raw(JsonOut.ascii(",\"type\":\"push\",\"success\":")).bool(result.success());
-        transactionId(out, item.transactionId(), result.messageId());
-        out.raw(JsonOut.ascii(",\"messageId\":")).uuid(result.messageId());
-        out.raw(JsonOut.ascii(",\"queueName\":")).string(item.queue());
+        out.field("type").string("push").field("success").bool(result.success());
+        if (item.transactionId() == null) {
+          out.field("transactionId").uuid(result.messageId());
+        } else {
+          out.field("transactionId").string(item.transactionId());
+        }
+        out.field("messageId").uuid(result.messageId());
+        out.field("queueName").string(item.queue());
         if (result.duplicate()) {
-          out.raw(JsonOut.ascii(",\"duplicate\":true"));
+          out.field("duplicate").bool(true);
         }
       }
       case Ack(_, var item) -> {
-        out.raw(JsonOut.ascii(",\"type\":\"ack\",\"success\":")).bool(result.success());
-        transactionId(out, item.transactionId(), null);
-        out.raw(JsonOut.ascii(",\"error\":")).string(result.error());
-        out.raw(JsonOut.ascii(",\"dlq\":")).bool(result.deadLettered());
+        out.field("type").string("ack").field("success").bool(result.success());
+        out.field("transactionId").string(item.transactionId());
+        out.field("error").string(result.error());
+        out.field("dlq").bool(result.deadLettered());
       }
     }
     out.raw('}');
-  }
-
-  private static void transactionId(JsonOut out, Slice own, UUID minted) {
-    out.raw(JsonOut.ascii(",\"transactionId\":"));
-    if (own == null) {
-      out.uuid(minted);
-    } else {
-      out.string(own);
-    }
   }
 
   private static String word(Reason reason) {
