@@ -55,6 +55,7 @@ import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -142,7 +143,8 @@ public final class BrokerApi implements AutoCloseable {
           refusals.register(routes);
         };
     var threadless = new HttpServer.Async(async, async, null);
-    var server = HttpServer.start(socket, config.stopTimeoutMs(), config.probes(), all, threadless);
+    var listener = new Listener(socket, null, config.probes());
+    var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
     replays.start();
     return new BrokerApi(
         server,

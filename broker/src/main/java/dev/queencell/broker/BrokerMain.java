@@ -14,6 +14,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.http.warmup.WarmUp;
 import java.time.Duration;
@@ -86,7 +87,7 @@ public final class BrokerMain implements AutoCloseable {
 
   private void open(BrokerConfig config) {
     // First of all: whoever asks from here on waits for an answer, and is not refused.
-    var socket = started(HttpServer.listen(config.api().bindAddr(), config.api().port()));
+    var socket = started(Listener.bind(config.api().bindAddr(), config.api().port()));
     var cell = config.engine();
     var access = started(new AccessControl(config.auth()));
     var spool = Spool.open(config.spool(), cell.cipher());

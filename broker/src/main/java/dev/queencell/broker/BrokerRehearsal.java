@@ -20,8 +20,8 @@ import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.QueuePurge;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.warmup.SampleTraffic;
 import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
@@ -85,10 +85,8 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
     try (pops;
         var server =
             HttpServer.start(
-                SampleTraffic.HOST,
+                Listener.on(SampleTraffic.HOST, 0),
                 0,
-                0,
-                ClientProbes.DEFAULT,
                 management,
                 new HttpServer.Async(async, async, client))) {
       var tenant = "x-queen-tenant: " + UUID.randomUUID() + "\r\n";

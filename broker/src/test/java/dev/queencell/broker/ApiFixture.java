@@ -13,6 +13,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.OwnJar;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -107,7 +108,7 @@ public final class ApiFixture implements AutoCloseable {
     this.gates = gates;
     api =
         BrokerApi.start(
-            HttpServer.listen("127.0.0.1", 0),
+            Listener.bind("127.0.0.1", 0),
             new ApiConfig(
                 "127.0.0.1",
                 0,

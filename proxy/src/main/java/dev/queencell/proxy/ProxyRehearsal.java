@@ -2,8 +2,8 @@ package dev.queencell.proxy;
 
 import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.warmup.SampleTraffic;
 import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.Directory;
@@ -37,10 +37,8 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
     var client = new AsyncClient(false);
     try (var cell =
             HttpServer.start(
-                SampleTraffic.HOST,
+                Listener.on(SampleTraffic.HOST, 0),
                 0,
-                0,
-                ClientProbes.DEFAULT,
                 sample::register,
                 new HttpServer.Async(sample, sample, client));
         var folder = SpoolFolder.scratch();

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
-import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import io.javalin.http.Context;
@@ -294,10 +294,8 @@ class LinkedEdgeIT extends EdgeFixture {
     LinkedBroker(int port) {
       server =
           HttpServer.start(
-              "127.0.0.1",
-              port,
+              Listener.on("127.0.0.1", port),
               100,
-              ClientProbes.DEFAULT,
               routes -> routes.before(this::http),
               new HttpServer.Async(null, this::begin, null));
     }

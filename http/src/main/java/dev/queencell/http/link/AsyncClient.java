@@ -120,7 +120,7 @@ public final class AsyncClient {
       outlets.values().forEach(outlet -> outlet.idle.closeRested(now));
       for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
         for (var call : waiting) {
-          if (call.address().equals(gone)) {
+          if (call.address.equals(gone)) {
             call.failSoon(AnswerReceiver.Failure.BROKEN);
           }
         }

@@ -9,16 +9,19 @@ import org.eclipse.jetty.http.HttpFields;
 /** A request of an {@link AsyncClient} and what has become of it. */
 public final class Call {
   private final AsyncClient client;
-  private final AsyncClient.Address address;
+  final AsyncClient.Address address;
   private ByteBuffer request;
   final boolean repeatable;
   private volatile long timeoutNanos;
-  private final AnswerReceiver receiver;
+  final AnswerReceiver receiver;
   private final AtomicReference<Transport> connection = new AtomicReference<>();
   private volatile Outlet outlet;
-  private int number;
   boolean overHttp;
   boolean isHead;
+
+  // On a link: the call's number, and the bytes of the answer that are missing.
+  int number;
+  int bytesToCome;
 
   /** Null when it is part of the request, and at the end: the list of calls keeps this longer. */
   private ByteBuffer body;
@@ -118,10 +121,6 @@ public final class Call {
     }
   }
 
-  AsyncClient.Address address() {
-    return address;
-  }
-
   /** A link carries it under this number. */
   void sentOver(LinkClient link, int asNumber) {
     number = asNumber;
@@ -138,10 +137,6 @@ public final class Call {
     return over;
   }
 
-  int number() {
-    return number;
-  }
-
   /**
    * The other side has a piece of the upload to take, and as long for it as for an answer; or has
    * taken it, and whoever sends the next one may take its time.
@@ -151,7 +146,7 @@ public final class Call {
     held = !piece;
   }
 
-  /** What was to follow the head has been sent, or broke off. On the selector's thread. */
+  /** The upload has been sent, or broke off. On the selector's thread. */
   void uploaded(boolean whole) {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     held = false;
@@ -171,10 +166,6 @@ public final class Call {
     receiver.begins(status, headers, lengthBytes);
   }
 
-  void body(ByteBuffer bytes) {
-    receiver.body(bytes);
-  }
-
   boolean more() {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     // Said before it is asked: the answer may be taken back on another thread at once.
@@ -187,16 +178,6 @@ public final class Call {
   }
 
   /** The whole answer was read. */
-  void ends(ClientConnection used, boolean reusable) {
-    if (reusable) {
-      outlet.idle.keep(used);
-    } else {
-      used.close();
-    }
-    ended();
-  }
-
-  /** The whole answer was read from a link. */
   void ended() {
     over = true;
     body = null;
@@ -204,7 +185,7 @@ public final class Call {
     receiver.ends();
   }
 
-  /** What carried it broke. On the selector's thread. */
+  /** The call's transport broke. On the selector's thread. */
   void broke(Transport broken) {
     if (over || connection.get() != broken) {
       return;
@@ -238,7 +219,7 @@ public final class Call {
     receiver.fails(failure);
   }
 
-  /** True once nothing more is to be done about it. */
+  /** Checks the deadline; true once the call is over. */
   boolean look(long nanoTime) {
     if (over) {
       return true;

@@ -41,7 +41,7 @@ final class ClientConnection extends AbstractConnection
   private static final int READS_PER_TURN = 8;
 
   private final Outlet outlet;
-  private final AsyncClient.Address address;
+  final AsyncClient.Address address;
   private final HttpParser parser = new HttpParser(this, HEAD_BYTES_MAX);
   private final Callback fillable =
       Callback.from(InvocationType.NON_BLOCKING, this::onFillable, ignored -> ended());
@@ -50,7 +50,7 @@ final class ClientConnection extends AbstractConnection
   private final AtomicReference<Object> current = new AtomicReference<>();
 
   private volatile boolean rested;
-  private volatile long restsSinceNanos;
+  volatile long restsSinceNanos;
 
   /** Some of a request has yet to be taken; an answer before that leaves no connection to keep. */
   private volatile boolean sending;
@@ -58,7 +58,7 @@ final class ClientConnection extends AbstractConnection
   /** Nothing of an answer is read before the request is whole. Of the selector's thread alone. */
   private boolean uploading;
 
-  /** The other side had something to say before. */
+  /** The socket became readable during the upload. */
   private boolean isEarly;
 
   // What the parser has found, for the selector's thread.
@@ -74,10 +74,6 @@ final class ClientConnection extends AbstractConnection
     this.outlet = outlet;
     this.address = address;
     parser.setHeaderCacheSize(0);
-  }
-
-  AsyncClient.Address address() {
-    return address;
   }
 
   /** Has it carry a call; false when it has ended. */
@@ -165,11 +161,7 @@ final class ClientConnection extends AbstractConnection
     restsSinceNanos = System.nanoTime();
   }
 
-  long restsSinceNanos() {
-    return restsSinceNanos;
-  }
-
-  /** Has what comes next read. */
+  /** Asks the selector for the next bytes. */
   void fillMore() {
     fillInterested(fillable);
   }
@@ -240,7 +232,12 @@ final class ClientConnection extends AbstractConnection
     complete = false;
     parser.reset();
     if (current.compareAndSet(call, null)) {
-      call.ends(this, reusable);
+      if (reusable) {
+        outlet.idle.keep(this);
+      } else {
+        close();
+      }
+      call.ended();
     }
   }
 
@@ -295,7 +292,7 @@ final class ClientConnection extends AbstractConnection
   @Override
   public boolean content(ByteBuffer bytes) {
     if (current.get() instanceof Call call) {
-      call.body(bytes);
+      call.receiver.body(bytes);
     }
     return false;
   }

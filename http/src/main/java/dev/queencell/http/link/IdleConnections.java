@@ -6,8 +6,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The connections of an {@link Outlet} that carry nothing now; the one that was used last is used
@@ -19,54 +17,32 @@ final class IdleConnections {
   /** Well below the five minutes after which a server here closes an idle connection. */
   private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
-  private final ReentrantLock lock = new ReentrantLock();
-
-  /** Guarded by {@link #lock}; the one used last is the last. */
+  /** Guarded by this; the one used last is the last. */
   private final Map<AsyncClient.Address, Deque<ClientConnection>> kept = new HashMap<>();
 
-  private final AtomicInteger count = new AtomicInteger();
-
-  int count() {
-    return count.get();
+  synchronized int count() {
+    return kept.values().stream().mapToInt(Deque::size).sum();
   }
 
-  /** One to that server; null for none. */
-  ClientConnection take(AsyncClient.Address address) {
-    lock.lock();
-    try {
-      var those = kept.get(address);
-      var last = those == null ? null : those.pollLast();
-      if (last != null) {
-        count.decrementAndGet();
-      }
-      return last;
-    } finally {
-      lock.unlock();
-    }
+  /** Takes a connection to a server; null for none. */
+  synchronized ClientConnection take(AsyncClient.Address address) {
+    var those = kept.get(address);
+    return those == null ? null : those.pollLast();
   }
 
   void keep(ClientConnection connection) {
-    lock.lock();
-    try {
+    synchronized (this) {
       connection.rests();
-      kept.computeIfAbsent(connection.address(), ignored -> new ArrayDeque<>()).addLast(connection);
-      count.incrementAndGet();
-    } finally {
-      lock.unlock();
+      kept.computeIfAbsent(connection.address, ignored -> new ArrayDeque<>()).addLast(connection);
     }
     connection.fillMore();
   }
 
-  /** One has ended by itself. */
-  void remove(ClientConnection connection) {
-    lock.lock();
-    try {
-      var those = kept.get(connection.address());
-      if (those != null && those.remove(connection)) {
-        count.decrementAndGet();
-      }
-    } finally {
-      lock.unlock();
+  /** Forgets a connection that has ended by itself. */
+  synchronized void remove(ClientConnection connection) {
+    var those = kept.get(connection.address);
+    if (those != null) {
+      those.remove(connection);
     }
   }
 
@@ -79,18 +55,13 @@ final class IdleConnections {
   /** Closes those that were not used for a minute. */
   void closeRested(long nanoTime) {
     var rested = new ArrayList<ClientConnection>();
-    lock.lock();
-    try {
+    synchronized (this) {
       for (var those : kept.values()) {
-        while (!those.isEmpty()
-            && nanoTime - those.peekFirst().restsSinceNanos() >= IDLE_NANOS_MAX) {
+        while (!those.isEmpty() && nanoTime - those.peekFirst().restsSinceNanos >= IDLE_NANOS_MAX) {
           rested.add(those.pollFirst());
-          count.decrementAndGet();
         }
       }
       kept.values().removeIf(Deque::isEmpty);
-    } finally {
-      lock.unlock();
     }
     rested.forEach(ClientConnection::close);
   }

@@ -30,23 +30,13 @@ final class LinkClient extends LinkEnd implements Transport {
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Outlet outlet;
-  private final Map<Integer, UnderWay> calls = new HashMap<>();
+  private final Map<Integer, Call> calls = new HashMap<>();
   private int lastNumber;
 
   /** The other end is about to stop. */
   private boolean leaving;
 
   private long leavingSinceNanos;
-
-  /** A call that was sent and has not had its whole answer. */
-  private static final class UnderWay {
-    private final Call call;
-    private int bytesToCome;
-
-    UnderWay(Call call) {
-      this.call = call;
-    }
-  }
 
   LinkClient(EndPoint endPoint, Executor executor, Outlet outlet) {
     super(endPoint, executor, outlet.selector, outlet.scheduler());
@@ -73,7 +63,7 @@ final class LinkClient extends LinkEnd implements Transport {
     }
     int number = ++lastNumber;
     call.sentOver(this, number);
-    calls.put(number, new UnderWay(call));
+    calls.put(number, call);
     say(Kind.REQUEST, number, request.remaining()).put(request);
     return true;
   }
@@ -85,19 +75,19 @@ final class LinkClient extends LinkEnd implements Transport {
 
   @Override
   public void resume(Call call) {
-    onSelector(
+    selector.later(
         () -> {
-          if (calls.containsKey(call.number())) {
-            say(Kind.MORE, call.number());
+          if (calls.containsKey(call.number)) {
+            say(Kind.MORE, call.number);
           }
         });
   }
 
   @Override
   public void drop(Call call) {
-    if (calls.containsKey(call.number())) {
-      say(Kind.CANCEL, call.number());
-      over(call.number());
+    if (calls.containsKey(call.number)) {
+      say(Kind.CANCEL, call.number);
+      over(call.number);
     }
   }
 
@@ -121,36 +111,36 @@ final class LinkClient extends LinkEnd implements Transport {
       leaveBehindTheLast();
       return;
     }
-    var underWay = calls.get(number);
-    if (underWay == null) {
+    var call = calls.get(number);
+    if (call == null) {
       // Dropped meanwhile.
       return;
     }
     try {
       switch (kind) {
         case ANSWER -> {
-          begins(underWay, content);
-          take(underWay, content);
+          begins(call, content);
+          take(call, content);
         }
-        case PIECE -> take(underWay, content);
+        case PIECE -> take(call, content);
         case ELSEWHERE -> {
           over(number);
-          outlet.sendAlone(underWay.call);
+          outlet.sendAlone(call);
         }
         case BROKEN -> {
           over(number);
-          underWay.call.broke(this);
+          call.broke(this);
         }
         default -> throw new IOException(kind + " from the end that answers");
       }
     } catch (RuntimeException e) {
       LOG.error("an answer could not be handed on", e);
-      drop(underWay.call);
-      underWay.call.broke(this);
+      drop(call);
+      call.broke(this);
     }
   }
 
-  private static void begins(UnderWay underWay, ByteBuffer content) {
+  private static void begins(Call call, ByteBuffer content) {
     int status = Short.toUnsignedInt(content.getShort());
     int fieldBytes = Short.toUnsignedInt(content.getShort());
     boolean json = content.get() != 0;
@@ -162,8 +152,8 @@ final class LinkClient extends LinkEnd implements Transport {
     if (fieldBytes > 0) {
       addFields(fields, content, fieldBytes);
     }
-    underWay.bytesToCome = length;
-    underWay.call.begins(status, fields, length);
+    call.bytesToCome = length;
+    call.begins(status, fields, length);
   }
 
   private static void addFields(HttpFields.Mutable fields, ByteBuffer content, int bytes) {
@@ -177,19 +167,19 @@ final class LinkClient extends LinkEnd implements Transport {
     }
   }
 
-  private void take(UnderWay underWay, ByteBuffer content) throws IOException {
-    underWay.bytesToCome -= content.remaining();
-    if (underWay.bytesToCome < 0) {
+  private void take(Call call, ByteBuffer content) throws IOException {
+    call.bytesToCome -= content.remaining();
+    if (call.bytesToCome < 0) {
       throw new IOException("more of an answer than was announced");
     }
     if (content.hasRemaining()) {
-      underWay.call.body(content);
+      call.receiver.body(content);
     }
-    if (underWay.bytesToCome == 0) {
-      over(underWay.call.number());
-      underWay.call.ended();
-    } else if (underWay.call.more()) {
-      say(Kind.MORE, underWay.call.number());
+    if (call.bytesToCome == 0) {
+      over(call.number);
+      call.ended();
+    } else if (call.more()) {
+      say(Kind.MORE, call.number);
     }
   }
 
@@ -197,6 +187,6 @@ final class LinkClient extends LinkEnd implements Transport {
   void ended() {
     var broken = new ArrayList<>(calls.values());
     calls.clear();
-    broken.forEach(underWay -> safely(() -> underWay.call.broke(this)));
+    broken.forEach(call -> safely(() -> call.broke(this)));
   }
 }

@@ -6,13 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.util.BufferUtil;
@@ -45,7 +41,7 @@ abstract class LinkEnd extends AbstractConnection {
   /** Where the upgrade is asked for. */
   static final String PATH = "/link";
 
-  /** What a frame says. */
+  /** The kind of a frame. */
   enum Kind {
     /** Head and body of a request, as in HTTP. */
     REQUEST(1),
@@ -69,8 +65,7 @@ abstract class LinkEnd extends AbstractConnection {
      */
     LAST(9);
 
-    private static final Map<Byte, Kind> BY_CODE =
-        Stream.of(values()).collect(Collectors.toMap(kind -> kind.code, Function.identity()));
+    private static final List<Kind> ALL = List.of(values());
 
     final byte code;
 
@@ -78,9 +73,12 @@ abstract class LinkEnd extends AbstractConnection {
       this.code = (byte) code;
     }
 
-    /** Null for no such kind. */
-    static Kind of(byte code) {
-      return BY_CODE.get(code);
+    /** The kind with a code; the codes count from 1 in the order above. */
+    static Kind of(byte code) throws IOException {
+      if (code < 1 || code > ALL.size()) {
+        throw new IOException("a frame of kind %d".formatted(code));
+      }
+      return ALL.get(code - 1);
     }
   }
 
@@ -126,12 +124,12 @@ abstract class LinkEnd extends AbstractConnection {
   private ByteBuffer out = ByteBuffer.allocate(BUFFER_BYTES);
   private ByteBuffer sending = ByteBuffer.allocate(BUFFER_BYTES);
 
-  /** What to do if what is in {@link #out} can't be written, and the same of {@link #sending}. */
+  /** Tasks to run if {@link #out} is never written; the same for {@link #sending}. */
   private List<Runnable> outLost = new ArrayList<>();
 
   private List<Runnable> sendingLost = new ArrayList<>();
 
-  /** What waits for the other end to take something. */
+  /** Tasks that wait for room in {@link #out}. */
   private final Queue<Runnable> waiting = new ArrayDeque<>();
 
   /** A flush is to come, or a write is under way. Read by whoever waits for the end of it. */
@@ -165,11 +163,6 @@ abstract class LinkEnd extends AbstractConnection {
 
   /** The link has ended, whyever. Once. */
   abstract void ended();
-
-  /** Runs something on the selector's thread. */
-  final void onSelector(Runnable task) {
-    selector.later(task);
-  }
 
   final boolean isClosed() {
     return closed;
@@ -215,12 +208,12 @@ abstract class LinkEnd extends AbstractConnection {
     out.putInt(INTRODUCTION_BYTES + contentBytes).put(kind.code).putInt(number);
     if (!flushing && !closed) {
       flushing = true;
-      onSelector(this::flush);
+      selector.later(this::flush);
     }
     return out;
   }
 
-  /** What to do when what has just been said turns out not to have been written. */
+  /** Runs a task if the link ends before the last frame is written. */
   final void ifLost(Runnable onLost) {
     outLost.add(onLost);
   }
@@ -230,8 +223,8 @@ abstract class LinkEnd extends AbstractConnection {
     super.onOpen();
     // Its beat tells sooner.
     getEndPoint().setIdleTimeout(0);
-    onSelector(this::read);
-    scheduler.schedule(() -> onSelector(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
+    selector.later(this::read);
+    scheduler.schedule(() -> selector.later(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
   }
 
   private void beat() {
@@ -252,7 +245,7 @@ abstract class LinkEnd extends AbstractConnection {
     if (!flushing) {
       say(Kind.ALIVE, 0);
     }
-    scheduler.schedule(() -> onSelector(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
+    scheduler.schedule(() -> selector.later(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -270,16 +263,14 @@ abstract class LinkEnd extends AbstractConnection {
   private void read() {
     boolean readable = false;
     try {
-      readable = readSome();
-      if (readable) {
+      if (readSome()) {
         fillInterested(fillable);
+        readable = true;
       }
     } catch (IOException e) {
       LOG.debug("a link broke: {}", e.toString());
-      readable = false;
     } catch (RuntimeException e) {
       LOG.error("what came over a link could not be taken", e);
-      readable = false;
     } finally {
       // Also after an Error: nobody would read it again.
       if (!readable) {
@@ -326,11 +317,7 @@ abstract class LinkEnd extends AbstractConnection {
       int end = in.position() + Integer.BYTES + length;
       int limit = in.limit();
       in.position(in.position() + Integer.BYTES).limit(end);
-      byte code = in.get();
-      var kind = Kind.of(code);
-      if (kind == null) {
-        throw new IOException("a frame of kind %d".formatted(code));
-      }
+      var kind = Kind.of(in.get());
       int number = in.getInt();
       if (kind != Kind.ALIVE) {
         frame(kind, number, in);
@@ -365,7 +352,7 @@ abstract class LinkEnd extends AbstractConnection {
   }
 
   private void broke() {
-    onSelector(this::end);
+    selector.later(this::end);
   }
 
   private void end() {
@@ -385,7 +372,7 @@ abstract class LinkEnd extends AbstractConnection {
     ended();
   }
 
-  /** Runs what others must not suffer from. */
+  /** Runs a task whose failure must not stop the others. */
   static void safely(Runnable task) {
     try {
       task.run();
@@ -397,17 +384,13 @@ abstract class LinkEnd extends AbstractConnection {
   /** Most often called before the write returns. */
   private void written() {
     sendingLost.clear();
-    onRoom();
+    while (!closed && !waiting.isEmpty() && out.position() < FULL_BYTES) {
+      waiting.poll().run();
+    }
     if (out.position() == 0) {
       flushing = false;
     } else {
-      onSelector(this::flush);
-    }
-  }
-
-  private void onRoom() {
-    while (!closed && !waiting.isEmpty() && out.position() < FULL_BYTES) {
-      waiting.poll().run();
+      selector.later(this::flush);
     }
   }
 }

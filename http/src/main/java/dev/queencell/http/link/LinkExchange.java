@@ -24,8 +24,8 @@ final class LinkExchange implements AsyncExchange {
   private final String method;
   private final String target;
 
-  /** What follows the first line, with the end of its last line. */
-  private final byte[] fields;
+  /** The header lines, each with its end. */
+  private final String fields;
 
   private byte[] body;
   private String answerFields = "";
@@ -44,7 +44,7 @@ final class LinkExchange implements AsyncExchange {
   private Runnable onGone;
 
   private LinkExchange(
-      LinkServer link, int number, String method, String target, byte[] fields, byte[] body) {
+      LinkServer link, int number, String method, String target, String fields, byte[] body) {
     this.link = link;
     this.number = number;
     this.method = method;
@@ -70,7 +70,7 @@ final class LinkExchange implements AsyncExchange {
             number,
             text(bytes, at, afterMethod),
             text(bytes, afterMethod + 1, afterTarget),
-            Arrays.copyOfRange(bytes, fields, line + 1),
+            text(bytes, fields, line + 1),
             Arrays.copyOfRange(bytes, next + 1, end));
       }
       line = next;
@@ -80,7 +80,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void execute(Runnable task) {
-    link.onSelector(task);
+    link.selector.later(task);
   }
 
   @Override
@@ -107,43 +107,30 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public String header(String name) {
-    int line = find(name, 0);
-    if (line < 0) {
-      return null;
-    }
-    int end = indexOf(fields, line, fields.length, (byte) '\n');
-    return text(fields, line + name.length() + 1, end).strip();
+    int value = find(name, 0);
+    return value < 0 ? null : fields.substring(value, nextLine(value) - 1).strip();
   }
 
   @Override
   public boolean repeats(String name) {
     int first = find(name, 0);
-    return first >= 0 && find(name, first + 1) >= 0;
+    return first >= 0 && find(name, nextLine(first)) >= 0;
   }
 
-  /** Where the first line with that name begins; -1 when none does. */
+  /** Where the value of the first field with a name begins, from a line on; -1 for none. */
   private int find(String name, int from) {
-    int at = from == 0 ? 0 : indexOf(fields, from, fields.length, (byte) '\n') + 1;
-    while (at < fields.length) {
-      if (isNamed(at, name)) {
-        return at;
+    for (int line = from; line < fields.length(); line = nextLine(line)) {
+      int colon = line + name.length();
+      if (fields.startsWith(":", colon)
+          && fields.regionMatches(true, line, name, 0, name.length())) {
+        return colon + 1;
       }
-      at = indexOf(fields, at, fields.length, (byte) '\n') + 1;
     }
     return -1;
   }
 
-  private boolean isNamed(int at, String name) {
-    int end = at + name.length();
-    if (end >= fields.length || fields[end] != ':') {
-      return false;
-    }
-    for (int i = 0; i < name.length(); i++) {
-      if (Character.toLowerCase(fields[at + i]) != Character.toLowerCase(name.charAt(i))) {
-        return false;
-      }
-    }
-    return true;
+  private int nextLine(int from) {
+    return fields.indexOf('\n', from) + 1;
   }
 
   @Override
@@ -161,7 +148,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void send(int status, byte[] json, int length, Runnable failed) {
-    link.selector.soonest(() -> answer(status, json, length, failed));
+    link.selector.soonest(() -> link.whenRoom(() -> begin(status, json, length, failed)));
   }
 
   @Override
@@ -173,7 +160,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void sendNothing() {
-    link.selector.soonest(() -> answer(NO_CONTENT, NOTHING, 0, () -> {}));
+    send(NO_CONTENT, NOTHING, 0, () -> {});
   }
 
   @Override
@@ -191,11 +178,11 @@ final class LinkExchange implements AsyncExchange {
     synchronized (this) {
       if (!gone) {
         onGone = told;
-        return new ClientWatch(this::unwatch);
+        return this::unwatch;
       }
     }
     told.run();
-    return new ClientWatch(() -> {});
+    return () -> {};
   }
 
   @Override
@@ -226,25 +213,13 @@ final class LinkExchange implements AsyncExchange {
     }
     if (answer != null) {
       answer = null;
-      try {
-        onFailed.run();
-      } finally {
-        broken();
-      }
+      fail(onFailed);
     }
-  }
-
-  private void answer(int status, byte[] json, int length, Runnable failed) {
-    link.whenRoom(() -> begin(status, json, length, failed));
   }
 
   private void begin(int status, byte[] json, int length, Runnable failed) {
     if (isGone() || link.isClosed()) {
-      try {
-        failed.run();
-      } finally {
-        broken();
-      }
+      fail(failed);
       return;
     }
     var extra = answerFields.getBytes(StandardCharsets.ISO_8859_1);
@@ -279,6 +254,14 @@ final class LinkExchange implements AsyncExchange {
       link.ifLost(onFailed);
       answer = null;
       end();
+    }
+  }
+
+  private void fail(Runnable failed) {
+    try {
+      failed.run();
+    } finally {
+      broken();
     }
   }
 

@@ -119,12 +119,10 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
 
   private void begin(int number, ByteBuffer content) {
     var exchange = LinkExchange.read(this, number, content);
-    if (exchange == null) {
-      say(Kind.ELSEWHERE, number);
-      return;
+    if (exchange != null) {
+      open.put(number, exchange);
     }
-    open.put(number, exchange);
-    if (!handler.begin(exchange)) {
+    if (exchange == null || !handler.begin(exchange)) {
       open.remove(number);
       say(Kind.ELSEWHERE, number);
     }
@@ -134,7 +132,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   public void sayLast() {
     if (knowsLast) {
       saidLast = true;
-      onSelector(() -> say(Kind.LAST, 0));
+      selector.later(() -> say(Kind.LAST, 0));
     }
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.http.link;
 import dev.queencell.http.selector.OutboundConnection;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Socket;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -73,7 +72,6 @@ final class Links {
         var channel = OutboundConnection.connect(address.host(), address.port());
         var status = asked(channel);
         if (status.startsWith("101 ")) {
-          channel.configureBlocking(false);
           outlet.register(channel, this);
         } else {
           channel.close();
@@ -86,30 +84,26 @@ final class Links {
       }
     }
 
-    /** What the server says to an upgrade: a status and its reason. */
+    /** Asks for the upgrade; returns the status and its reason. */
     private String asked(SocketChannel channel) throws IOException {
       try {
         var socket = channel.socket();
         socket.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
-        ask(socket);
+        var request =
+            "GET %s HTTP/1.1\r\nHost: %s:%d\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: 1\r\n\r\n"
+                .formatted(
+                    LinkEnd.PATH,
+                    address.host(),
+                    address.port(),
+                    LinkEnd.PROTOCOL,
+                    LinkEnd.KNOWS_LAST);
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
         var head = head(socket.getInputStream());
         return head.substring(head.indexOf(' ') + 1);
       } catch (IOException | RuntimeException e) {
         channel.close();
         throw e;
       }
-    }
-
-    private void ask(Socket socket) throws IOException {
-      var request =
-          "GET %s HTTP/1.1\r\nHost: %s:%d\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: 1\r\n\r\n"
-              .formatted(
-                  LinkEnd.PATH,
-                  address.host(),
-                  address.port(),
-                  LinkEnd.PROTOCOL,
-                  LinkEnd.KNOWS_LAST);
-      socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Byte by byte, so that nothing behind it is read. */

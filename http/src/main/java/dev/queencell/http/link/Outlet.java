@@ -41,7 +41,8 @@ final class Outlet {
     return server.getScheduler();
   }
 
-  void register(SocketChannel channel, OutboundConnection outbound) {
+  void register(SocketChannel channel, OutboundConnection outbound) throws IOException {
+    channel.configureBlocking(false);
     server.register(selector, channel, outbound);
   }
 
@@ -50,7 +51,7 @@ final class Outlet {
     if (call.isOver()) {
       return;
     }
-    var link = links == null || call.overHttp ? null : links.to(call.address());
+    var link = links == null || call.overHttp ? null : links.to(call.address);
     if (link != null && link.isLeaving()) {
       call.fail(AnswerReceiver.Failure.UNREACHABLE);
     } else if (link == null || !link.begin(call)) {
@@ -60,7 +61,7 @@ final class Outlet {
 
   /** Sends a call over HTTP. */
   void sendAlone(Call call) {
-    for (var kept = idle.take(call.address()); kept != null; kept = idle.take(call.address())) {
+    for (var kept = idle.take(call.address); kept != null; kept = idle.take(call.address)) {
       if (!call.repeatable && kept.hasEnded()) {
         kept.close();
       } else if (call.sendOver(kept)) {
@@ -72,22 +73,7 @@ final class Outlet {
 
   /** On a thread of its own: the name may have to be asked for. */
   void connect(Call call) {
-    Thread.ofVirtual()
-        .name("connect")
-        .start(
-            () -> {
-              var connecting = new Connecting(call);
-              try {
-                var channel =
-                    OutboundConnection.connect(call.address().host(), call.address().port());
-                channel.configureBlocking(false);
-                register(channel, connecting);
-              } catch (IOException | RuntimeException e) {
-                LOG.debug("no connection to {}: {}", call.address(), e.toString());
-                call.closeIdleOfItsServer();
-                connecting.failed();
-              }
-            });
+    Thread.ofVirtual().name("connect").start(new Connecting(call)::open);
   }
 
   /** A connection that is opened for a call. */
@@ -99,9 +85,19 @@ final class Outlet {
       this.call = call;
     }
 
+    private void open() {
+      try {
+        register(OutboundConnection.connect(call.address.host(), call.address.port()), this);
+      } catch (IOException | RuntimeException e) {
+        LOG.debug("no connection to {}: {}", call.address, e.toString());
+        call.closeIdleOfItsServer();
+        failed();
+      }
+    }
+
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      connection = new ClientConnection(endPoint, executor, Outlet.this, call.address());
+      connection = new ClientConnection(endPoint, executor, Outlet.this, call.address);
       return connection;
     }
 
@@ -121,7 +117,7 @@ final class Outlet {
 
     @Override
     public void failed() {
-      later(() -> call.fail(AnswerReceiver.Failure.UNREACHABLE));
+      call.failSoon(AnswerReceiver.Failure.UNREACHABLE);
     }
   }
 }

@@ -11,12 +11,7 @@ import org.eclipse.jetty.server.Request;
  * <p>A client that sends its next request early loses nothing: bytes that the watch meets are kept
  * for the connection. While watched, a connection is exempt from the idle timeout.
  */
-public final class ClientWatch implements AutoCloseable {
-  private final Runnable end;
-
-  public ClientWatch(Runnable end) {
-    this.end = end;
-  }
+public interface ClientWatch extends AutoCloseable {
 
   /**
    * Starts watching the connection of {@code ctx}. The request's body must have been read.
@@ -24,19 +19,17 @@ public final class ClientWatch implements AutoCloseable {
    * @param onGone called at most once when the client has gone; never after {@link #close()} has
    *     returned
    */
-  public static ClientWatch open(Context ctx, Runnable onGone) {
+  static ClientWatch open(Context ctx, Runnable onGone) {
     return open(ServletContextRequest.getServletContextRequest(ctx.req()), onGone);
   }
 
-  public static ClientWatch open(Request request, Runnable onGone) {
+  static ClientWatch open(Request request, Runnable onGone) {
     var endPoint = WatchedEndPoint.of(request);
     endPoint.watch(onGone);
-    return new ClientWatch(endPoint::unwatch);
+    return endPoint::unwatch;
   }
 
   /** Gives the connection back to the server. Idempotent. */
   @Override
-  public void close() {
-    end.run();
-  }
+  void close();
 }

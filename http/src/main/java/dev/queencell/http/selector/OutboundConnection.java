@@ -26,12 +26,12 @@ public interface OutboundConnection {
     }
   }
 
-  /** What reads it. */
+  /** Makes Jetty's connection for the socket. */
   Connection connection(EndPoint endPoint, Executor executor);
 
-  /** It is served. */
+  /** The selector serves the connection. */
   void opened();
 
-  /** It could not be taken in. */
+  /** The selector could not take the connection. */
   void failed();
 }

@@ -47,6 +47,9 @@ public final class WatchedConnector extends ServerConnector {
       Executors.newSingleThreadExecutor(
           Thread.ofPlatform().daemon().name("tls-handshakes").factory());
 
+  /** Outbound connections that a selector has yet to take. */
+  private final Map<SelectableChannel, OutboundConnection> registering = new ConcurrentHashMap<>();
+
   private final ClientProbes probes;
   private final Consumer<WatchedConnector> onStart;
 
@@ -64,13 +67,14 @@ public final class WatchedConnector extends ServerConnector {
 
   /** Its selectors, once it has started. */
   public List<SelectorThread> selectors() {
-    return List.copyOf(manager().getBeans(SelectorThread.class));
+    return List.copyOf(getSelectorManager().getBeans(SelectorThread.class));
   }
 
   /** Has a selector serve a connection that was opened here. */
   public void register(
       SelectorThread selector, SocketChannel channel, OutboundConnection outbound) {
-    ScopedValue.where(WANTED, selector).run(() -> manager().register(channel, outbound));
+    registering.put(channel, outbound);
+    ScopedValue.where(WANTED, selector).run(() -> getSelectorManager().accept(channel, outbound));
   }
 
   @Override
@@ -126,10 +130,6 @@ public final class WatchedConnector extends ServerConnector {
         getIdleTimeout());
   }
 
-  private Manager manager() {
-    return (Manager) getSelectorManager();
-  }
-
   /**
    * Has the kernel probe a client that stays silent: one whose machine or network is gone sends
    * neither an end nor a reset, and its parked request would keep its slot until its own timeout.
@@ -147,10 +147,6 @@ public final class WatchedConnector extends ServerConnector {
   }
 
   private final class Manager extends ServerConnectorManager {
-    /** Connections of the client that the selector has yet to take. */
-    private final Map<SelectableChannel, OutboundConnection> registering =
-        new ConcurrentHashMap<>();
-
     Manager(Executor executor, Scheduler scheduler, int selectors) {
       super(executor, scheduler, selectors);
     }
@@ -163,11 +159,6 @@ public final class WatchedConnector extends ServerConnector {
     @Override
     protected ManagedSelector chooseSelector() {
       return WANTED.isBound() ? WANTED.get() : super.chooseSelector();
-    }
-
-    void register(SocketChannel channel, OutboundConnection outbound) {
-      registering.put(channel, outbound);
-      accept(channel, outbound);
     }
 
     @Override

@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.io.ssl.SslConnection;
@@ -47,7 +46,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   private final Executor executor;
   private final Executor handshakes;
   private final long idleTimeoutMs;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
 
   /** Guarded by {@link #lock}; null while nobody watches. */
   private Look look;
@@ -110,15 +109,14 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
   /** The socket has something to tell, and nobody has asked. */
   private void lookAside() {
-    lock.lock();
-    try {
-      if (look != null || !readOnce()) {
-        return;
+    synchronized (lock) {
+      try {
+        if (look != null || !readOnce()) {
+          return;
+        }
+      } catch (IOException e) {
+        LOG.debug("a client has reset its connection: {}", e.toString());
       }
-    } catch (IOException e) {
-      LOG.debug("a client has reset its connection: {}", e.toString());
-    } finally {
-      lock.unlock();
     }
     var told = glance;
     glance = null;
@@ -127,26 +125,20 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
   void watch(Runnable onGone) {
     setIdleTimeout(0);
-    lock.lock();
-    try {
+    synchronized (lock) {
       look = new Look(onGone);
       fillInterested(look);
-    } finally {
-      lock.unlock();
     }
   }
 
   void unwatch() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (look == null) {
         return;
       }
       look = null;
       // The slot holds the look or nothing; failing it is Jetty's way to empty the slot.
       getFillInterest().onFail(new ConstantThrowable("no longer watched"));
-    } finally {
-      lock.unlock();
     }
     notIdle();
     setIdleTimeout(idleTimeoutMs);
@@ -157,8 +149,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     if (stash == null) {
       return fillFromSocket(buffer);
     }
-    lock.lock();
-    try {
+    synchronized (lock) {
       int position = BufferUtil.flipToFill(buffer);
       int moved = BufferUtil.put(stash, buffer);
       BufferUtil.flipToFlush(buffer, position);
@@ -166,8 +157,6 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
         stash = null;
       }
       return moved;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -258,7 +247,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     return ended;
   }
 
-  /** What is called when the socket has something to tell. */
+  /** A watch's callback for a readable socket. */
   private final class Look implements Callback {
     private final Runnable onGone;
 
@@ -270,32 +259,28 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
     @Override
     public void succeeded() {
-      lock.lock();
-      try {
-        if (look != this) {
-          return;
-        }
-        if (readOnce()) {
+      synchronized (lock) {
+        try {
+          if (look != this) {
+            return;
+          }
+          if (readOnce()) {
+            gone();
+          } else if (stash == null || stash.remaining() < STASH_BYTES_MAX) {
+            fillInterested(this);
+          }
+        } catch (IOException e) {
           gone();
-        } else if (stash == null || stash.remaining() < STASH_BYTES_MAX) {
-          fillInterested(this);
         }
-      } catch (IOException e) {
-        gone();
-      } finally {
-        lock.unlock();
       }
     }
 
     @Override
     public void failed(Throwable cause) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (look == this) {
           gone();
         }
-      } finally {
-        lock.unlock();
       }
     }
 

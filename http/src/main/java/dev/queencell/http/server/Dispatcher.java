@@ -28,13 +28,25 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   /** One for each selector of each proxy, and some that are about to end. */
   private static final int LINKS_MAX = 512;
 
+  /**
+   * Heap that a request under way over a link takes, without its body, which whoever reads it
+   * answers for: a parked pop takes 800 bytes.
+   */
+  private static final long HEAP_PER_LINKED_REQUEST_BYTES = 4 * 1024;
+
+  /** As many pops as an engine lets wait, and room for what wakes them. */
+  private static final int LINKED_REQUESTS_MAX = 120_000;
+
   /** Null: none over HTTP. */
   private final AsyncRoutes<? super HttpExchange> overHttp;
 
   /** Null: no links. */
   private final AsyncRoutes<AsyncExchange> overLinks;
 
-  private final int requestsMax;
+  /** Requests that may be under way over links, together with those over HTTP. */
+  private final long requestsMax =
+      Math.min(
+          LINKED_REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_LINKED_REQUEST_BYTES);
 
   /** What a refusal says of a request that came while this stops; null: nothing. */
   private final Done undone;
@@ -44,24 +56,15 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private final Set<LinkServer> links = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
-  /**
-   * @param requestsMax that may be under way over links, together with those over HTTP
-   * @param isEdge whether clients ask here who are not told what only those who ask for others need
-   */
-  Dispatcher(
-      AsyncRoutes<? super HttpExchange> overHttp,
-      AsyncRoutes<AsyncExchange> overLinks,
-      int requestsMax,
-      boolean isEdge,
-      Executor virtualThreads) {
-    this.undone = isEdge ? null : Done.NO;
-    this.overHttp = overHttp;
-    this.overLinks = overLinks;
-    this.requestsMax = requestsMax;
+  Dispatcher(HttpServer.Async async, Executor virtualThreads) {
+    // A server that calls others is the edge; only proxies are told whether a request was done.
+    this.undone = async.client() == null ? Done.NO : null;
+    this.overHttp = async.routes();
+    this.overLinks = async.linked();
     this.virtualThreads = virtualThreads;
   }
 
-  /** What makes Jetty call this on the selector's thread. */
+  /** Makes Jetty call this on the selector's thread. */
   @Override
   public InvocationType getInvocationType() {
     return InvocationType.NON_BLOCKING;
@@ -88,16 +91,13 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
           .send(HttpProblem.unavailable("the server is stopping", "stopping", undone));
       return true;
     }
-    boolean begun;
     try {
-      begun = overHttp != null && !PlainBody.isNeeded(request) && overHttp.begin(exchange);
+      if (overHttp == null || PlainBody.isNeeded(request) || !overHttp.begin(exchange)) {
+        virtualThreads.execute(() -> route(request, response, counted));
+      }
     } catch (RuntimeException e) {
       LOG.error("{} {} failed", request.getMethod(), request.getHttpURI().getPath(), e);
       Response.writeError(request, response, counted, 500);
-      return true;
-    }
-    if (!begun) {
-      virtualThreads.execute(() -> route(request, response, counted));
     }
     return true;
   }
@@ -141,13 +141,13 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
 
   /** On a thread of the request's own. */
   private void route(Request sent, Response bareResponse, Callback callback) {
-    var bare = UnreadBody.of(SentMethod.of(sent));
-    var response = UnreadBody.before(bare, bareResponse);
+    Request bare = new UnreadBody.LeftToTheAnswer(SentMethod.of(sent));
+    var response = new UnreadBody.Draining(bare, bareResponse);
     try {
       var request = bare;
       var ended = callback;
       if (PlainBody.isNeeded(bare)) {
-        var plain = PlainBody.of(bare);
+        var plain = new PlainBody(bare);
         request = plain;
         ended = Callback.from(callback, plain::close);
       }

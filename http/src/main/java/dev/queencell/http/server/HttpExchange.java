@@ -14,6 +14,7 @@ import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.http.MimeTypes;
 import org.eclipse.jetty.http.PreEncodedHttpField;
@@ -36,19 +37,17 @@ public final class HttpExchange implements AsyncExchange {
   private static final HttpField JSON =
       new PreEncodedHttpField(HttpHeader.CONTENT_TYPE, MimeTypes.Type.APPLICATION_JSON.asString());
 
-  private static final int NO_CONTENT = 204;
-
   /** A larger body takes of a budget that others may wait for. */
   private static final int SMALL_BYTES_MAX = 16 * 1024;
 
-  /** While such a one is read its client may be silent for so long. */
+  /** The longest silence of a client while a larger body is read. */
   private static final long SILENCE_MS_MAX = 10_000;
 
   private final Request request;
   private final Response response;
   private final Callback callback;
 
-  /** Before its client was to hurry; 0 when it was not. */
+  /** The idle timeout before {@link #hurry}; 0 until then. */
   private long idleTimeoutMs;
 
   HttpExchange(Request request, Response response, Callback callback) {
@@ -177,7 +176,7 @@ public final class HttpExchange implements AsyncExchange {
     return new Sent(Content.Source.asInputStream(request));
   }
 
-  /** A chunk that is none is a body that breaks off, and no error of whoever reads it. */
+  /** Reports a malformed chunk as a body that breaks off. */
   private static final class Sent extends FilterInputStream {
     Sent(InputStream body) {
       super(body);
@@ -246,26 +245,7 @@ public final class HttpExchange implements AsyncExchange {
    * @param onFailed is called instead when the connection has broken, which ends the exchange
    */
   public void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
-    var ended = new Written(callback, onFailed);
-    response.write(last, piece, last ? ended : new Passed(ended, onWritten));
-  }
-
-  /** A piece is on its way; what fails ends the request. */
-  private record Passed(Callback ended, Runnable onWritten) implements Callback {
-    @Override
-    public InvocationType getInvocationType() {
-      return InvocationType.NON_BLOCKING;
-    }
-
-    @Override
-    public void succeeded() {
-      onWritten.run();
-    }
-
-    @Override
-    public void failed(Throwable cause) {
-      ended.failed(cause);
-    }
+    response.write(last, piece, new Written(callback, last ? null : onWritten, onFailed));
   }
 
   @Override
@@ -278,7 +258,7 @@ public final class HttpExchange implements AsyncExchange {
   public void send(int status, byte[] json, int length, Runnable onFailed) {
     response.setStatus(status);
     response.getHeaders().put(JSON).put(HttpHeader.CONTENT_LENGTH, length);
-    write(ByteBuffer.wrap(json, 0, length), onFailed);
+    write(ByteBuffer.wrap(json, 0, length), true, null, onFailed);
   }
 
   @Override
@@ -286,7 +266,7 @@ public final class HttpExchange implements AsyncExchange {
     problem.headers(this::answerHeader);
     var body = problem.body();
     Runnable answer = () -> send(problem.status(), body, body.length, () -> {});
-    if (UnreadBody.isSkippedBefore(response)) {
+    if (response instanceof UnreadBody.Draining) {
       answer.run();
     } else {
       UnreadBody.skip(request, response.getHeaders(), answer);
@@ -295,8 +275,8 @@ public final class HttpExchange implements AsyncExchange {
 
   @Override
   public void sendNothing() {
-    response.setStatus(NO_CONTENT);
-    write(null, () -> {});
+    response.setStatus(HttpStatus.NO_CONTENT_204);
+    write(null, true, null, () -> {});
   }
 
   @Override
@@ -313,15 +293,12 @@ public final class HttpExchange implements AsyncExchange {
   public ClientWatch glance(Runnable onGone) {
     var endPoint = WatchedEndPoint.of(request);
     endPoint.glance(onGone);
-    return new ClientWatch(() -> endPoint.glance(null));
+    return () -> endPoint.glance(null);
   }
 
-  private void write(ByteBuffer body, Runnable onFailed) {
-    response.write(true, body, new Written(callback, onFailed));
-  }
-
-  /** The request ends when its answer has been written. */
-  private record Written(Callback request, Runnable onFailed) implements Callback {
+  /** Ends the request after a failed write, or after the last one, which has no {@code onPiece}. */
+  private record Written(Callback request, Runnable onPiece, Runnable onFailed)
+      implements Callback {
     @Override
     public InvocationType getInvocationType() {
       return InvocationType.NON_BLOCKING;
@@ -329,7 +306,11 @@ public final class HttpExchange implements AsyncExchange {
 
     @Override
     public void succeeded() {
-      request.succeeded();
+      if (onPiece == null) {
+        request.succeeded();
+      } else {
+        onPiece.run();
+      }
     }
 
     @Override

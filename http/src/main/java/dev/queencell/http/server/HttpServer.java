@@ -5,7 +5,6 @@ import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
-import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.SelectorTurn;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
@@ -15,19 +14,17 @@ import io.javalin.http.HandlerType;
 import io.javalin.router.Endpoint;
 import io.javalin.util.JavalinException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
-import java.nio.channels.ServerSocketChannel;
+import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.zip.ZipException;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
@@ -51,29 +48,8 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int SELECTORS_MAX = 8;
 
-  /**
-   * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
-   */
-  private static final long HEAP_PER_CONNECTION_BYTES = 32 * 1024;
-
-  /** The same with two buffers of a TLS record each. */
-  private static final long HEAP_PER_TLS_CONNECTION_BYTES = 64 * 1024;
-
   /** When the server stops and all answers have been given, or their time is over. */
   private static final long CONNECTIONS_END_MS_MAX = 500;
-
-  private static final int ACCEPT_QUEUE = 4096;
-
-  private static final int CONNECTIONS_MAX = 20_000;
-
-  /**
-   * Heap that a request under way over a link takes, without its body, which whoever reads it
-   * answers for: a parked pop takes 800 bytes.
-   */
-  private static final long HEAP_PER_LINKED_REQUEST_BYTES = 4 * 1024;
-
-  /** As many pops as an engine lets wait, and room for what wakes them. */
-  private static final int LINKED_REQUESTS_MAX = 120_000;
 
   private static final Set<String> METHODS = Set.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
@@ -88,7 +64,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * What is done without a thread for each request.
+   * The work that is done without a thread for each request.
    *
    * @param routes requests that need no thread; null for none
    * @param linked the same of requests that come over links, see {@link LinkServer}; null: there
@@ -112,92 +88,22 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Opens a port. From here on clients may connect and ask; they are answered once a server is
-   * {@link #start started} on it.
-   *
-   * @param port 0 takes a free one
-   * @throws IllegalStateException when the address can't be bound
-   */
-  public static ServerSocketChannel listen(String host, int port) {
-    try {
-      var socket = ServerSocketChannel.open();
-      try {
-        return socket
-            .setOption(StandardSocketOptions.SO_REUSEADDR, true)
-            .bind(new InetSocketAddress(host, port), ACCEPT_QUEUE);
-      } catch (IOException | RuntimeException e) {
-        socket.close();
-        throw e;
-      }
-    } catch (IOException | RuntimeException e) {
-      throw cantListen(host, port, e);
-    }
-  }
-
-  /** Starts listening, and probes silent clients as usual. */
+  /** Starts a plain server whose requests all take a thread; port 0 takes a free one. */
   public static HttpServer start(
       String host, int port, long stopTimeoutMs, Consumer<RoutesConfig> routes) {
-    return start(host, port, stopTimeoutMs, ClientProbes.DEFAULT, routes, Async.NONE);
+    return start(Listener.on(host, port), stopTimeoutMs, routes, Async.NONE);
   }
 
   /**
-   * Starts listening.
+   * Starts answering on a port, which the server closes at its end.
    *
-   * @param port 0 takes a free one, see {@link #port()}
    * @param stopTimeoutMs how long {@link #close()} waits for running requests
-   * @throws IllegalStateException when the address can't be bound
    */
   public static HttpServer start(
-      String host,
-      int port,
-      long stopTimeoutMs,
-      ClientProbes probes,
-      Consumer<RoutesConfig> routes,
-      Async async) {
-    return start(listen(host, port), stopTimeoutMs, probes, routes, async);
-  }
-
-  /** Starts answering on a port that {@link #listen} has opened, and closes it at its end. */
-  public static HttpServer start(
-      ServerSocketChannel socket,
-      long stopTimeoutMs,
-      ClientProbes probes,
-      Consumer<RoutesConfig> routes,
-      Async async) {
-    return start(socket, null, stopTimeoutMs, probes, routes, async);
-  }
-
-  /** The same with TLS; null for plain HTTP. */
-  public static HttpServer start(
-      ServerSocketChannel socket,
-      Tls tls,
-      long stopTimeoutMs,
-      ClientProbes probes,
-      Consumer<RoutesConfig> routes,
-      Async async) {
-    long fitting =
-        Runtime.getRuntime().maxMemory()
-            / (tls == null ? HEAP_PER_CONNECTION_BYTES : HEAP_PER_TLS_CONNECTION_BYTES);
-    int connectionsMax = (int) Math.min(CONNECTIONS_MAX, fitting);
-    return start(socket, tls, stopTimeoutMs, connectionsMax, probes, routes, async);
-  }
-
-  /** With a limit of its own; a connection above it waits until another one ends. */
-  static HttpServer start(
-      ServerSocketChannel socket,
-      Tls tls,
-      long stopTimeoutMs,
-      int connectionsMax,
-      ClientProbes probes,
-      Consumer<RoutesConfig> routes,
-      Async async) {
+      Listener listener, long stopTimeoutMs, Consumer<RoutesConfig> routes, Async async) {
     var virtualThreads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
-    // Who calls others for its clients is the edge to them.
-    boolean isEdge = async.client != null;
-    var dispatcher =
-        new Dispatcher(async.routes, async.linked, linkedRequestsMax(), isEdge, virtualThreads);
+    var dispatcher = new Dispatcher(async, virtualThreads);
     var javalin =
         Javalin.create(
             config -> {
@@ -215,17 +121,9 @@ public final class HttpServer implements AutoCloseable {
                     server.setHandler(dispatcher);
                   });
               config.jetty.addConnector(
-                  (server, ignored) ->
-                      Connectors.open(
-                          server,
-                          socket,
-                          async.selectors(),
-                          connectionsMax,
-                          probes,
-                          async.client,
-                          tls));
+                  (server, ignored) -> listener.connector(server, async.selectors(), async.client));
               config.routes.exception(HttpProblem.class, HttpServer::write);
-              // Whoever reads a body meets it in a chunk that is none.
+              // Jetty throws this at the reader of a malformed chunk.
               config.routes.exception(
                   HttpException.RuntimeException.class, (e, ctx) -> write(brokenBody(), ctx));
               config.routes.exception(Exception.class, HttpServer::writeUnexpected);
@@ -276,7 +174,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** What is registered, in the order in which it is tried; what follows from it left out. */
+  /** The routes in the order in which they are tried, without filters and HEAD. */
   public List<Route> routes() {
     return javalin.unsafe.internalRouter.allHttpHandlers().stream()
         .map(parsed -> new Route(parsed.endpoint.method.name(), parsed.endpoint.path))
@@ -333,7 +231,12 @@ public final class HttpServer implements AutoCloseable {
 
   /** The refusal of a body that could not be read to its end. */
   public static HttpProblem brokenBody(IOException failure) {
-    return PlainBody.broken(failure);
+    for (Throwable e = failure; e != null; e = e.getCause()) {
+      if (e instanceof ZipException) {
+        return HttpProblem.badRequest("bad body: " + e.getMessage());
+      }
+    }
+    return brokenBody();
   }
 
   /** Ends the connection of a request, whatever is on its way; may be called on any thread. */
@@ -376,11 +279,7 @@ public final class HttpServer implements AutoCloseable {
   private static boolean writeJettyError(Request request, Response response, Callback callback) {
     var problem = new HttpProblem(response.getStatus(), "bad request", "bad_request");
     response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
-    Content.Sink.write(
-        response,
-        true,
-        new String(problem.body(), java.nio.charset.StandardCharsets.UTF_8),
-        callback);
+    response.write(true, ByteBuffer.wrap(problem.body()), callback);
     return true;
   }
 
@@ -391,17 +290,7 @@ public final class HttpServer implements AutoCloseable {
     return pool;
   }
 
-  private static int linkedRequestsMax() {
-    long fitting = Runtime.getRuntime().maxMemory() / HEAP_PER_LINKED_REQUEST_BYTES;
-    return (int) Math.min(LINKED_REQUESTS_MAX, fitting);
-  }
-
-  private static IllegalStateException cantListen(String host, int port, Exception e) {
-    return new IllegalStateException(
-        "can't listen on %s:%d: %s".formatted(host, port, rootMessage(e)), e);
-  }
-
-  private static String rootMessage(Throwable e) {
+  static String rootMessage(Throwable e) {
     var root = e;
     while (root.getCause() != null) {
       root = root.getCause();

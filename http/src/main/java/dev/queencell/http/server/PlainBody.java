@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PushbackInputStream;
 import java.io.Reader;
-import java.io.Serial;
+import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -30,19 +30,22 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   private static final Pattern CHARSET =
       Pattern.compile(";\\s*charset\\s*=\\s*\"?([^\\s;\"]+)\"?", Pattern.CASE_INSENSITIVE);
 
-  private static final int PIECE_CHARS = 8192;
+  private static final int PIECE_LENGTH = 4096;
   private static final int DEFLATED = 8;
 
   private final HttpFields headers;
-  private final Unpacked body;
-  private final Content.Source content;
+  private final String encoding;
+  private final Charset charset;
 
-  private PlainBody(Request request, HttpFields headers, Unpacked body) {
-    super(request);
-    this.headers = headers;
-    this.body = body;
-    this.content = Content.Source.from(body);
-  }
+  // Opened by the first read; the text only with a charset.
+  private InputStream bytes;
+  private Reader text;
+
+  /** Null for none. It holds memory that the collector does not see. */
+  private Inflater inflater;
+
+  /** The end of the body or the failure, which every later read repeats. */
+  private Content.Chunk end;
 
   /** True when a request's body is not as it is read here. */
   static boolean isNeeded(Request request) {
@@ -54,41 +57,28 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
    *
    * @throws HttpProblem 415 when nobody here can read it
    */
-  static PlainBody of(Request request) {
-    var encoding = encoding(request);
-    var charset = charset(request);
+  PlainBody(Request request) {
+    super(request);
+    encoding = encoding(request);
     if (encoding != null && !encoding.equals("gzip") && !encoding.equals("deflate")) {
       throw unsupported("Content-Encoding is '%s'; it takes gzip or deflate".formatted(encoding));
     }
-    Charset decoder = null;
-    if (charset != null) {
-      try {
-        decoder = Charset.forName(charset);
-      } catch (IllegalArgumentException e) {
-        throw unsupported("the charset '%s' is unknown; send UTF-8".formatted(charset));
-      }
+    var name = charset(request);
+    try {
+      charset = name == null ? null : Charset.forName(name);
+    } catch (IllegalArgumentException e) {
+      throw unsupported("the charset '%s' is unknown; send UTF-8".formatted(name));
     }
     var headers =
         HttpFields.build(request.getHeaders())
             .remove(HttpHeader.CONTENT_ENCODING)
             .remove(HttpHeader.CONTENT_LENGTH)
             .put(HttpHeader.TRANSFER_ENCODING, "chunked");
-    if (decoder != null) {
+    if (charset != null) {
       var type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
       headers.put(HttpHeader.CONTENT_TYPE, CHARSET.matcher(type).replaceFirst(""));
     }
-    var body = new Unpacked(Content.Source.asInputStream(request), encoding, decoder);
-    return new PlainBody(request, headers.asImmutable(), body);
-  }
-
-  /** The refusal of a body that could not be read to its end. */
-  static HttpProblem broken(IOException failure) {
-    for (Throwable e = failure; e != null; e = e.getCause()) {
-      if (e instanceof BadPackingException) {
-        return HttpProblem.badRequest("bad body: " + e.getMessage());
-      }
-    }
-    return HttpProblem.badRequest("bad body: the connection ended inside it");
+    this.headers = headers.asImmutable();
   }
 
   @Override
@@ -103,18 +93,79 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
 
   @Override
   public Content.Chunk read() {
-    return content.read();
+    if (end != null) {
+      return end;
+    }
+    try {
+      if (bytes == null) {
+        bytes = unpacked();
+        text = charset == null ? null : new InputStreamReader(bytes, charset);
+      }
+      var piece = text == null ? nextBytes() : nextText();
+      if (piece != null) {
+        return Content.Chunk.from(piece, false);
+      }
+      end = Content.Chunk.EOF;
+    } catch (ZipException | EOFException e) {
+      var failure = encoding == null ? e : new ZipException("it can't be unpacked as " + encoding);
+      end = Content.Chunk.from(failure);
+    } catch (IOException | RuntimeException e) {
+      end = Content.Chunk.from(e);
+    }
+    close();
+    return end;
+  }
+
+  private InputStream unpacked() throws IOException {
+    var packed = new PushbackInputStream(Content.Source.asInputStream(getWrapped()));
+    int first = encoding == null ? -1 : packed.read();
+    if (first < 0) {
+      // Some clients name an encoding with every request, also with an empty one.
+      return packed;
+    }
+    packed.unread(first);
+    if (encoding.equals("gzip")) {
+      var unzipped = new Unzipped(packed);
+      inflater = unzipped.inflater();
+      return unzipped;
+    }
+    // Some clients send raw deflate, without the zlib frame that the standard means.
+    inflater = new Inflater((first & 0xf) != DEFLATED);
+    return new InflaterInputStream(packed, inflater);
+  }
+
+  /** The next piece; null at the end. */
+  private ByteBuffer nextBytes() throws IOException {
+    var piece = new byte[PIECE_LENGTH];
+    int count = bytes.read(piece);
+    return count < 0 ? null : ByteBuffer.wrap(piece, 0, count);
+  }
+
+  /** The next whole characters as UTF-8; null at the end. */
+  private ByteBuffer nextText() throws IOException {
+    var chars = new char[PIECE_LENGTH];
+    int count = text.read(chars, 0, PIECE_LENGTH - 1);
+    if (count <= 0) {
+      return null;
+    }
+    if (Character.isHighSurrogate(chars[count - 1]) && text.read(chars, count, 1) > 0) {
+      count++;
+    }
+    return ByteBuffer.wrap(new String(chars, 0, count).getBytes(StandardCharsets.UTF_8));
   }
 
   @Override
   public void demand(Runnable task) {
-    content.demand(task);
+    // A read blocks, and so always has something to give.
+    task.run();
   }
 
-  /** Nobody reads it any more. */
+  /** Frees the inflater, and leaves the packed body as it is. */
   @Override
   public void close() {
-    body.close();
+    if (inflater != null) {
+      inflater.end();
+    }
   }
 
   private static HttpProblem unsupported(String text) {
@@ -151,79 +202,6 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
     };
   }
 
-  private static final class BadPackingException extends IOException {
-    @Serial private static final long serialVersionUID = 1;
-
-    BadPackingException(String text) {
-      super(text);
-    }
-  }
-
-  /** The plain bytes; nothing is read before they are asked for. */
-  private static final class Unpacked extends InputStream {
-    private final InputStream packed;
-    private final String encoding;
-    private final Charset charset;
-    private InputStream plain;
-
-    /** Null for none. It holds memory that the collector does not see. */
-    private Inflater inflater;
-
-    Unpacked(InputStream packed, String encoding, Charset charset) {
-      this.packed = packed;
-      this.encoding = encoding;
-      this.charset = charset;
-    }
-
-    @Override
-    public int read() throws IOException {
-      var one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
-
-    @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
-      try {
-        if (plain == null) {
-          var bytes = unpacked();
-          plain = charset == null ? bytes : new Utf8(new InputStreamReader(bytes, charset));
-        }
-        return plain.read(into, offset, length);
-      } catch (ZipException | EOFException e) {
-        throw new BadPackingException("it can't be unpacked as " + encoding);
-      }
-    }
-
-    private InputStream unpacked() throws IOException {
-      if (encoding == null) {
-        return packed;
-      }
-      var peeked = new PushbackInputStream(packed);
-      int first = peeked.read();
-      if (first < 0) {
-        // Some say with every request how they would pack its body.
-        return peeked;
-      }
-      peeked.unread(first);
-      if (encoding.equals("gzip")) {
-        var unzipped = new Unzipped(peeked);
-        inflater = unzipped.inflater();
-        return unzipped;
-      }
-      // Some send what the name says, without the frame that the standard means.
-      inflater = new Inflater((first & 0xf) != DEFLATED);
-      return new InflaterInputStream(peeked, inflater);
-    }
-
-    /** Leaves what is packed as it is. */
-    @Override
-    public void close() {
-      if (inflater != null) {
-        inflater.end();
-      }
-    }
-  }
-
   private static final class Unzipped extends GZIPInputStream {
     Unzipped(InputStream packed) throws IOException {
       super(packed);
@@ -231,54 +209,6 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
 
     Inflater inflater() {
       return inf;
-    }
-  }
-
-  /** Text as UTF-8. */
-  private static final class Utf8 extends InputStream {
-    private final Reader text;
-    private final char[] chars = new char[PIECE_CHARS];
-    private byte[] bytes = new byte[0];
-    private int at;
-
-    Utf8(Reader text) {
-      this.text = text;
-    }
-
-    @Override
-    public int read() throws IOException {
-      return fill() ? bytes[at++] & 0xff : -1;
-    }
-
-    @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
-      if (!fill()) {
-        return -1;
-      }
-      int count = Math.min(length, bytes.length - at);
-      System.arraycopy(bytes, at, into, offset, count);
-      at += count;
-      return count;
-    }
-
-    /** False at the end. */
-    private boolean fill() throws IOException {
-      if (at < bytes.length) {
-        return true;
-      }
-      int count = text.read(chars, 0, PIECE_CHARS - 1);
-      if (count > 0 && Character.isHighSurrogate(chars[count - 1])) {
-        int low = text.read();
-        if (low >= 0) {
-          chars[count++] = (char) low;
-        }
-      }
-      if (count <= 0) {
-        return false;
-      }
-      bytes = new String(chars, 0, count).getBytes(StandardCharsets.UTF_8);
-      at = 0;
-      return true;
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.http.server;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.server.Request;
 
@@ -16,8 +17,7 @@ import org.eclipse.jetty.server.Request;
  */
 final class RequestPath {
   private static final String PLAIN = "/-._~!$&'()*+,=:@%";
-  private static final char[] HEX = "0123456789ABCDEF".toCharArray();
-  private static final int ASCII_MAX = 0x7f;
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
   private RequestPath() {}
 
@@ -57,17 +57,12 @@ final class RequestPath {
 
   private static String encode(String path) {
     var plain = new StringBuilder(2 * path.length());
-    int i = 0;
-    while (i < path.length()) {
-      int c = path.codePointAt(i);
-      if (c <= ASCII_MAX && isPlain((char) c)) {
-        plain.append((char) c);
+    for (byte b : path.getBytes(StandardCharsets.UTF_8)) {
+      if (isPlain((char) b)) {
+        plain.append((char) b);
       } else {
-        for (byte b : Character.toString(c).getBytes(StandardCharsets.UTF_8)) {
-          plain.append('%').append(HEX[(b >> 4) & 0xf]).append(HEX[b & 0xf]);
-        }
+        HEX.toHexDigits(plain.append('%'), b);
       }
-      i += Character.charCount(c);
     }
     return plain.toString();
   }

@@ -2,7 +2,6 @@ package dev.queencell.http.server;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpHeaderValue;
@@ -14,7 +13,7 @@ import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * What is left of a request's body when its answer is ready before it: a refusal needs no body, and
+ * The rest of a request's body when its answer is ready before it: a refusal needs no body, and
  * many clients send the head and the body apart.
  *
  * <p>By itself Jetty sends such an answer and ends the connection, without a word when the answer
@@ -30,10 +29,7 @@ final class UnreadBody implements Invocable.Task {
   private final HttpFields.Mutable answerHeaders;
   private final Runnable answer;
 
-  /** The body and its end may come while the time is over. */
-  private final ReentrantLock lock = new ReentrantLock();
-
-  // Guarded by the lock.
+  // Guarded by this: the end of the body and the timeout may come together.
   private Scheduler.Task timeout;
   private long bytes;
   private boolean over;
@@ -54,21 +50,6 @@ final class UnreadBody implements Invocable.Task {
     new UnreadBody(request, answerHeaders, answer).run();
   }
 
-  /** A request whose answer, {@link #before}, looks after what is left of its body. */
-  static Request of(Request request) {
-    return new LeftToTheAnswer(request);
-  }
-
-  /** Does so when the answer begins. */
-  static Response before(Request request, Response response) {
-    return new Draining(request, response);
-  }
-
-  /** Whether an answer does so by itself. */
-  static boolean isSkippedBefore(Response response) {
-    return response instanceof Draining;
-  }
-
   @Override
   public InvocationType getInvocationType() {
     return InvocationType.NON_BLOCKING;
@@ -76,8 +57,7 @@ final class UnreadBody implements Invocable.Task {
 
   @Override
   public void run() {
-    lock.lock();
-    try {
+    synchronized (this) {
       if (over || !readAvailable()) {
         return;
       }
@@ -85,8 +65,6 @@ final class UnreadBody implements Invocable.Task {
       if (timeout != null) {
         timeout.cancel();
       }
-    } finally {
-      lock.unlock();
     }
     answer.run();
   }
@@ -129,15 +107,12 @@ final class UnreadBody implements Invocable.Task {
   }
 
   private void timedOut() {
-    lock.lock();
-    try {
+    synchronized (this) {
       if (over) {
         return;
       }
       over = true;
       endConnection();
-    } finally {
-      lock.unlock();
     }
     answer.run();
   }
@@ -146,19 +121,21 @@ final class UnreadBody implements Invocable.Task {
     answerHeaders.put(HttpHeader.CONNECTION, HttpHeaderValue.CLOSE.asString());
   }
 
-  private static final class LeftToTheAnswer extends Request.Wrapper {
+  /** A request whose {@link Draining} answer looks after the rest of its body. */
+  static final class LeftToTheAnswer extends Request.Wrapper {
     LeftToTheAnswer(Request request) {
       super(request);
     }
 
-    /** Asked by what would end the connection otherwise. */
+    /** Jetty would end the connection after false. */
     @Override
     public boolean consumeAvailable() {
       return true;
     }
   }
 
-  private static final class Draining extends Response.Wrapper {
+  /** An answer that skips the rest of the body before its first write. */
+  static final class Draining extends Response.Wrapper {
     private boolean begun;
 
     Draining(Request request, Response response) {

@@ -1,6 +1,8 @@
 package dev.queencell.http.warmup;
 
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Settings;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -81,12 +83,8 @@ public final class WarmUp implements AutoCloseable {
   @Override
   public void close() {
     over = true;
-    try {
-      if (thread != null) {
-        thread.join(CLOSE_MS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (thread != null) {
+      Interrupts.await(() -> thread.join(Duration.ofMillis(CLOSE_MS)));
     }
   }
 }

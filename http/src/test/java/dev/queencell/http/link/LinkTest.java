@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
-import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -54,10 +54,8 @@ class LinkTest {
     server = server(0);
     own =
         HttpServer.start(
-            "127.0.0.1",
-            0,
+            Listener.on("127.0.0.1", 0),
             1_000,
-            ClientProbes.DEFAULT,
             routes -> {},
             new HttpServer.Async(null, null, client));
     awaitLink();
@@ -71,10 +69,8 @@ class LinkTest {
 
   private HttpServer server(int port) {
     return HttpServer.start(
-        "127.0.0.1",
-        port,
+        Listener.on("127.0.0.1", port),
         1_000,
-        ClientProbes.DEFAULT,
         routes ->
             routes.get("/route", ctx -> HttpServer.json(ctx, 200, "\"route\"".getBytes(ASCII))),
         new HttpServer.Async(exchange -> begin(exchange, overHttp), this::overLink, null));

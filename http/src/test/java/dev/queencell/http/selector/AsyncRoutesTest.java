@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -32,10 +33,8 @@ class AsyncRoutesTest {
   void start() {
     server =
         HttpServer.start(
-            "127.0.0.1",
-            0,
+            Listener.on("127.0.0.1", 0),
             10_000,
-            ClientProbes.DEFAULT,
             routes -> {
               routes.post("/echo", ctx -> HttpServer.json(ctx, 200, HttpServer.body(ctx, 1 << 20)));
               routes.get(

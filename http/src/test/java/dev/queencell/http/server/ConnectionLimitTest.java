@@ -104,11 +104,8 @@ class ConnectionLimitTest {
 
   private static HttpServer server(int connectionsMax, HttpServer.Async async) {
     return HttpServer.start(
-        HttpServer.listen("127.0.0.1", 0),
-        null,
+        new Listener(Listener.bind("127.0.0.1", 0), null, ClientProbes.DEFAULT, connectionsMax),
         1000,
-        connectionsMax,
-        ClientProbes.DEFAULT,
         routes -> routes.get("/", ctx -> HttpServer.json(ctx, 200, new byte[] {'1'})),
         async);
   }

@@ -173,10 +173,8 @@ class HttpServerTest {
     var mayEnd = new CountDownLatch(1);
     var server =
         HttpServer.start(
-            "127.0.0.1",
-            0,
+            Listener.on("127.0.0.1", 0),
             10_000,
-            ClientProbes.DEFAULT,
             routes ->
                 routes.get(
                     "/slow",
@@ -273,14 +271,18 @@ class HttpServerTest {
 
   @Test
   void whoeverAsksBeforeTheServerHasStartedIsAnsweredByIt() throws Exception {
-    var socket = HttpServer.listen("127.0.0.1", 0);
+    var socket = Listener.bind("127.0.0.1", 0);
     int port = ((InetSocketAddress) socket.getLocalAddress()).getPort();
     try (var early = new RawClient(port)) {
       early.send("GET /early HTTP/1.1\r\nHost: x\r\n\r\n");
       Consumer<RoutesConfig> routes =
           r -> r.get("/early", ctx -> HttpServer.json(ctx, 200, new byte[] {'1'}));
       try (var server =
-          HttpServer.start(socket, 100, ClientProbes.DEFAULT, routes, HttpServer.Async.NONE)) {
+          HttpServer.start(
+              new Listener(socket, null, ClientProbes.DEFAULT),
+              100,
+              routes,
+              HttpServer.Async.NONE)) {
         assertEquals("1", early.body());
         assertEquals(port, server.port());
       }
@@ -297,6 +299,20 @@ class HttpServerTest {
       assertTrue(
           refusal.getMessage().startsWith("can't listen on 127.0.0.1:" + first.port()),
           refusal.getMessage());
+    }
+  }
+
+  @Test
+  void aBodyInAnotherCharsetThatBreaksOffIsNotCalledBadlyPacked() throws Exception {
+    try (var server = start(100);
+        var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      var request =
+          "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n"
+              + "Content-Type: application/json; charset=latin1\r\n\r\n[1,";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      socket.shutdownOutput();
+      var answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertTrue(answer.contains("bad body: the connection ended inside it"), answer);
     }
   }
 }

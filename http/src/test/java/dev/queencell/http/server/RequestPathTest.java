@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import dev.queencell.http.RawClient;
 import dev.queencell.http.selector.AsyncRoutes;
-import dev.queencell.http.selector.ClientProbes;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -84,10 +83,8 @@ class RequestPathTest {
         };
     try (var server =
             HttpServer.start(
-                "127.0.0.1",
-                0,
+                Listener.on("127.0.0.1", 0),
                 100,
-                ClientProbes.DEFAULT,
                 routes ->
                     routes.get(
                         "/api/v1/pop/queue/{queue}",

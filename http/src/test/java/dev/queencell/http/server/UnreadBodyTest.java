@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
 import dev.queencell.http.selector.AsyncExchange;
-import dev.queencell.http.selector.ClientProbes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
@@ -27,10 +26,8 @@ class UnreadBodyTest {
   void start() {
     server =
         HttpServer.start(
-            "127.0.0.1",
-            0,
+            Listener.on("127.0.0.1", 0),
             2_000,
-            ClientProbes.DEFAULT,
             routes -> {
               routes.post(
                   "/route",

@@ -6,6 +6,7 @@ import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
 import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;
@@ -43,10 +44,8 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
         HttpServer.start(
-            HttpServer.listen(host, port),
-            tls,
+            new Listener(Listener.bind(host, port), tls, ClientProbes.DEFAULT),
             STOP_TIMEOUT_MS,
-            ClientProbes.DEFAULT,
             routes -> routes.before(this::serveOwn),
             new HttpServer.Async(this, null, edge.brokers));
   }

@@ -5,6 +5,8 @@ import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.WatchedConnector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.UriCompliance;
@@ -14,12 +16,30 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 
-/** Makes Jetty's listener on an open port, set up for many connections with small messages. */
-final class Connectors {
+/**
+ * An open port of a server, set up for many connections with small messages.
+ *
+ * @param tls null for plain HTTP
+ * @param connectionsMax a connection above this waits until another one ends
+ */
+public record Listener(
+    ServerSocketChannel socket, Tls tls, ClientProbes probes, int connectionsMax) {
   /**
-   * What each connection reads into while a request is under way. On the heap, and small: thousands
-   * of clients may send at once, and in a small cell neither dispatcher memory nor heap is there
-   * for that.
+   * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
+   */
+  private static final long HEAP_PER_CONNECTION_BYTES = 32 * 1024;
+
+  /** The same with two buffers of a TLS record each. */
+  private static final long HEAP_PER_TLS_CONNECTION_BYTES = 64 * 1024;
+
+  private static final int ACCEPT_QUEUE = 4096;
+
+  private static final int CONNECTIONS_MAX = 20_000;
+
+  /**
+   * The buffer that each connection reads into while a request is under way. On the heap, and
+   * small: thousands of clients may send at once, and in a small cell neither direct memory nor
+   * heap is there for that.
    */
   private static final int INPUT_BUFFER_BYTES = 16 * 1024;
 
@@ -40,22 +60,44 @@ final class Connectors {
 
   private static final long SILENT_CONNECTION_END_MS = 50;
 
-  private Connectors() {}
+  /** Takes as many connections as the heap has room for. */
+  public Listener(ServerSocketChannel socket, Tls tls, ClientProbes probes) {
+    long each = tls == null ? HEAP_PER_CONNECTION_BYTES : HEAP_PER_TLS_CONNECTION_BYTES;
+    long fitting = Runtime.getRuntime().maxMemory() / each;
+    this(socket, tls, probes, (int) Math.min(CONNECTIONS_MAX, fitting));
+  }
+
+  /** Opens a port for plain HTTP with the usual probes, see {@link #bind}. */
+  public static Listener on(String host, int port) {
+    return new Listener(bind(host, port), null, ClientProbes.DEFAULT);
+  }
 
   /**
-   * A listener that its server starts.
+   * Opens a port. From here on clients may connect and ask; they are answered once a server is
+   * started on it.
    *
-   * @param client calls others on its selectors; null for none
-   * @param tls null for plain HTTP
+   * @param port 0 takes a free one
+   * @throws IllegalStateException when the address can't be bound
    */
-  static ServerConnector open(
-      Server server,
-      ServerSocketChannel socket,
-      int selectors,
-      int connectionsMax,
-      ClientProbes probes,
-      AsyncClient client,
-      Tls tls) {
+  public static ServerSocketChannel bind(String host, int port) {
+    try {
+      var socket = ServerSocketChannel.open();
+      try {
+        return socket
+            .setOption(StandardSocketOptions.SO_REUSEADDR, true)
+            .bind(new InetSocketAddress(host, port), ACCEPT_QUEUE);
+      } catch (IOException | RuntimeException e) {
+        socket.close();
+        throw e;
+      }
+    } catch (IOException | RuntimeException e) {
+      throw new IllegalStateException(
+          "can't listen on %s:%d: %s".formatted(host, port, HttpServer.rootMessage(e)), e);
+    }
+  }
+
+  /** Jetty's connector, on whose selectors {@code client} calls others unless it is null. */
+  ServerConnector connector(Server server, int selectors, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
     // Rendered once a second for all answers.
