@@ -119,7 +119,8 @@ final class Declarations {
           writer
               .commit
               .rows()
-              .change(session -> new Tx(session, SQL).change(statement, parameters));
+              .changes
+              .add(session -> new Tx(session, SQL).change(statement, parameters));
           return null;
         });
   }

@@ -109,7 +109,11 @@ record ChangedPartitions(WriterCalls calls) {
 
   private static long tellSafeTime(Writer writer) {
     long micros = writer.commit.createdAtMicros() - 1;
-    writer.commit.rows().change(session -> new Tx(session, SQL).change("tell_safe_time", micros));
+    writer
+        .commit
+        .rows()
+        .changes
+        .add(session -> new Tx(session, SQL).change("tell_safe_time", micros));
     return micros;
   }
 

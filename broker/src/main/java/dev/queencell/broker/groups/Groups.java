@@ -238,7 +238,7 @@ public record Groups(WriterCalls calls) {
     group.ready.clear();
     group.seeding = false;
     group.queue.groups.remove(group.name);
-    writer.commit.rows().deleteGroup(group.id);
+    writer.commit.rows().deletedGroups.add(group.id);
     if (!deleteMetadata && group.registered) {
       writer.directory.resubscribe(group);
     }

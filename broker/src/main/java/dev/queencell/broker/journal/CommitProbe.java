@@ -25,8 +25,8 @@ public final class CommitProbe {
     if (!commit.entries.isEmpty()) {
       return commit.entries.happened(tx);
     }
-    var segment = commit.anySegment();
-    if (segment != null) {
+    if (!commit.segments.isEmpty()) {
+      var segment = commit.segments.getFirst();
       Tx.Row<Boolean> same =
           row ->
               row.getShort(1) == segment.codec()
@@ -34,8 +34,9 @@ public final class CommitProbe {
       return tx.one("probe_segment", same, segment.partitionId(), segment.base(), segment.slot())
           .orElse(false);
     }
-    var cursor = commit.anyCursor();
-    if (cursor != null) {
+    var cursors = commit.changedCursors.isEmpty() ? commit.newCursors : commit.changedCursors;
+    if (!cursors.isEmpty()) {
+      var cursor = cursors.getFirst();
       Tx.Row<Boolean> same =
           row ->
               row.getInt(1) == cursor.revision()

@@ -3,7 +3,6 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.http.sql.Tx;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -54,8 +53,7 @@ public final class EntryRows {
     return tx.one("probe_entries", row -> true, epoch, version).isPresent();
   }
 
-  /** Sets the parameters of {@code write_entries}; returns the index of the next one. */
-  int bind(PreparedStatement statement, int from) throws SQLException {
+  Part part() {
     var rows = entries.values();
     var columns = addresses(entries.keySet());
     columns.add(rows.stream().map(row -> row.key().key()).toArray(String[]::new));
@@ -74,11 +72,7 @@ public final class EntryRows {
     columns.add(spaces.values().stream().mapToLong(Growth::bytes).toArray());
     columns.add(epoch);
     columns.add(version);
-    int at = from;
-    for (var column : columns) {
-      statement.setObject(at++, column);
-    }
-    return at;
+    return new Part("write_entries", columns);
   }
 
   private static List<Object> addresses(Set<EntryKey> keys) {

@@ -7,10 +7,11 @@ import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -49,16 +50,16 @@ public final class Journal implements AutoCloseable {
 
   private final Connection connection;
   private final Statements statements;
-  private final Arrays arrays;
   private final CommitWatch watch;
-  private final Map<Integer, String> compounds = new HashMap<>();
+  private final Map<Shape, String> compounds = new HashMap<>();
   private long commits;
   private volatile long commitUnderWay;
 
-  private Journal(Connection connection, Statements statements, CommitWatch watch)
-      throws SQLException {
+  /** The key of a compound statement's text. */
+  private record Shape(int segments, List<String> statements) {}
+
+  private Journal(Connection connection, Statements statements, CommitWatch watch) {
     this.connection = connection;
-    this.arrays = new Arrays(connection);
     this.statements = statements;
     this.watch = watch;
   }
@@ -94,7 +95,7 @@ public final class Journal implements AutoCloseable {
     commitUnderWay = ++commits;
     if (commit.isPlain()
         && commit.segments.size() <= VALUES_ROWS_MAX
-        && commit.segmentBytes() <= VALUES_BYTES_MAX) {
+        && commit.segmentBytes <= VALUES_BYTES_MAX) {
       writeCompound(commit);
     } else {
       writeTransaction(commit);
@@ -108,71 +109,58 @@ public final class Journal implements AutoCloseable {
     return commitUnderWay;
   }
 
+  /** The statements of the hot path that follow the segments. */
+  private static List<Part> hotParts(Commit commit) {
+    var parts = new ArrayList<Part>();
+    if (!commit.entries.isEmpty()) {
+      parts.add(commit.entries.part());
+    }
+    if (!commit.hashes.isEmpty()) {
+      parts.add(Part.hashes(commit.hashes));
+    }
+    if (!commit.newCursors.isEmpty()) {
+      parts.add(Part.newCursors(commit.newCursors));
+    }
+    if (!commit.changedCursors.isEmpty()) {
+      parts.add(Part.changedCursors(commit.changedCursors));
+    }
+    return parts;
+  }
+
   private void writeCompound(Commit commit) throws SQLException {
-    int shape =
-        (commit.segments.size() << 4)
-            | (commit.entries.isEmpty() ? 0 : 8)
-            | (commit.hashes.isEmpty() ? 0 : 4)
-            | (commit.newCursors.isEmpty() ? 0 : 2)
-            | (commit.changedCursors.isEmpty() ? 0 : 1);
-    try (var statement =
-        connection.prepareStatement(compounds.computeIfAbsent(shape, this::compound))) {
+    var parts = hotParts(commit);
+    var names = new ArrayList<String>(parts.size());
+    parts.forEach(part -> names.add(part.statement()));
+    var sql = compounds.computeIfAbsent(new Shape(commit.segments.size(), names), this::compound);
+    try (var statement = connection.prepareStatement(sql)) {
       int at = 1;
-      at = bindSegments(statement, commit, at);
-      if (!commit.entries.isEmpty()) {
-        at = commit.entries.bind(statement, at);
+      for (var row : commit.segments) {
+        statement.setLong(at++, row.partitionId());
+        statement.setLong(at++, row.base());
+        statement.setInt(at++, row.count());
+        statement.setShort(at++, row.codec());
+        statement.setShort(at++, row.slot());
+        statement.setLong(at++, row.createdAtMicros());
+        statement.setBytes(at++, row.frames());
       }
-      if (!commit.hashes.isEmpty()) {
-        at = arrays.bindHashes(statement, commit.hashes, at);
-      }
-      if (!commit.newCursors.isEmpty()) {
-        at = arrays.bindCursors(statement, commit.newCursors, at);
-      }
-      if (!commit.changedCursors.isEmpty()) {
-        at = arrays.bindCursors(statement, commit.changedCursors, at);
-        statement.setInt(at, commit.changedCursors.size());
+      for (var part : parts) {
+        for (var parameter : part.parameters()) {
+          statement.setObject(at++, parameter);
+        }
       }
       statement.execute();
       Commits.requireConfirmed(statement.getWarnings());
     }
   }
 
-  private String compound(int shape) {
+  private String compound(Shape shape) {
     var sql = new StringBuilder();
-    int segments = shape >> 4;
-    if (segments > 0) {
+    if (shape.segments > 0) {
       sql.append(statements.named("insert_segments")).append('\n').append(SEGMENT_ROW);
-      sql.repeat(", " + SEGMENT_ROW, segments - 1).append(";\n");
+      sql.repeat(", " + SEGMENT_ROW, shape.segments - 1).append(";\n");
     }
-    if ((shape & 8) != 0) {
-      sql.append(statements.named("write_entries")).append(";\n");
-    }
-    if ((shape & 4) != 0) {
-      sql.append(statements.named("insert_hashes")).append(";\n");
-    }
-    if ((shape & 2) != 0) {
-      sql.append(statements.named("insert_cursors")).append(";\n");
-    }
-    if ((shape & 1) != 0) {
-      sql.append(statements.named("update_cursors")).append(";\n");
-    }
+    shape.statements.forEach(name -> sql.append(statements.named(name)).append(";\n"));
     return sql.toString();
-  }
-
-  private static int bindSegments(PreparedStatement statement, Commit commit, int from)
-      throws SQLException {
-    int at = from;
-    for (var row : commit.segments) {
-      statement.setLong(at, row.partitionId());
-      statement.setLong(at + 1, row.base());
-      statement.setInt(at + 2, row.count());
-      statement.setShort(at + 3, row.codec());
-      statement.setShort(at + 4, row.slot());
-      statement.setLong(at + 5, row.createdAtMicros());
-      statement.setBytes(at + 6, row.frames());
-      at += 7;
-    }
-    return at;
   }
 
   private void writeTransaction(Commit commit) throws SQLException {
@@ -198,53 +186,29 @@ public final class Journal implements AutoCloseable {
     for (var change : commit.changes) {
       change.write(connection);
     }
-    // A name may be another's in the same commit: what had it goes first.
-    if (!commit.deletedQueues.isEmpty()) {
-      run("delete_queues", s -> arrays.bindIds(s, commit.deletedQueues));
-    }
-    if (!commit.deletedGroups.isEmpty()) {
-      run("delete_groups", s -> arrays.bindIds(s, commit.deletedGroups));
-    }
-    RareRows.write(new Tx(connection, statements), commit);
-    if (!commit.entries.isEmpty()) {
-      run("write_entries", s -> commit.entries.bind(s, 1));
-    }
+    var tx = new Tx(connection, statements);
+    // A name may pass to a new row in the same commit, so the old row goes first.
+    delete(tx, "delete_queues", commit.deletedQueues);
+    delete(tx, "delete_groups", commit.deletedGroups);
+    RareRows.write(tx, commit);
     if (!commit.partitions.isEmpty()) {
-      run("insert_partitions", s -> arrays.bindPartitions(s, commit.partitions));
+      Part.partitions(commit.partitions).write(tx);
     }
     if (!commit.segments.isEmpty()) {
       SegmentCopy.write(connection, statements.named("copy_segments"), commit.segments);
     }
-    if (!commit.hashes.isEmpty()) {
-      run("insert_hashes", s -> arrays.bindHashes(s, commit.hashes, 1));
-    }
-    if (!commit.newCursors.isEmpty()) {
-      run("insert_cursors", s -> arrays.bindCursors(s, commit.newCursors, 1));
-    }
-    if (!commit.changedCursors.isEmpty()) {
-      run(
-          "update_cursors",
-          s ->
-              s.setInt(
-                  arrays.bindCursors(s, commit.changedCursors, 1), commit.changedCursors.size()));
+    for (var part : hotParts(commit)) {
+      part.write(tx);
     }
     if (!commit.contents.isEmpty()) {
-      run("checkpoint_partitions", s -> arrays.bindContents(s, commit.contents));
+      Part.contents(commit.contents).write(tx);
     }
-    if (!commit.deletedPartitions.isEmpty()) {
-      run("delete_partitions", s -> arrays.bindIds(s, commit.deletedPartitions));
-    }
+    delete(tx, "delete_partitions", commit.deletedPartitions);
   }
 
-  /** Sets the parameters of a statement. */
-  interface Binder {
-    void bind(PreparedStatement statement) throws SQLException;
-  }
-
-  private void run(String name, Binder binder) throws SQLException {
-    try (var statement = connection.prepareStatement(statements.named(name))) {
-      binder.bind(statement);
-      statement.execute();
+  private static void delete(Tx tx, String statement, List<Long> ids) throws SQLException {
+    if (!ids.isEmpty()) {
+      tx.change(statement, Part.longs(ids, Long::longValue));
     }
   }
 

@@ -74,7 +74,7 @@ public record Traces(WriterCalls calls) {
             trace.data(),
             trace.names(),
             writer.commit.createdAtMicros());
-    writer.commit.rows().trace(row);
+    writer.commit.rows().traces.add(row);
     return row.id();
   }
 

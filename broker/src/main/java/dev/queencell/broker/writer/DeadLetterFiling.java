@@ -47,7 +47,8 @@ final class DeadLetterFiling {
     var producer = frame.producer();
     commit
         .rows()
-        .deadLetter(
+        .deadLetters
+        .add(
             new DeadLetterRow(
                 commit.mint(),
                 partition.queue.id,

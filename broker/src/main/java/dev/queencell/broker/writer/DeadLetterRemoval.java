@@ -18,7 +18,7 @@ public record DeadLetterRemoval(long queueId, long partitionId, UUID id) impleme
 
   @Override
   public void apply(Writer writer) {
-    writer.commit.rows().removeDeadLetter(id);
+    writer.commit.rows().deadLettersGone.add(id);
     var partition = writer.queues.find(queueId).partitionsById.get(partitionId);
     if (partition != null) {
       partition.addDeadLetters(-1);

@@ -72,7 +72,7 @@ public final class GroupStart {
     var placed = addCursors(group, group.mode.equals(ALL));
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(cursor -> write(delivery, cursor));
-      delivery.commit.rows().group(group.toRow());
+      delivery.commit.rows().groups.add(group.toRow());
     } else {
       writeSome(delivery, group, begin(group), placed.iterator());
     }
@@ -102,7 +102,7 @@ public final class GroupStart {
     group.fetching--;
     if (goesOn) {
       group.seeding = false;
-      delivery.commit.rows().group(group.toRow());
+      delivery.commit.rows().groups.add(group.toRow());
       delivery.seeded(group);
     } else {
       // Its cursors were deleted meanwhile; somebody may still wait for this.
@@ -189,7 +189,7 @@ public final class GroupStart {
   public static void resubscribe(Deliveries delivery, Group group, Instant from) {
     group.mode = TIMESTAMP;
     group.subscribedFromMicros = micros(from);
-    delivery.commit.rows().group(group.toRow());
+    delivery.commit.rows().groups.add(group.toRow());
   }
 
   /** The first microsecond at or after an instant, within what PostgreSQL and the wire can hold. */

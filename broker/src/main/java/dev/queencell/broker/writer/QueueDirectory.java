@@ -118,7 +118,7 @@ public final class QueueDirectory {
     awaited.remove(queue);
     history.drop(queue);
     queue.groups.values().forEach(group -> group.seeding = false);
-    commit.rows().deleteQueue(queue.id);
+    commit.rows().deletedQueues.add(queue.id);
     all.rowsLeft.set(true);
   }
 
@@ -150,7 +150,7 @@ public final class QueueDirectory {
 
   /** Puts a queue's row, as it is now, into the open commit. */
   void write(Queue queue) {
-    commit.rows().queue(queue.toRow());
+    commit.rows().queues.add(queue.toRow());
   }
 
   /** Takes a stored queue into memory. */
@@ -204,7 +204,7 @@ public final class QueueDirectory {
     partition.keyless = true;
     add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
-    commit.rows().partition(new PartitionRow(partition.id, queue.id, name, createdAt));
+    commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
     return partition;
   }
 
@@ -231,7 +231,7 @@ public final class QueueDirectory {
       long now = commit.createdAtMicros();
       var row = new GroupRow(all.nextGroupId(), queue.id, name, false, "all", 0, false, true, now);
       group = queue.add(row);
-      commit.rows().group(row);
+      commit.rows().groups.add(row);
     }
     return group;
   }
@@ -250,7 +250,7 @@ public final class QueueDirectory {
             false,
             gone.createdAtMicros);
     gone.queue.add(row);
-    commit.rows().group(row);
+    commit.rows().groups.add(row);
   }
 
   private static String part(String name, int index) {

@@ -121,10 +121,10 @@ public final class QueueMinutes {
       queue.minuteCounts = null;
     }
     touched.clear();
-    commit.rows().minutes(rows);
+    commit.rows().minutes.addAll(rows);
     var sample = sampler.take(minute);
     if (sample != null) {
-      commit.rows().cellMinute(sample);
+      commit.rows().cellMinute = sample;
     }
     flushes++;
     last = new Minute(minute, written);

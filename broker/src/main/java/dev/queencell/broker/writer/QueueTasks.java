@@ -65,7 +65,7 @@ public final class QueueTasks {
     writer.flush(System.nanoTime());
     writer.delivery.pops.endEmpty(queue.waiting());
     writer.drop(queue);
-    writer.commit.rows().deleteQueue(queue.id);
+    writer.commit.rows().deletedQueues.add(queue.id);
     writer.flush(System.nanoTime());
     writer.queues.rowsLeft.set(true);
     return true;

@@ -66,10 +66,10 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
       if (job.isRunning()) {
         writer.directory.queue(tenant, job.order().destination());
       }
-      writer.commit.rows().replayJob(job);
+      writer.commit.rows().replayJobs.add(job);
     } else if (destination == null) {
       job = job.ended(ReplayJob.State.FAILED, "the destination queue was deleted");
-      writer.commit.rows().replayJob(job);
+      writer.commit.rows().replayJobs.add(job);
     } else {
       var originals = writer.originals(this, letters.stream().map(Letter::item).toList(), keys);
       if (originals == null) {
@@ -102,7 +102,7 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
     if (passed > 0) {
       writer.history.pushed(destination, moved);
       writer.commit.messagesAppended += moved;
-      writer.commit.rows().replayJob(job);
+      writer.commit.rows().replayJobs.add(job);
     }
   }
 

@@ -353,6 +353,6 @@ public final class RetentionDue {
     windows.remove(partition);
     commit.drop(partition);
     history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);
-    commit.rows().deletePartition(partition.id);
+    commit.rows().deletedPartitions.add(partition.id);
   }
 }

@@ -66,7 +66,8 @@ public record RiderMessages(Writer writer, UUID tenant) {
     var payload = commit.sealing.moved(item.payload(), partition.queue.options);
     commit
         .rows()
-        .deadLetter(
+        .deadLetters
+        .add(
             new DeadLetterRow(
                 commit.mint(),
                 partition.queue.id,

@@ -233,7 +233,7 @@ public final class Writer {
     var keys = open.keyBytes();
     if (keys != null) {
       short slot = slots.slot(partition.queue.hashRing);
-      commit.rows().hashes(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
+      commit.rows().hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
     }
     cache.add(partition, segment);
     partition.sealed(createdAt, packed.bytes().length);
@@ -275,7 +275,7 @@ public final class Writer {
 
   private void addCheckpoint(long nanoTime) {
     if (commit.isCheckpointDue() && nanoTime - nextCheckpointNanos >= 0 && commit.checkpoint()) {
-      commit.rows().checkpoint(commit.createdAtMicros() + 1);
+      commit.rows().checkpointMicros = commit.createdAtMicros() + 1;
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
   }

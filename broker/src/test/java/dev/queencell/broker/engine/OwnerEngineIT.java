@@ -140,7 +140,7 @@ class OwnerEngineIT {
     try (var connection = DATABASE.connect()) {
       for (var probed : List.of(id, message)) {
         var commit = new Commit();
-        commit.trace(
+        commit.traces.add(
             new TraceRow(
                 probed, TENANT, 0, message, message, new byte[0], "g", "info", "{}", List.of(), 1));
         assertEquals(probed.equals(id), CommitProbe.happened(connection, commit));
