@@ -5,21 +5,29 @@ import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.pace.Aim;
 import dev.queencell.loader.pace.Pacer;
 import dev.queencell.loader.pace.Schedule;
-import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Sends what the schedule says is due: one virtual thread and one attempt per push. {@link #offer}
- * runs on the pacers' threads and returns at once; everything else runs on the pushes' threads.
+ * Sends what the schedule says is due: one thread and one attempt per push. {@link #offer} runs on
+ * the pacers' threads and returns at once; everything else runs on the pushes' threads.
  */
 public class PacedLoad extends Load {
 
   /** For pacers that the machine held back to hand over what was due; they wait for nothing. */
   private static final long LATE_END_MS = 30_000;
 
+  /** A push of so many messages takes long enough to be worth a switch of platform threads. */
+  private static final int LARGE_BATCH = 50;
+
+  private static final int PLATFORM_THREADS = 128;
+
   private final Aim aim;
   private final Schedule schedule;
   private final int inFlightMax;
-  private final ThreadFactory threads = Thread.ofVirtual().name("push").factory();
+  private final Executor threads;
 
   /** Null before the start. */
   private Pacer pacer;
@@ -27,6 +35,7 @@ public class PacedLoad extends Load {
   protected PacedLoad(Bench bench, double messagesPerSecond, Aim aim) {
     super(bench, 0);
     this.aim = aim;
+    threads = bench.batch >= LARGE_BATCH ? platformThreads() : Thread::startVirtualThread;
     inFlightMax = bench.options.get(RunOptions.MAX_INFLIGHT);
     int ramp = bench.options.get(RunOptions.RAMP_SEC);
     schedule =
@@ -38,6 +47,22 @@ public class PacedLoad extends Load {
     return bench.options.get(RunOptions.SEND, false)
         ? new SendLoad(bench, messagesPerSecond, aim)
         : new PacedLoad(bench, messagesPerSecond, aim);
+  }
+
+  /**
+   * Threads that the kernel schedules beside the consumers. A new virtual thread waits until its
+   * carrier has run every consumer that has an answer, and after a large commit that takes tens of
+   * ms. Pushes beyond the pool's size take virtual threads all the same.
+   */
+  private static Executor platformThreads() {
+    var pool =
+        new ThreadPoolExecutor(
+            PLATFORM_THREADS, PLATFORM_THREADS, 1, TimeUnit.MINUTES, new SynchronousQueue<>());
+    pool.setThreadFactory(Thread.ofPlatform().name("push").daemon().factory());
+    pool.setRejectedExecutionHandler((push, _) -> Thread.startVirtualThread(push));
+    // Starting a platform thread would hold the pacer up.
+    pool.prestartAllCoreThreads();
+    return pool;
   }
 
   final void offer(long event, long dueNanos) {
@@ -56,7 +81,7 @@ public class PacedLoad extends Load {
   protected void begin(int tenant, int partition, long dueNanos) {
     // Numbered here, so that the numbers of a partition are in the schedule's order.
     long base = bench.ledger.issue(tenant, partition, bench.batch);
-    threads.newThread(() -> pushAndEnd(tenant, partition, base, dueNanos)).start();
+    threads.execute(() -> pushAndEnd(tenant, partition, base, dueNanos));
   }
 
   private void pushAndEnd(int tenant, int partition, long base, long dueNanos) {
@@ -83,6 +108,9 @@ public class PacedLoad extends Load {
   void stop(boolean atOnce) throws InterruptedException {
     pacer.awaitEnd(atOnce ? 0 : LATE_END_MS);
     pacer.stop();
+    if (threads instanceof ThreadPoolExecutor pool) {
+      pool.shutdown();
+    }
   }
 
   @Override

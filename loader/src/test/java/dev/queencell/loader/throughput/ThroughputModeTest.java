@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.Interrupts;
 import dev.queencell.loader.fixture.FixtureFaults;
 import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.fixture.ModeRun;
@@ -11,6 +12,8 @@ import dev.queencell.loader.options.BadOptionException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -191,5 +194,18 @@ class ThroughputModeTest {
     var swapped =
         openLoop("-send -dedup-window 60 -queue swapped -manual-ack -verify -fault swap=3");
     assertEquals(3, swapped.record().path("orderViolations").asInt(), swapped::said);
+  }
+
+  @Test
+  void largePushesBeyondThePlatformThreadsLeaveWithoutWaitingForAnAnswer() throws Exception {
+    var allUnderWay = new CountDownLatch(140);
+    server.onPush(
+        () -> {
+          allUnderWay.countDown();
+          Interrupts.await(() -> allUnderWay.await(50, TimeUnit.SECONDS));
+        });
+    var run = openLoop("-verify -push-batch 50 -rate 7000 -payload 1");
+    assertEquals(0, run.exit(), run::said);
+    assertEquals(7000, run.record().at("/totals/accepted").asInt(), run::said);
   }
 }
