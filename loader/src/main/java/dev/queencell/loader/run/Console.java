@@ -8,8 +8,8 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What a run says while it runs: on a terminal one live line that is written over, elsewhere one
- * plain line per report interval. Plain lines are kept for the record. Belongs to one thread.
+ * A run's output: on a terminal one live line that is written over, elsewhere one plain line per
+ * report interval. Plain lines are kept for the record. Belongs to one thread.
  */
 public final class Console {
   private static final int LINES_MAX = 20_000;
@@ -51,6 +51,10 @@ public final class Console {
     }
     out.println(text);
     out.flush();
+    keep(text);
+  }
+
+  private void keep(String text) {
     if (lines.size() < LINES_MAX) {
       lines.add(text);
     }
@@ -61,7 +65,7 @@ public final class Console {
     lastRates = Template.fill(row, RATES);
     var text = Template.fill(row.put("open", open), INTERVAL);
     if (terminal) {
-      lines.add(text);
+      keep(text);
     } else {
       line(text);
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.Json;
 import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Window;
 import java.io.ByteArrayOutputStream;
@@ -43,5 +44,15 @@ class ConsoleTest {
     console.live("load", 3, 10, new Meter(new Window(0, 0, 0, 1)), 7);
     console.line("VERDICT: PASS");
     assertEquals("VERDICT: PASS\n", said());
+  }
+
+  @Test
+  void anEndlessRunOnATerminalKeepsABoundedNumberOfLines() {
+    var console = console(true);
+    for (int i = 0; i < 20_000; i++) {
+      console.line("a");
+    }
+    console.interval(Json.object(), 0);
+    assertEquals(20_000, console.lines().size());
   }
 }
