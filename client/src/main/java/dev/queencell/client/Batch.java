@@ -7,6 +7,9 @@ import java.util.function.Function;
  * thread-safe.
  */
 abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
+  static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
+  private static final byte[] TRANSACTION = JsonBytes.ascii(",\"transactionId\":");
+  private static final byte[] PAYLOAD = JsonBytes.ascii(",\"payload\":");
   private static final int CAPACITY_BYTES = 1024;
 
   private final JsonBytes json = new JsonBytes(CAPACITY_BYTES);
@@ -34,6 +37,14 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
       json.raw(',');
     }
     return json;
+  }
+
+  /** Ends a pushed item whose queue and partition have been written. */
+  final void endMessage(String transactionId, byte[] payload, int offset, int length) {
+    if (transactionId != null) {
+      json.raw(TRANSACTION).string(transactionId);
+    }
+    json.raw(PAYLOAD).raw(payload, offset, length).raw('}');
   }
 
   final void reserve(int bytes) {

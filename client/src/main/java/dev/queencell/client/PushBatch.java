@@ -9,9 +9,6 @@ import java.util.Objects;
 public final class PushBatch extends Batch {
   private static final byte[] OPEN = JsonBytes.ascii("{\"items\":[");
   private static final byte[] QUEUE = JsonBytes.ascii("{\"queue\":");
-  private static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
-  private static final byte[] TRANSACTION = JsonBytes.ascii(",\"transactionId\":");
-  private static final byte[] PAYLOAD = JsonBytes.ascii(",\"payload\":");
 
   /** The start of the last item, which most items share with the one before. */
   private final JsonBytes address = new JsonBytes(64);
@@ -46,11 +43,8 @@ public final class PushBatch extends Batch {
         address.raw(PARTITION).string(partition);
       }
     }
-    var json = next().raw(address);
-    if (transactionId != null) {
-      json.raw(TRANSACTION).string(transactionId);
-    }
-    json.raw(PAYLOAD).raw(payload, payloadOffset, payloadLength).raw('}');
+    next().raw(address);
+    endMessage(transactionId, payload, payloadOffset, payloadLength);
     return this;
   }
 

@@ -9,9 +9,6 @@ public final class TransactionBatch extends Batch {
   private static final byte[] ACK_TYPE = JsonBytes.ascii(",\"type\":\"ack\"");
   private static final byte[] GROUP = JsonBytes.ascii(",\"consumerGroup\":");
   private static final byte[] PUSH = JsonBytes.ascii("{\"type\":\"push\",\"queue\":");
-  private static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
-  private static final byte[] TRANSACTION = JsonBytes.ascii(",\"transactionId\":");
-  private static final byte[] PAYLOAD = JsonBytes.ascii(",\"payload\":");
 
   public TransactionBatch() {
     super(OPEN);
@@ -46,11 +43,8 @@ public final class TransactionBatch extends Batch {
       byte[] payload,
       int payloadOffset,
       int payloadLength) {
-    var json = next().raw(PUSH).string(queue).raw(PARTITION).string(partition);
-    if (transactionId != null) {
-      json.raw(TRANSACTION).string(transactionId);
-    }
-    json.raw(PAYLOAD).raw(payload, payloadOffset, payloadLength).raw('}');
+    next().raw(PUSH).string(queue).raw(PARTITION).string(partition);
+    endMessage(transactionId, payload, payloadOffset, payloadLength);
     return this;
   }
 
