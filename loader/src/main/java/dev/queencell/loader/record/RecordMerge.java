@@ -33,9 +33,11 @@ public final class RecordMerge {
           "foreign",
           "inFlight",
           "deliveredInSteady",
-          "loaderCores");
-  private static final List<String> NULLABLE_SUMS =
-      List.of("offeredPerSec", "achievedPushPerSec", "deliveredPerSec", "backlog");
+          "loaderCores",
+          "offeredPerSec",
+          "achievedPushPerSec",
+          "deliveredPerSec",
+          "backlog");
   private static final List<String> VERDICTS =
       Arrays.stream(Verdict.Kind.values()).map(Verdict.Kind::text).toList();
 
@@ -89,7 +91,6 @@ public final class RecordMerge {
 
   private static void add(ObjectNode merged, ObjectNode record) {
     SUMS.forEach(key -> sum(merged, key, record));
-    NULLABLE_SUMS.forEach(key -> sumOrNull(merged, key, record));
     join(merged, "steadyStartEpochMs", record, Math::max);
     join(merged, "steadyEndEpochMs", record, Math::min);
     for (var key : List.of("loaderSaturated", "partial")) {
@@ -135,33 +136,21 @@ public final class RecordMerge {
     into.put(key, how.applyAsLong(into.path(key).asLong(0), from.path(key).asLong(0)));
   }
 
+  /** Adds a number. An absent one counts as 0, and a null, which is unknown, makes the sum null. */
   private static void sum(ObjectNode into, String key, JsonNode from) {
     var one = into.path(key);
     var other = from.path(key);
-    if (one.isIntegralNumber() && other.isIntegralNumber()) {
-      into.put(key, one.asLong() + other.asLong());
-    } else {
-      into.put(key, one.asDouble(0) + other.asDouble(0));
-    }
-  }
-
-  /** What one of them doesn't know, their sum doesn't know either. */
-  private static void sumOrNull(ObjectNode into, String key, JsonNode from) {
-    if (into.path(key).isNumber() && from.path(key).isNumber()) {
-      sum(into, key, from);
-    } else {
+    if (one.isNull() || other.isNull()) {
       into.putNull(key);
+    } else if (one.isFloatingPointNumber() || other.isFloatingPointNumber()) {
+      into.put(key, one.asDouble(0) + other.asDouble(0));
+    } else {
+      join(into, key, from, Long::sum);
     }
   }
 
   private static void sumAll(ObjectNode into, JsonNode from) {
-    for (var entry : from.properties()) {
-      if (into.has(entry.getKey())) {
-        sum(into, entry.getKey(), from);
-      } else {
-        into.set(entry.getKey(), entry.getValue());
-      }
-    }
+    from.propertyNames().forEach(key -> sum(into, key, from));
   }
 
   private static void append(ObjectNode merged, ObjectNode record, String key, int most) {
