@@ -1,5 +1,6 @@
 package dev.queencell.loader;
 
+import dev.queencell.http.Interrupts;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.merge.MergeCommand;
@@ -15,6 +16,8 @@ import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The load generator's command line.
@@ -55,14 +58,15 @@ public record LoaderMain(
 
   public static void main(String[] args) throws InterruptedException {
     var interruption = new Interruption();
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> endOnSignal(interruption), "interrupt"));
+    var ended = new CountDownLatch(1);
+    var hook = new Thread(() -> endOnSignal(interruption, ended), "interrupt");
+    Runtime.getRuntime().addShutdownHook(hook);
+    var main = new LoaderMain(System.getenv(), System.out, System.err, onTerminal(), interruption);
     int code;
     try {
-      code =
-          new LoaderMain(System.getenv(), System.out, System.err, onTerminal(), interruption)
-              .run(args);
+      code = main.run(args);
     } finally {
-      interruption.ended();
+      ended.countDown();
     }
     System.exit(code);
   }
@@ -73,17 +77,13 @@ public record LoaderMain(
     return console != null && console.isTerminal();
   }
 
-  private static void endOnSignal(Interruption interruption) {
-    try {
-      if (interruption.awaitEnd(0)) {
-        return;
-      }
-      interruption.raise();
-      if (!interruption.awaitEnd(RECORD_TIMEOUT_MS)) {
-        System.err.println("no record was written within " + RECORD_TIMEOUT_MS + " ms");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private static void endOnSignal(Interruption interruption, CountDownLatch ended) {
+    if (ended.getCount() == 0) {
+      return;
+    }
+    interruption.raise();
+    if (!Interrupts.await(() -> ended.await(RECORD_TIMEOUT_MS, TimeUnit.MILLISECONDS))) {
+      System.err.println("no record was written within " + RECORD_TIMEOUT_MS + " ms");
     }
     System.out.flush();
     Runtime.getRuntime().halt(Exit.INTERRUPTED);
