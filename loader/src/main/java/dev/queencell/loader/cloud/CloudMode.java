@@ -28,8 +28,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executors;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 /** The mode {@code cloud}, from its options to its record and exit code. */
 public final class CloudMode {
@@ -65,9 +65,9 @@ public final class CloudMode {
     int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
     var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
     var transport = frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
-    var members = new ArrayList<Member>();
-    tenants.forEach(tenant -> members.add(member(members.size(), tenant, transport)));
-    configureAll(members);
+    var all =
+        IntStream.range(0, tenants.size()).mapToObj(i -> member(i, tenants.get(i), transport));
+    var members = all.gather(Gatherers.mapConcurrent(tenants.size(), this::configure)).toList();
     boolean verify = options.get(RunOptions.VERIFY);
     var ledger = new Ledger(members.size(), options.get(CloudOptions.PARTITIONS), verify);
     var bench = new Bench(options, members, ledger);
@@ -179,30 +179,18 @@ public final class CloudMode {
         : Caller.ANONYMOUS;
   }
 
-  /** Gives every tenant's queue the run's options; proves on the way that all of them answer. */
-  private void configureAll(List<Member> members) {
+  /** Gives a tenant's queue the run's options, which also proves that the tenant is served. */
+  private Member configure(Member member) {
     var queueOptions = frame.queueOptions().minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
-    boolean skip = options.get(CloudOptions.SKIP_CONFIGURE);
-    var failures = new ConcurrentSkipListMap<Integer, String>();
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var member : members) {
-        threads.execute(
-            () -> {
-              try {
-                if (skip) {
-                  member.client().queues();
-                } else {
-                  member.client().configure(member.queue(), queueOptions);
-                }
-              } catch (QueenException e) {
-                failures.put(
-                    member.index(), "tenant %s: %s".formatted(member.name(), e.getMessage()));
-              }
-            });
+    try {
+      if (options.get(CloudOptions.SKIP_CONFIGURE)) {
+        member.client().queues();
+      } else {
+        member.client().configure(member.queue(), queueOptions);
       }
-    }
-    if (!failures.isEmpty()) {
-      throw new SetupException(failures.firstEntry().getValue());
+      return member;
+    } catch (QueenException e) {
+      throw new SetupException("tenant %s: %s".formatted(member.name(), e.getMessage()));
     }
   }
 }

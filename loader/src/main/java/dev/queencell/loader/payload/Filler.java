@@ -25,21 +25,14 @@ public record Filler(byte[] text) {
   public static Filler text(int payloadBytesMax) {
     var random = new SplittableRandom(SEED);
     var words = new String[VOCABULARY];
-    for (int i = 0; i < VOCABULARY; i++) {
-      words[i] = word(random);
+    Arrays.setAll(words, _ -> word(random));
+    int length = WINDOW_STARTS + payloadBytesMax;
+    var text = new StringBuilder();
+    while (text.length() < length) {
+      boolean number = random.nextDouble() < NUMBER_SHARE;
+      text.append(number ? random.nextInt(100_000) : words[skewed(random)]).append(' ');
     }
-    var text = new byte[WINDOW_STARTS + payloadBytesMax];
-    for (int length = 0; length < text.length; ) {
-      var next =
-          random.nextDouble() < NUMBER_SHARE
-              ? Integer.toString(random.nextInt(100_000))
-              : words[skewed(random)];
-      var bytes = (next + " ").getBytes(StandardCharsets.US_ASCII);
-      int count = Math.min(bytes.length, text.length - length);
-      System.arraycopy(bytes, 0, text, length, count);
-      length += count;
-    }
-    return new Filler(text);
+    return new Filler(text.substring(0, length).getBytes(StandardCharsets.US_ASCII));
   }
 
   /** One character over and over: packs far better than any real load. */

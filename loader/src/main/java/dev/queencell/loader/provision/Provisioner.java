@@ -4,13 +4,13 @@ import dev.queencell.client.ControlPlane;
 import dev.queencell.http.token.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 
 /**
  * Brings the tenants file and the tenant-state service to the same N tenants. A run creates what is
@@ -31,7 +31,7 @@ public record Provisioner(
   /** Writing the file after each of thousands of keys would cost more than making them. */
   private static final long SAVE_EVERY_NANOS = 200_000_000;
 
-  /** What a run did, in tenants. */
+  /** The numbers of tenants that a run created, gave a new key, and left alone. */
   public record Outcome(int created, int rekeyed, int kept) {}
 
   /**
@@ -102,14 +102,12 @@ public record Provisioner(
   private Map<String, String> acceptedKeys(Map<Integer, BenchTenant> held) {
     var keyByHash = new HashMap<String, String>();
     held.values().forEach(t -> keyByHash.put(Sha256.hex(t.apiKey()), t.apiKey()));
-    var hashes = new ArrayList<>(keyByHash.keySet());
+
     var accepted = new HashMap<String, String>();
-    for (int from = 0; from < hashes.size(); from += ControlPlane.KEY_HASHES_MAX) {
-      var some = hashes.subList(from, Math.min(hashes.size(), from + ControlPlane.KEY_HASHES_MAX));
-      control
-          .checkKeys(some)
-          .forEach((hash, cluster) -> accepted.put(keyByHash.get(hash), cluster));
-    }
+    keyByHash.keySet().stream()
+        .gather(Gatherers.windowFixed(ControlPlane.KEY_HASHES_MAX))
+        .flatMap(hashes -> control.checkKeys(hashes).entrySet().stream())
+        .forEach(row -> accepted.put(keyByHash.get(row.getKey()), row.getValue()));
     return accepted;
   }
 }

@@ -43,15 +43,10 @@ final class Histograms {
     return Base64.getEncoder().encodeToString(java.util.Arrays.copyOf(buffer.array(), length));
   }
 
-  /**
-   * The histogram back.
-   *
-   * @throws IllegalArgumentException when the text holds none
-   */
+  /** Reads that form; throws {@link IllegalArgumentException} when the text is none. */
   static Histogram decode(String text) {
     try {
-      return Histogram.decodeFromCompressedByteBuffer(
-          ByteBuffer.wrap(Base64.getDecoder().decode(text)), 0);
+      return Histogram.fromString(text);
     } catch (DataFormatException e) {
       throw new IllegalArgumentException("no compressed histogram", e);
     }
