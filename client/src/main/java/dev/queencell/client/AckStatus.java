@@ -1,6 +1,6 @@
 package dev.queencell.client;
 
-/** What a consumer says about a message. */
+/** A consumer's verdict on a message. */
 public enum AckStatus {
   /** Done; everything before it in the batch counts as done too. */
   COMPLETED("completed"),

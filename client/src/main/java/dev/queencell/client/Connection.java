@@ -59,7 +59,9 @@ final class Connection {
   private volatile long silenceMaxNanos = Long.MAX_VALUE;
   private volatile boolean expired;
 
-  /** What came back. The body is handed over, not shared: copying it would cost every message. */
+  /**
+   * A server's answer. The body is handed over, not shared: copying it would cost every message.
+   */
   @SuppressWarnings("ArrayRecordComponent")
   record Answer(int status, byte[] body, int retryAfterSeconds) {}
 

@@ -21,7 +21,7 @@ import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
  * While any is open, a watchdog ends those that were silent for too long. Thread-safe.
  */
 final class ConnectionPool {
-  /** What a busy machine takes for a free connection is no wait for another request's end. */
+  /** Shorter waits are not counted: a busy machine takes that long for a free connection. */
   private static final long WAIT_MIN_NANOS = 5_000_000;
 
   private static final long WATCH_PAUSE_MIN_NANOS = 10_000_000;

@@ -4,9 +4,9 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What to pop, in one of the three shapes: from a queue ({@link #fromQueue}), from one partition
- * ({@link #fromPartition}) or from whatever queues match a namespace and task ({@link #discover}).
- * Build it once and send it often: the request line is made once. Immutable.
+ * A pop, in one of three shapes: from a queue ({@link #fromQueue}), from one partition ({@link
+ * #fromPartition}) or from whatever queues match a namespace and task ({@link #discover}). Build it
+ * once and send it often: the request line is made once. Immutable.
  */
 public final class PopRequest {
   private static final String ROOT = "/api/v1/pop";

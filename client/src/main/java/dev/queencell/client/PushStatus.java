@@ -1,6 +1,6 @@
 package dev.queencell.client;
 
-/** What became of one pushed item. */
+/** The outcome of one pushed item. */
 public enum PushStatus {
   /** Committed. */
   QUEUED,

@@ -15,7 +15,7 @@ import tools.jackson.databind.JsonNode;
  * a {@link QueenTransportException} when no answer came.
  */
 public final class QueenClient {
-  /** What a waiting pop's HTTP timeout adds to its wait. */
+  /** A long poll's HTTP timeout is its wait plus this margin. */
   static final long POP_MARGIN_MS = 5_000;
 
   private static final String PUSH = "/api/v1/push";
@@ -157,7 +157,7 @@ public final class QueenClient {
   }
 
   /**
-   * What a group has still to complete.
+   * The messages that a group has still to complete.
    *
    * @param group empty asks for the slowest group
    */

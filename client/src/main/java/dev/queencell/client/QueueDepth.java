@@ -3,7 +3,7 @@ package dev.queencell.client;
 import java.util.Map;
 
 /**
- * What a group has not completed, as the broker counts it.
+ * The messages that a group has not completed, by the broker's count.
  *
  * @param pending messages above the group's cursors
  * @param processing those of them that live leases cover

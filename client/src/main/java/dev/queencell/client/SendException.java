@@ -6,7 +6,7 @@ import java.io.Serial;
 public final class SendException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
-  /** What ended the attempts. */
+  /** The reason why the producer gave up. */
   public enum Reason {
     /** The server does not take the message. */
     REFUSED,

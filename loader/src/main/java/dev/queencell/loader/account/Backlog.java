@@ -3,7 +3,7 @@ package dev.queencell.loader.account;
 import java.util.Map;
 
 /**
- * What the broker itself says is still queued for one tenant at the cutoff.
+ * One tenant's queued messages at the cutoff, by the broker's own count.
  *
  * @param known false when it could not be asked: then nothing counts as queued
  * @param total messages

@@ -101,7 +101,7 @@ final class PartitionAccount {
     return Math.max(0, acceptedCount - deliveredCount);
   }
 
-  /** What its sets take in memory beyond their fixed part. */
+  /** The memory of the sequence sets beyond their fixed part. */
   synchronized long setBytes() {
     return accepted.sizeBytes() + delivered.sizeBytes() + completed.sizeBytes();
   }

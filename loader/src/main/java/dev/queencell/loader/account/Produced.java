@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * What was pushed to one queue of a pipeline, per property: the first and the highest sequence, and
+ * The pushes to one queue of a pipeline, per property: the first and the highest sequence, and
  * those whose push failed. Thread-safe.
  */
 public final class Produced {

@@ -51,7 +51,7 @@ public final class Judge {
     this.active = !plan.isEmpty();
   }
 
-  /** What became of a delivery. */
+  /** The outcome of a delivery. */
   public enum Fate {
     FIRST,
     REPEATED,

@@ -1,6 +1,6 @@
 package dev.queencell.loader.measure;
 
-/** What is counted over a run. */
+/** The counters of a run. */
 public enum Counter {
   /** Messages due by the schedule. */
   OFFERED,

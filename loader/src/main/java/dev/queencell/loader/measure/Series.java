@@ -2,7 +2,7 @@ package dev.queencell.loader.measure;
 
 import java.util.Locale;
 
-/** What is timed. Counted from the scheduled instant unless it says otherwise. */
+/** The latencies that a run records. */
 public enum Series {
   /** A push: due to answered. */
   PUSH,

@@ -5,7 +5,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * What this process has used up to an instant.
+ * The CPU time and the collections of this process up to an instant.
  *
  * @param cpuNanos CPU time of all its threads, the collector's included
  * @param gcMs time in which the collector stopped it

@@ -75,7 +75,7 @@ public final class Options {
     return given.containsKey(option.name());
   }
 
-  /** What is no option and no option's value. */
+  /** The arguments that are neither options nor their values. */
   public List<String> words() {
     return words;
   }

@@ -5,7 +5,7 @@ package dev.queencell.loader.payload;
  * else. Thread-safe; the stamp that is filled is the caller's.
  */
 public record PayloadReader(Filler filler, int run) {
-  /** What was found. */
+  /** The state of a payload. */
   public enum Finding {
     /** A message as this run wrote it. */
     INTACT,

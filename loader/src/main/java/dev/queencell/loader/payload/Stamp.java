@@ -1,7 +1,7 @@
 package dev.queencell.loader.payload;
 
 /**
- * What a message says about itself. Mutable so that a consumer reads millions of messages through
+ * A message's identity and times. Mutable so that a consumer reads millions of messages through
  * one; not thread-safe.
  *
  * <p>In the payload, one JSON object: {@code {"r":run,"t":tenant,"p":partition,"s":sequence,

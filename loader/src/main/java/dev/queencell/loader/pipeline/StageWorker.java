@@ -38,7 +38,7 @@ final class StageWorker extends PollingWorker {
 
   private final boolean gather;
 
-  /** What the derived messages are, in their order. */
+  /** The places of the derived messages, in their order. */
   private final List<Place> events = new ArrayList<>();
 
   StageWorker(

@@ -7,7 +7,7 @@ import dev.queencell.loader.measure.Template;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** What a run says at its end: accounts, errors, rates, latencies, the verdict last. */
+/** A run's last lines: accounts, errors, rates, latencies, the verdict last. */
 record FinalLines(Console console, ObjectNode record) {
   private static final int TENANT_LINES_MAX = 20;
   private static final String ACCOUNT =

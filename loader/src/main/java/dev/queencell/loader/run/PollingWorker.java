@@ -34,7 +34,7 @@ public abstract class PollingWorker {
   protected final Member member;
   protected final TenantAccount account;
 
-  /** What the last message that was {@link #read} says of itself. */
+  /** The stamp of the last message that was {@link #read}. */
   protected final Stamp stamp = new Stamp();
 
   protected volatile boolean stopped;

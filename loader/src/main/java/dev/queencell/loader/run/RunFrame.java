@@ -36,10 +36,10 @@ import java.util.function.LongSupplier;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What is the same for every mode that measures: the configuration line first, the record's
- * heading, then, after the mode's own part, the judgement, the final lines, the record and the exit
- * code. The result is printed before the record is written, and a record that can't be written
- * costs neither the result nor the exit code.
+ * The steps that all measuring modes share: the configuration line first, the record's heading,
+ * then, after the mode's own part, the judgement, the final lines, the record and the exit code.
+ * The result is printed before the record is written, and a record that can't be written costs
+ * neither the result nor the exit code.
  */
 public final class RunFrame {
   /** Connections for depth queries and the like, beside pushes, pops and acks. */
@@ -157,7 +157,7 @@ public final class RunFrame {
     return cell;
   }
 
-  /** What the mode's options say of its queues; 0 keeps messages for ever. */
+  /** The options of the run's queues; a retention of 0 keeps messages for ever. */
   public QueueOptions queueOptions() {
     int completedSeconds = options.get(RunOptions.COMPLETED_RETENTION);
     int pendingSeconds = options.get(RunOptions.PENDING_RETENTION, 0);

@@ -83,7 +83,7 @@ final class ThroughputOptions {
 
   private ThroughputOptions() {}
 
-  /** What {@code max} and {@code openloop} have in common. */
+  /** The options that {@code max} and {@code openloop} have in common. */
   private static OptionSet ofBoth(String mode, String summary) {
     return OptionSet.ofMode(mode, summary)
         .with(Home.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("benchq"))
