@@ -59,7 +59,10 @@ final class SpoolFile {
     var channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     var magic = ByteBuffer.allocate(MAGIC.length);
     var file = new SpoolFile(path, channel, channel.size());
-    if (file.readFully(magic, 0) && !Arrays.equals(magic.array(), MAGIC)) {
+    // A crash during the creation may leave anything in place of the header, but no record.
+    if (channel.size() > MAGIC.length
+        && file.readFully(magic, 0)
+        && !Arrays.equals(magic.array(), MAGIC)) {
       channel.close();
       throw new IOException(path + " is no spool file of this version");
     }

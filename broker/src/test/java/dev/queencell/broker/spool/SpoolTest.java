@@ -183,6 +183,20 @@ class SpoolTest {
   }
 
   @Test
+  void aHeaderThatACrashLeftAsZerosIsAnEmptyFile() throws IOException {
+    try (var spool = open()) {
+      append(spool, "a");
+    }
+    Files.write(files().getFirst(), new byte[8]);
+    try (var spool = open()) {
+      append(spool, "b");
+    }
+    try (var spool = open()) {
+      assertEquals(List.of("b"), drain(spool));
+    }
+  }
+
+  @Test
   void filesThatSpoilWhileTheSpoolIsOpenGoAsideAndTheRestStaysPending() throws IOException {
     try (var spool = open(PayloadCipher.NONE, 1)) {
       List.of("a", "b", "c").forEach(text -> append(spool, text));
