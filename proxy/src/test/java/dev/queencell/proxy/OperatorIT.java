@@ -96,6 +96,23 @@ class OperatorIT extends EdgeFixture {
   }
 
   @Test
+  void aSessionGivesNoOperatorAFirstPassword() {
+    var email = "second@operators.example";
+    state.person(tenant, email, null);
+    state.makeOperator(email);
+    var body =
+        Json.object()
+            .put("tenant_slug", tenant.slug())
+            .put("admin_email", email)
+            .put("password", PASSWORD);
+    assertRefused(
+        403, "forbidden", as(operator, "POST", "/api/cp/bootstrap").body(body.toString()).send());
+    assertEquals(401, signIn(client, email, PASSWORD).status());
+    state.person(tenant, email, PASSWORD);
+    assertEquals(200, signIn(client, email, PASSWORD).status());
+  }
+
+  @Test
   void aCookieCountsForNothingWhenAnotherOriginAsks() {
     for (var header :
         List.of(

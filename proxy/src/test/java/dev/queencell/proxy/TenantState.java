@@ -106,6 +106,13 @@ final class TenantState implements AutoCloseable {
         Json.object().put("email", email).put("password", password).toString());
   }
 
+  void makeOperator(String email) {
+    call(
+        "PUT",
+        "/api/cp/operators",
+        Json.object().put("email", email).put("enabled", true).toString());
+  }
+
   /** One more key of a tenant. */
   String key(Tenant tenant, String... scopes) {
     var body = Json.object().put("cluster_id", tenant.clusterId()).put("name", "k");

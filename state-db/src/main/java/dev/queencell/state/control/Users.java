@@ -27,7 +27,8 @@ public final class Users {
    * @param passwordSet by this call
    * @param canLogin with a password or a verified identity
    */
-  public record Ensured(UUID id, boolean created, boolean passwordSet, boolean canLogin) {}
+  public record Ensured(
+      UUID id, boolean created, boolean passwordSet, boolean canLogin, boolean isOperator) {}
 
   record Account(UUID id, UUID tenantId, boolean isOperator, boolean hasPassword) {
     Target target() {
@@ -60,7 +61,7 @@ public final class Users {
   static Ensured ensure(Mutation tx, Clusters.Ensured place, Wanted wanted, String hash)
       throws SQLException {
     if (wanted.email() == null) {
-      return new Ensured(null, false, false, false);
+      return new Ensured(null, false, false, false, false);
     }
     var cluster = place.cluster();
     var made = insert(tx, cluster.tenantId(), wanted.id(), wanted.email(), hash);
@@ -76,7 +77,7 @@ public final class Users {
       Members.store(tx, cluster, user.id(), wanted.role());
     }
     boolean canLogin = sets || user.hasPassword() || tx.holds("tenants/has_identity", user.id());
-    return new Ensured(user.id(), made.created(), sets, canLogin);
+    return new Ensured(user.id(), made.created(), sets, canLogin, user.isOperator());
   }
 
   /** Makes an account of a tenant, without a role anywhere, or finds it. */

@@ -59,7 +59,17 @@ record TenantRoutes(Ledger ledger) {
     var cluster = creation(body, tenantSlug);
     var keyName = keyName(body);
     var hash = Users.hash(password);
-    var made = ledger.write(tx -> Provisioning.bootstrap(tx, cluster, email, hash, keyName));
+    var made =
+        ledger.write(
+            tx -> {
+              var done = Provisioning.bootstrap(tx, cluster, email, hash, keyName);
+              boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
+              if (bySession && done.user().isOperator() && done.user().passwordSet()) {
+                throw Refusal.forbidden(
+                    "an operator's password needs the admin token, not a session");
+              }
+              return done;
+            });
     return answer(made)
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
