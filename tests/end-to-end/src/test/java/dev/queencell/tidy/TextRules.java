@@ -115,7 +115,9 @@ final class TextRules {
     }
     var first = file.lines().isEmpty() ? "" : file.lines().getFirst();
     boolean isScript = first.equals("#!/usr/bin/env bash") || first.equals("#!/usr/bin/env bats");
-    boolean isPart = first.startsWith("# shellcheck shell=bash");
+    // The .shellcheckrc of tools/lib names the shell for all parts there.
+    boolean isPart =
+        first.startsWith(file.path().startsWith("tools/lib/") ? "# " : "# shellcheck shell=bash");
     if (!isScript && !isPart) {
       return List.of(file.path() + ":1: neither a script's first line nor a sourced part's");
     }
