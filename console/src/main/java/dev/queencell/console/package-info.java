@@ -1,5 +1,5 @@
 /**
- * The web console's files and how proxy and broker serve them. It never decides what somebody may
- * do: the page calls the same API as any other client.
+ * Serves the web console's files for proxy and broker. Never decides on permissions: the page calls
+ * the same API as any other client.
  */
 package dev.queencell.console;

@@ -1,9 +1,8 @@
 /**
- * What every service shares: here the settings, the JSON codec and the shape of an error, and a
- * package for each other duty. Dependencies point one way: {@code server}, {@code link}, {@code
+ * Holds the code that all services share. This package has the settings, the JSON codec, the shape
+ * of an error and small utilities. Dependencies point one way: {@code server}, {@code link}, {@code
  * selector}, this package.
  *
- * <p>Owns nothing that a user of the cell would call a feature; a rule of the broker or the proxy
- * never belongs here.
+ * <p>Features and rules of the broker or the proxy never belong here.
  */
 package dev.queencell.http;

@@ -1,8 +1,7 @@
 /**
- * The command lines of {@code measure.jar}: everything about a measured point, from the look
- * whether the machine is quiet to the page about many points. The shell scripts run the load; what
- * computes is a subcommand here.
+ * The command lines of {@code measure.jar}, from the check for a quiet machine to the report on
+ * many points. The shell scripts run the load and call a subcommand for each computation.
  *
- * <p>Changes nothing in the cell that it measures.
+ * <p>Changes nothing in the measured cell.
  */
 package dev.queencell.measure;

@@ -1,9 +1,9 @@
 /**
- * The multi-tenant edge of a cell: routes each request to its cluster's broker, checks who may do
- * what and how much, and streams it through.
+ * The multi-tenant edge of a cell: checks each request's permissions and limits, and streams the
+ * request to its cluster's broker.
  *
- * <p>Packages point one way: {@code edge} uses all others; {@code limit} knows what {@code
- * directory} tells it; {@code route}, {@code body}, {@code upstream} and {@code metrics} know
- * nobody.
+ * <p>Packages point one way: {@code edge} uses all others but {@code inventory}; {@code limit} uses
+ * {@code directory}; {@code route}, {@code body}, {@code upstream} and {@code metrics} use no
+ * other.
  */
 package dev.queencell.proxy;

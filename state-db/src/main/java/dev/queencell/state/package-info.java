@@ -1,5 +1,5 @@
 /**
- * Tenant state: who owns which cluster, under which plan, with which keys, and what changed.
+ * The tenant-state service keeps tenants, their clusters, plans and keys, and a log of changes.
  *
  * <p>Packages point one way: {@code http} to {@code control} and {@code edge}, those to {@code
  * policy} and {@code store}. Knows nothing of messages.

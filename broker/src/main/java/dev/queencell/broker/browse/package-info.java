@@ -1,6 +1,5 @@
 /**
- * Looks at messages without taking them: which there are, what has become of each, and one by its
- * address.
+ * Lists messages with their status, and finds a message by its address.
  *
  * <p>Reads beside the writer, in bounded pages. Changes nothing.
  */

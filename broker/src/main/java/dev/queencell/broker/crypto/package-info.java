@@ -1,7 +1,7 @@
 /**
- * Encryption at rest: payloads of queues that ask for it, and what the spool writes.
+ * Encrypts payloads at rest, for encrypted queues and for the spool.
  *
- * <p>{@link dev.queencell.broker.crypto.PayloadCipher} is what others use. Knows nothing of queues:
- * who stores a payload decides whether it is sealed.
+ * <p>{@link dev.queencell.broker.crypto.PayloadCipher} is the entry point. Knows nothing of queues:
+ * the caller decides whether to seal a payload.
  */
 package dev.queencell.broker.crypto;

@@ -1,6 +1,6 @@
 /**
- * Messages that a group gave up on: lists them, moves them back to a tail, deletes them.
+ * Lists, replays and deletes dead letters, the messages that a group gave up on.
  *
- * <p>Filing one is the decision of the writer that has its queue.
+ * <p>The writer decides when a message becomes a dead letter.
  */
 package dev.queencell.broker.deadletters;

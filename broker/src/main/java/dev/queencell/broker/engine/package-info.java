@@ -1,7 +1,7 @@
 /**
- * What the engine can be asked, its values and its limits.
+ * Defines the engine's calls, values and limits.
  *
- * <p>{@link dev.queencell.broker.engine.Engine} is the door. Decides nothing and knows neither HTTP
- * nor SQL.
+ * <p>{@link dev.queencell.broker.engine.Engine} is the entry point. Decides nothing, serves no
+ * route and runs no SQL.
  */
 package dev.queencell.broker.engine;

@@ -1,6 +1,5 @@
 /**
- * The parts that key-value state, timers and streams share: reading their bodies, refusing, listing
- * their rows, working off the due ones, and the operator's switches. Changes nothing but through
- * the writer.
+ * Holds the code that key-value state, timers and streams share: refusals, lists of rows, the
+ * handling of due rows, and the operator's switches. Changes entries only through the writer.
  */
 package dev.queencell.broker.entries;

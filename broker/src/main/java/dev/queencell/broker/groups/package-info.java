@@ -1,6 +1,6 @@
 /**
- * Consumer groups: what they read, how far behind they are, and moving and removing them.
+ * Shows the subscriptions and lag of consumer groups, moves their cursors, and deletes groups.
  *
- * <p>Where a group starts is decided by the writer when its first pop comes.
+ * <p>The writer decides a group's start at its first pop.
  */
 package dev.queencell.broker.groups;

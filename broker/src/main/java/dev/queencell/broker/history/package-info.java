@@ -1,6 +1,6 @@
 /**
- * What happened to queues minute by minute, what is in them now, and what the broker used.
+ * Reports the queues' traffic by minute, their current backlog, and the broker's CPU and memory.
  *
- * <p>Counts are made where things are decided; here they are read, summed up and shown.
+ * <p>The writer counts the events; this package reads and sums the counts.
  */
 package dev.queencell.broker.history;

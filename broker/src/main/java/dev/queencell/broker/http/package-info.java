@@ -1,8 +1,8 @@
 /**
- * What all routes share: whose request it is, its query and its body, the budget of bodies, names,
- * refusals, and the way to the broker that owns the database.
+ * Holds the code that all routes share: a request's tenant, query and body, the budget of bodies,
+ * names, refusals, and forwarding to the owner.
  *
- * <p>{@code ApiRoutes} serves the routes beside those of messages: a handler reads an {@code
- * ApiRequest} and returns its answer. This package knows no route itself.
+ * <p>{@code ApiRoutes} registers the management routes: a handler reads an {@code ApiRequest} and
+ * returns its answer. This package defines no route.
  */
 package dev.queencell.broker.http;

@@ -1,7 +1,8 @@
 /**
- * Makes decisions durable: one transaction carries the work of everybody who was waiting, in as few
+ * Makes decisions durable: one transaction carries the work of all waiting requests, in as few
  * round trips as PostgreSQL allows.
  *
- * <p>Owns the shape of a commit and its statements. Knows nothing of consumers, leases or time.
+ * <p>Owns the shape of a commit and its statements. Decides nothing about consumers, leases or
+ * time.
  */
 package dev.queencell.broker.journal;

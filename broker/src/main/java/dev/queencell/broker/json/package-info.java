@@ -1,6 +1,6 @@
 /**
- * JSON as bytes: checks it, cuts values out of it and writes it, without trees.
+ * Validates, slices and writes JSON as bytes, without trees.
  *
- * <p>Payloads are never parsed nor written again: bytes in are bytes out.
+ * <p>Payload bytes pass through unchanged.
  */
 package dev.queencell.broker.json;

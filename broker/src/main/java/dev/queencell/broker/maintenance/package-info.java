@@ -1,7 +1,7 @@
 /**
- * What an operator has paused: pushes, pops, or both.
+ * Keeps the operator's pauses of pushes, pops, fetches, key-value state, timers, streams and
+ * ephemeral queues.
  *
- * <p>{@link dev.queencell.broker.maintenance.Maintenance} is what others use. Only says what is
- * paused; who serves pushes and pops acts on it.
+ * <p>{@link dev.queencell.broker.maintenance.Maintenance} reports a pause; its callers enforce it.
  */
 package dev.queencell.broker.maintenance;

@@ -1,7 +1,7 @@
 /**
- * The ownership of the database: takes it, loads what is stored, serves until it is lost, and
- * repeats what a refused commit has carried.
+ * Takes ownership of the database, loads the stored state, serves until ownership is lost, and
+ * repeats the requests of a refused commit.
  *
- * <p>{@link dev.queencell.broker.owner.OwnerEngine} is what others use.
+ * <p>{@link dev.queencell.broker.owner.OwnerEngine} is the entry point.
  */
 package dev.queencell.broker.owner;

@@ -1,8 +1,8 @@
 /**
- * Takes away what nobody is to keep: old messages, slots of tables in which nothing is wanted, and
- * what queues, groups and partitions that are gone have left behind.
+ * Deletes old messages and the rows of deleted queues, groups and partitions, and truncates dead
+ * table slots.
  *
- * <p>Deletes only what is dead by what is durable. Which messages are too old is decided by their
- * writer.
+ * <p>Deletes a row only after a commit has made it dead. The writer decides which messages are too
+ * old.
  */
 package dev.queencell.broker.retention;

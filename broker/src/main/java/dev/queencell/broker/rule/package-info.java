@@ -1,5 +1,5 @@
 /**
- * The rules that need nothing but their arguments: what an acknowledgement does, which message may
- * be seen, how long one is kept, what deduplication knows, which options a queue can have.
+ * Holds the rules that need only their arguments: acknowledgements, visibility, retention,
+ * deduplication and queue options.
  */
 package dev.queencell.broker.rule;

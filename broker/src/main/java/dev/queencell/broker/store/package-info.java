@@ -1,7 +1,7 @@
 /**
- * What is stored and how: rows, migrations, the bytes of a segment, the sessions that may write.
+ * Defines the stored form: rows, migrations, the bytes of a segment, and the database sessions.
  *
- * <p>Owns every SQL statement and the layout of packed frames. Decides nothing: what is appended,
- * leased or acknowledged comes from above.
+ * <p>Other packages keep their own SQL statements. Decides nothing about appends, leases or
+ * acknowledgements.
  */
 package dev.queencell.broker.store;

@@ -1,2 +1,2 @@
-/** What operators ask: health, metrics, pauses, the spool, and the document of the API. */
+/** Serves the operator's routes: health, metrics, pauses, the spool, and the API document. */
 package dev.queencell.broker.system;

@@ -1,2 +1,2 @@
-/** The notes of clients on their messages: keeps them and finds them by message and by name. */
+/** Stores traces, the clients' notes on messages, and finds them by message and by name. */
 package dev.queencell.broker.traces;

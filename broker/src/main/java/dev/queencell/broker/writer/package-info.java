@@ -1,7 +1,7 @@
 /**
- * The thread that owns queues in memory, decides everything about them, and makes its decisions
- * durable with one commit at a time; its memory, and the works that it is given.
+ * Holds the writer, its memory and its kinds of work. The writer is the thread that owns all
+ * queues, decides about them, and makes one commit at a time.
  *
- * <p>Whoever asks from outside comes by {@link dev.queencell.broker.writer.WriterCalls}.
+ * <p>Other threads call the writer through {@link dev.queencell.broker.writer.WriterCalls}.
  */
 package dev.queencell.broker.writer;

@@ -1,6 +1,6 @@
 /**
- * A cell's home as other duties read it: what {@code cell.env} says.
+ * Reads a cell's home: {@code cell.env} and password files.
  *
- * <p>Reads only; the scripts own what is in the home.
+ * <p>Writes nothing.
  */
 package dev.queencell.cell.home;

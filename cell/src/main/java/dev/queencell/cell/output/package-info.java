@@ -1,6 +1,6 @@
 /**
- * How a subcommand prints: aligned tables for people, JSON for machines, texts from the jar.
+ * Prints a subcommand's output: aligned tables, JSON, CSV, and texts from the jar.
  *
- * <p>Knows nothing about what is printed.
+ * <p>Never interprets the content.
  */
 package dev.queencell.cell.output;

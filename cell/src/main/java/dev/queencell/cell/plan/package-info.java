@@ -1,9 +1,8 @@
 /**
- * The budget of a cell: from one number of CPUs and one of memory to what each of the five
- * processes may use, so that the parts fit under the cap with room for the page cache that the cap
- * is charged for.
+ * Divides a cell's CPUs and memory among its five processes. The shares leave room for the page
+ * cache, which counts against the cap.
  *
- * <p>Pure arithmetic, every number with its reason; never reads a database or a control group, and
+ * <p>Only computes, and gives each number's reason. Never reads a database or a control group, and
  * never trades durability for speed.
  */
 package dev.queencell.cell.plan;

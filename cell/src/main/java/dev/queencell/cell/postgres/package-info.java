@@ -1,8 +1,7 @@
 /**
- * PostgreSQL of the cell: its binaries, a data directory, and what the scripts need of {@code
- * psql}.
+ * Manages the cell's PostgreSQL: its binaries, a data directory, and the scripts' database
+ * commands.
  *
- * <p>Knows nothing of the schemas that live in the databases, and never decides how large anything
- * may be: settings come from {@code plan}.
+ * <p>Knows no schema and chooses no size: settings come from {@code plan}.
  */
 package dev.queencell.cell.postgres;

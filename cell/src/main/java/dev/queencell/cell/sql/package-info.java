@@ -1,7 +1,7 @@
 /**
- * A small stand-in for {@code psql}, for machines whose PostgreSQL came without one: runs
- * statements over JDBC and prints what they return.
+ * Replaces {@code psql} on machines without one: runs statements over JDBC and prints their
+ * results.
  *
- * <p>No meta-commands but {@code \q}; no knowledge of any schema.
+ * <p>Knows no schema, and no meta-command but {@code \q}.
  */
 package dev.queencell.cell.sql;

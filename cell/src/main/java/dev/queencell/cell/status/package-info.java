@@ -1,8 +1,8 @@
 /**
- * What a running cell looks like at this moment: the caps that the kernel enforces, every process
- * with what it uses and whether it is well, the settings in force, ports and disk.
+ * Reports a running cell's state: the enforced caps, each process's usage and health, the settings
+ * in force, ports and disk.
  *
- * <p>Reads only: it starts, stops and changes nothing. Which processes there should be and where
- * their records are comes from the home's {@code cell.env}, written by the scripts.
+ * <p>Only reads. The home's {@code cell.env}, which the scripts write, names the expected processes
+ * and the place of their records.
  */
 package dev.queencell.cell.status;

@@ -1,5 +1,5 @@
 /**
- * A service's own process: which build runs, what it allocates, how much it logs and what it says
- * when it dies. Never serves a request.
+ * Looks after a service's process: its build identity, allocation, log volume and crash message.
+ * Never serves a request.
  */
 package dev.queencell.http.process;

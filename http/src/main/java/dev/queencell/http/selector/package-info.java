@@ -1,5 +1,5 @@
 /**
- * The thread that serves all sockets of a server, and what a request that takes no thread of its
- * own can do there. Overrides Jetty's connector and end point. Never blocks that thread.
+ * Serves sockets, and requests without a thread of their own, on a server's selector threads.
+ * Overrides Jetty's connector and end point. Never blocks a selector.
  */
 package dev.queencell.http.selector;

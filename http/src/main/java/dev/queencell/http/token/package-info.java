@@ -1,6 +1,5 @@
 /**
- * Signed JSON Web Tokens as all services make and read them, and hashes of keys, on the JDK's own
- * cryptography. Decides nothing about a token's claims, nor which algorithms and keys are good for
- * whom.
+ * Signs and reads JSON Web Tokens and hashes keys, with the JDK's cryptography. Callers judge the
+ * claims and choose the accepted algorithms and keys.
  */
 package dev.queencell.http.token;

@@ -1,2 +1,2 @@
-/** Has a JVM compile the way of a message before the first client takes it. */
+/** Makes the JVM compile the message path before the first client arrives. */
 package dev.queencell.http.warmup;

@@ -1,6 +1,5 @@
 /**
- * Owns the judgement: what was accepted, what was delivered, what that makes missing, duplicate,
- * extra, crossed or out of order, and the verdict. Pure bookkeeping: it sends nothing, waits for
- * nothing and reads no clock.
+ * Compares accepted with delivered messages, counts the missing, duplicate, extra, crossed and
+ * reordered ones, and gives the verdict. Sends nothing, waits for nothing and reads no clock.
  */
 package dev.queencell.loader.account;

@@ -1,5 +1,5 @@
 /**
- * Owns the deliberate discrepancies: which messages they hit and how they are brought about, so
- * that the checker can be seen to fail. Never runs in a measured run that didn't ask for it.
+ * Injects deliberate discrepancies, to prove that the checker finds them. Injects none unless the
+ * run asks for faults.
  */
 package dev.queencell.loader.fault;

@@ -1,5 +1,5 @@
 /**
- * Owns when things are due: schedules and the pacer that serves them from an injected clock. Never
- * sends anything and never waits for anything but the clock.
+ * Owns the schedules, and the pacer that serves them from an injected clock. Sends nothing and
+ * waits only for the clock.
  */
 package dev.queencell.loader.pace;

@@ -1,5 +1,2 @@
-/**
- * Owns what a measured message looks like: its stamp, its filler and how both are read back. Never
- * judges what it read.
- */
+/** Writes and reads a measured message's stamp and filler. Never judges a delivery. */
 package dev.queencell.loader.payload;

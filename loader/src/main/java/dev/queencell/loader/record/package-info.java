@@ -1,5 +1,5 @@
 /**
- * Owns what a run leaves behind: the JSON record with the configuration, the host, the builds, the
- * numbers and the verdict. Never measures and never judges.
+ * Owns a run's JSON record: the configuration, the host and its usage, the builds, the numbers and
+ * the verdict. Never judges a message.
  */
 package dev.queencell.loader.record;

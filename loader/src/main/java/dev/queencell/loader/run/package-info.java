@@ -1,6 +1,6 @@
 /**
- * Owns what every measuring mode is made of: pushes, consumers and acks that account for every
- * message, the phases of a run, what is printed, the frame from configuration line to exit code.
- * Never chooses who takes part or how the queues are set up; that is the modes' business.
+ * Owns the parts that all measuring modes share: accounted pushes, consumers and acks, a run's
+ * phases, and its output from configuration line to exit code. The modes choose the participants
+ * and set up the queues.
  */
 package dev.queencell.loader.run;

@@ -1,5 +1,5 @@
 /**
- * Turns samples into figures: what is drawn, over which axis, with gaps where nothing is known. A
- * figure is data in the units that it is read in; how it looks is the page's matter.
+ * Turns samples into figures: series and axes, with gaps for unknown values. A figure holds data in
+ * display units; {@code page} decides its appearance.
  */
 package dev.queencell.measure.figure;

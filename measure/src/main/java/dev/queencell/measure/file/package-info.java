@@ -1,5 +1,2 @@
-/**
- * The formats in which a measured point and a series lie on disk. Knows nothing about what is in
- * them.
- */
+/** Reads and writes the file formats of points and series. Never interprets the content. */
 package dev.queencell.measure.file;

@@ -1,5 +1,5 @@
 /**
- * One measured point: what its files say, and how a span of it is summed up. Where a report reads,
- * a file that is missing or broken costs what it would have told and is named, never the report.
+ * Reads a measured point's files and sums up a span of the point. A missing or broken file never
+ * fails a report: the report names the file and omits its data.
  */
 package dev.queencell.measure.point;

@@ -1,7 +1,7 @@
 /**
- * Stands between two processes of a cell and breaks what they say to each other, for tests of what
- * happens then. No part of a cell that serves anybody.
+ * Relays the traffic between two processes of a cell and disrupts it, for failure tests. Never runs
+ * in production.
  *
- * <p>Knows bytes and connections only, and nothing of what they mean.
+ * <p>Knows only bytes and connections, and no protocol.
  */
 package dev.queencell.measure.relay;

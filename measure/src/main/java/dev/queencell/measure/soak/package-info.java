@@ -1,8 +1,8 @@
 /**
- * Watches a long run: one row per check, read from what the run and the cell leave, and the
- * question whether something grows or falls for good.
+ * Watches a long run: records one row per check from the files of run and cell, and detects lasting
+ * growth or decline.
  *
- * <p>Owns the rule of what a trend is and the files {@code RUN-ID.soak.csv} and {@code
- * RUN-ID.soak.json}. Measures nothing itself and stops nothing: {@code tools/soak.sh} does that.
+ * <p>Owns the definition of a trend and the files {@code RUN-ID.soak.csv} and {@code
+ * RUN-ID.soak.json}. {@code tools/soak.sh} measures and stops the run.
  */
 package dev.queencell.measure.soak;

@@ -1,5 +1,5 @@
 /**
- * Looks into bodies without building them up: how many messages a push carries and how large they
- * are, how many a pop handed out. Never changes a byte, never decides.
+ * Scans bodies without building trees, for the number and size of pushed messages and the number of
+ * popped ones, and bounds the memory of bodies. Never changes a byte.
  */
 package dev.queencell.proxy.body;

@@ -1,6 +1,6 @@
 /**
- * What the edge knows of clusters and keys: asked from the tenant-state service, remembered for a
- * while, forgotten at once when the service says that something changed, kept for a grace time when
- * the service is away. Decides nothing about requests.
+ * Caches clusters, keys and sessions from the tenant-state service. Drops an entry when the service
+ * announces a change, and keeps entries for a grace time while the service is away. Decides nothing
+ * about requests.
  */
 package dev.queencell.proxy.directory;

@@ -1,6 +1,6 @@
 /**
- * A tenant's request from arrival to answer, in the contract's order: which cluster, may it be
- * served, who asks, may they, how much, then forward. Decides everything and keeps no state of its
- * own beyond a request.
+ * Takes a tenant's request from arrival to answer, in the contract's order: finds the cluster,
+ * checks its status, authenticates, authorises, applies limits, and forwards. Makes every decision
+ * about a request.
  */
 package dev.queencell.proxy.edge;

@@ -1,5 +1,5 @@
 /**
- * What brokers have of clusters: asked for when a cap depends on it, polled for the storage quota,
- * and told to the tenant state. Decides nothing.
+ * Reads each cluster's queues and storage from its broker, on demand for a cap and periodically for
+ * the storage quota, and reports them to the tenant state. Decides nothing.
  */
 package dev.queencell.proxy.inventory;

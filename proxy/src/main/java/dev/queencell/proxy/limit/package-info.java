@@ -1,6 +1,6 @@
 /**
- * How much a cluster may do: token buckets for requests and messages, slots for parked pops, queues
- * and partitions, bytes kept. State is per process and starts over with it; only the buckets can be
- * shared by several proxies. Whether a refusal is applied or only noted is not decided here.
+ * Tracks each cluster's limits: token buckets for requests and messages, slots for parked pops,
+ * queues, partitions and retained bytes. The state lasts as long as the process; proxies can share
+ * only the buckets. {@code edge} decides whether to enforce a refusal or only note it.
  */
 package dev.queencell.proxy.limit;

@@ -1,5 +1,5 @@
 /**
- * What each cluster used, by minute and class, from the moment that the broker did it until the
- * tenant state has added it up, exactly once. Never decides anything.
+ * Counts each cluster's usage by minute and class, and keeps the counts until the tenant state has
+ * added them exactly once. Decides nothing about requests.
  */
 package dev.queencell.proxy.meter;

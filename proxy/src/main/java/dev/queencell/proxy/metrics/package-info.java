@@ -1,2 +1,2 @@
-/** What the proxy counts about itself, for the admin port. No tenant is ever a label. */
+/** Serves the proxy's metrics on the admin port. Only the quota gauges name tenants. */
 package dev.queencell.proxy.metrics;

@@ -1,5 +1,5 @@
 /**
- * Which kind of call a request is, from its method and path alone. Closed by default: what is not
- * listed is blocked, and so is every odd spelling of what is.
+ * Classifies a request by its method and path alone. Blocks every unlisted route, and every unusual
+ * spelling of a listed one.
  */
 package dev.queencell.proxy.route;

@@ -1,2 +1,2 @@
-/** Calls of a cluster's broker: what the control plane carries there, and what a purge deletes. */
+/** Calls a cluster's broker for the control plane and for purges. */
 package dev.queencell.state.broker;

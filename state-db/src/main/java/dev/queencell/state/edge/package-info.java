@@ -1,5 +1,5 @@
 /**
- * What the proxy asks: clusters and keys as they take effect now, and the feed of what changed. The
- * contract is private between the two services, so that either may change it in one commit.
+ * Gives the proxy the effective views of clusters and keys, and the change feed. The contract is
+ * private to the two services, so one commit may change both sides.
  */
 package dev.queencell.state.edge;

@@ -1,5 +1,5 @@
 /**
- * What a tenant may do, worked out from what is stored: the merge of two statuses and the merge of
- * a plan with its overrides. Pure functions; the only place where either is decided.
+ * Computes a tenant's effective status from two statuses, and its limits from a plan and overrides.
+ * Only these pure functions decide either.
  */
 package dev.queencell.state.policy;

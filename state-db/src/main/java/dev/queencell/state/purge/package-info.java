@@ -1,5 +1,5 @@
 /**
- * The end of a tenant: its namespace at its broker emptied by a job that survives restarts, then
+ * Deletes a tenant: a job that survives restarts empties its namespace at the broker, then deletes
  * its rows here. Usage and audit rows stay.
  */
 package dev.queencell.state.purge;

@@ -1,5 +1,5 @@
 /**
- * Token buckets that all proxies share, for those that are told to keep one exact quota together.
- * Decides in SQL, under the lock of a bucket's row.
+ * Keeps the token buckets of proxies that share one exact quota. Decides in SQL, under the lock of
+ * a bucket's row.
  */
 package dev.queencell.state.quota;

@@ -1,7 +1,7 @@
 /**
- * What tenants used: metering that counts every batch once, sums by day and month, and the two
- * quotas over them, messages of a month and bytes retained. Announces what the edge must block.
+ * Counts every usage batch once, sums usage by day and month, and applies the quotas on monthly
+ * messages and retained bytes. Announces blocks to the proxy.
  *
- * <p>Knows nothing of HTTP routes, and of who may ask.
+ * <p>Knows nothing of HTTP routes or permissions.
  */
 package dev.queencell.state.usage;

@@ -1,7 +1,7 @@
 /**
- * Whole processes under test: real brokers, proxies and PostgreSQL servers, killed and frozen while
+ * Tests whole processes: kills and freezes real brokers, proxies and PostgreSQL servers while
  * clients use them.
  *
- * <p>Owns no rule of its own; what must hold is said by the other modules and by the contract.
+ * <p>The other modules and the contract define the expected behaviour.
  */
 package dev.queencell.endtoend;

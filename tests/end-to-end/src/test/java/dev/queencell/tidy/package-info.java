@@ -1,7 +1,7 @@
 /**
- * The repository reads itself: rules that no compiler knows, over every file that git tracks.
+ * Checks every file that git tracks against rules that no compiler knows.
  *
- * <p>Knows nothing of what the code does. A rule is a pure function of a file and has a test that
- * shows it failing.
+ * <p>Ignores the code's behaviour. A rule is a pure function of a file and has a test that shows it
+ * failing.
  */
 package dev.queencell.tidy;

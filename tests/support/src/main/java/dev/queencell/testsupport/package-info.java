@@ -1,7 +1,7 @@
 /**
- * What the tests of every module stand on: a database per test class, child processes that can be
- * killed and frozen, waiting for a condition instead of sleeping, and failing on a logged error.
+ * Gives every module's tests a database per class, child processes that can be killed and frozen,
+ * waits for conditions, and failure on a logged error.
  *
- * <p>Owns no test data and knows no module's schema: a module hands in how its schema is made.
+ * <p>Owns no test data and knows no schema: each module supplies its own.
  */
 package dev.queencell.testsupport;

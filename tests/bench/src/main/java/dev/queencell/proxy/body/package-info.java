@@ -1,2 +1,2 @@
-/** Benchmarks of what the package of this name holds. They stand in it to reach its inner parts. */
+/** These benchmarks share the name of the measured package to reach its internal classes. */
 package dev.queencell.proxy.body;
