@@ -52,7 +52,7 @@ public record LogBound(List<Path> files, long bytesMax) {
         if (Files.exists(file) && Files.size(file) > bytesMax) {
           turnOver(file);
         }
-      } catch (IOException e) {
+      } catch (IOException | RuntimeException e) {
         // A log that can't be read or emptied is the one place where this could be told.
       }
     }
