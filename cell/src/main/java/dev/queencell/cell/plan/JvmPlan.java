@@ -125,7 +125,11 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           "",
           "rarely called: saves the CPU and memory of the optimising compiler");
     } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
-      addLeanCompiler(flags);
+      // The proxy's time goes to Jetty's many small methods, which need the inlining.
+      if (name.equals("broker")) {
+        addLeanCompiler(flags);
+      }
+      addLateCompiler(flags);
     }
     add(
         flags,
@@ -154,6 +158,9 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     add(flags, "-XX:InlineSmallCode=", "500", "few CPUs: compiled methods are not compiled again");
     add(flags, "-XX:LoopOptsCount=", "5", "few CPUs: fewer passes over each loop");
     add(flags, "-XX:LoopUnrollLimit=", "0", "few CPUs: the loops here are too short to unroll");
+  }
+
+  private static void addLateCompiler(List<Setting> flags) {
     var later = "few CPUs: spreads the compiler's work over the first minute of a light load";
     add(flags, "-XX:Tier4InvocationThreshold=", "15000", later);
     add(flags, "-XX:Tier4MinInvocationThreshold=", "2000", later);

@@ -75,7 +75,13 @@ class CellPlanTest {
       }
       boolean quick = jvm.name().equals("state");
       assertEquals(
-          !quick && processors <= 3, flags.contains("-XX:MaxInlineLevel=6"), flags::toString);
+          jvm.name().equals("broker") && processors <= 3,
+          flags.contains("-XX:MaxInlineLevel=6"),
+          flags::toString);
+      assertEquals(
+          !quick && processors <= 3,
+          flags.contains("-XX:Tier4CompileThreshold=60000"),
+          flags::toString);
       assertEquals(quick, flags.contains("-XX:TieredStopAtLevel=1"), flags::toString);
       assertTrue(jvm.heapBytes() >= 48 * (1L << 20), jvm::toString);
     }
