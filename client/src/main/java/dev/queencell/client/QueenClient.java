@@ -30,6 +30,10 @@ public final class QueenClient {
   private final RetryOn429 retry;
   private final HttpExchange.Headers headers;
 
+  static {
+    QueenException.initialiseSubclasses();
+  }
+
   QueenClient(HttpExchange exchange, long timeoutMs, Caller caller, RetryOn429 retry) {
     this.exchange = exchange;
     this.timeoutMs = timeoutMs;

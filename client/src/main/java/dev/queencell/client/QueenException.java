@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.io.Serial;
+import java.lang.invoke.MethodHandles;
 
 /** Why a request did not do what was asked: the server said so, or no answer came. */
 public abstract sealed class QueenException extends RuntimeException
@@ -22,4 +23,19 @@ public abstract sealed class QueenException extends RuntimeException
    * request may have arrived, or a gateway or the server failed underway.
    */
   public abstract boolean outcomeUnknown();
+
+  /**
+   * Initialises every subclass. While only one is known, JDK 25.0.3 compiles its methods into a
+   * caller's catch block, and a virtual thread may still run that code for the first exception of
+   * the other class.
+   */
+  static void initialiseSubclasses() {
+    try {
+      for (var subclass : QueenException.class.getPermittedSubclasses()) {
+        MethodHandles.lookup().ensureInitialized(subclass);
+      }
+    } catch (IllegalAccessException e) {
+      throw new LinkageError(e.getMessage(), e);
+    }
+  }
 }
