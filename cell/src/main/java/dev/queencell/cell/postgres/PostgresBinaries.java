@@ -8,6 +8,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -176,7 +177,8 @@ public record PostgresBinaries(Path bin) {
       if (folder.getParent() != null) {
         createOpen(folder.getParent());
       }
-      Files.createDirectory(folder);
+      // Unlike createDirectory, this accepts a folder that another installer has just made.
+      Files.createDirectories(folder);
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
   }
@@ -184,11 +186,20 @@ public record PostgresBinaries(Path bin) {
   private static void removeAbandoned(Path cache) throws IOException {
     try (var entries = Files.newDirectoryStream(cache, UNFINISHED + "*")) {
       for (var entry : entries) {
-        var age = Duration.between(Files.getLastModifiedTime(entry).toInstant(), Instant.now());
-        if (age.compareTo(ABANDONED_AFTER) > 0) {
+        if (isAbandoned(entry)) {
           Trees.delete(entry);
         }
       }
+    }
+  }
+
+  private static boolean isAbandoned(Path unfinished) throws IOException {
+    try {
+      var changed = Files.getLastModifiedTime(unfinished).toInstant();
+      return changed.plus(ABANDONED_AFTER).isBefore(Instant.now());
+    } catch (NoSuchFileException e) {
+      // Another installer has renamed or removed the folder since it was listed.
+      return false;
     }
   }
 }

@@ -12,8 +12,10 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
@@ -24,20 +26,28 @@ class PostgresBinariesIT {
 
   @Test
   void twoThatInstallAtOnceGetTheSameWholeInstallation() throws Exception {
-    var abandoned = Files.createDirectory(cache.resolve(".unpacking-abandoned"));
-    Files.setLastModifiedTime(abandoned, FileTime.from(Instant.now().minus(Duration.ofDays(1))));
-    Callable<PostgresBinaries> install = () -> PostgresBinaries.install(cache);
-    var installed = new HashSet<PostgresBinaries>();
-    try (var pool = Executors.newFixedThreadPool(2)) {
-      for (var future : java.util.List.of(pool.submit(install), pool.submit(install))) {
-        installed.add(get(future));
-      }
+    // So many that each installer lists folders that the other one removes.
+    for (int i = 0; i < 500; i++) {
+      var abandoned = Files.createDirectory(cache.resolve(".unpacking-" + i));
+      Files.setLastModifiedTime(abandoned, FileTime.from(Instant.now().minus(Duration.ofDays(1))));
     }
+
+    var installed = atOnce(() -> PostgresBinaries.install(cache));
     assertEquals(1, installed.size());
     var binaries = installed.iterator().next();
     assertEquals(18, binaries.major());
     assertEquals(
         Set.of(binaries.bin().getParent().getFileName().toString()), names(cache), "no left-overs");
+    assertOpenToAll(cache);
+  }
+
+  @Test
+  void twoThatInstallAtOnceMakeAMissingCacheTogether() throws Exception {
+    // So deep that one installer catches up with the other.
+    var missing = cache.resolve("a/".repeat(200));
+    var installed = atOnce(() -> PostgresBinaries.install(missing));
+    assertEquals(1, installed.size());
+    assertEquals(18, installed.iterator().next().major());
     assertOpenToAll(cache);
   }
 
@@ -55,9 +65,22 @@ class PostgresBinariesIT {
         IllegalStateException.class, () -> PostgresBinaries.machineKind("Windows 11", "amd64"));
   }
 
-  private static PostgresBinaries get(java.util.concurrent.Future<PostgresBinaries> future)
+  /** The results of two threads that begin together. */
+  private static Set<PostgresBinaries> atOnce(Callable<PostgresBinaries> install)
       throws InterruptedException, ExecutionException {
-    return future.get();
+    var start = new CyclicBarrier(2);
+    Callable<PostgresBinaries> together =
+        () -> {
+          start.await();
+          return install.call();
+        };
+    var installed = new HashSet<PostgresBinaries>();
+    try (var pool = Executors.newFixedThreadPool(2)) {
+      for (var future : pool.invokeAll(List.of(together, together))) {
+        installed.add(future.get());
+      }
+    }
+    return installed;
   }
 
   private static Set<String> names(Path folder) throws IOException {
