@@ -162,7 +162,14 @@ public final class SharedLimits implements AutoCloseable {
     } else {
       send(asks);
     }
-    limits.removeIf(SharedLimit::isAtRest);
+    limits.forEach(this::forgetIfAtRest);
+  }
+
+  private void forgetIfAtRest(SharedLimit limit) {
+    // A delivery between the first look and the removal found the limit still listed.
+    if (limit.isAtRest() && limits.remove(limit) && !limit.isAtRest()) {
+      limits.add(limit);
+    }
   }
 
   private void send(Map<SharedLimit, Ask> asks) {
