@@ -125,12 +125,10 @@ class LiveChangeIT extends EdgeFixture {
     assertEquals(200, byCookie("GET", "/api/console/overview", cookie).send().status());
     assertEquals(
         404, byCookie("GET", "/api/v1/status", cookie).send().status(), "the cell's own business");
-    assertEquals(
-        401,
-        byCookie("GET", "/api/v1/resources/queues", cookie)
-            .header("Sec-Fetch-Mode", "navigate")
-            .send()
-            .status());
+    for (var link : List.of("/api/v1/resources/queues", "/%61pi/v1/pop/queue/orders")) {
+      var followed = byCookie("GET", link, cookie).header("Sec-Fetch-Mode", "navigate");
+      assertEquals(401, followed.send().status(), link);
+    }
     assertEquals(
         401,
         byCookie("POST", "/api/v1/push", cookie)

@@ -60,7 +60,7 @@ final class Admission {
     guarded(
         () -> {
           takeRequest(cluster);
-          if (exchange.route == Route.CONSUME_OTHER) {
+          if (exchange.route == Route.ACK || exchange.route == Route.CONSUME_OTHER) {
             forward(null);
           } else {
             readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);

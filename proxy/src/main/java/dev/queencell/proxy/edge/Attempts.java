@@ -73,7 +73,7 @@ final class Attempts {
    * a lease.
    */
   boolean endsWithClient() {
-    return !uploads() && !Harmless.isAcknowledgement(exchange);
+    return !uploads() && exchange.route != Route.ACK;
   }
 
   CellBrokers cell() {

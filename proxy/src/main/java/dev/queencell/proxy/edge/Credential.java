@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.token.Sha256;
+import dev.queencell.proxy.route.RouteClassifier;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 
@@ -31,8 +32,9 @@ record Credential(String keyHash, String session) {
       boolean isKey = token.startsWith(KEY_PREFIX) && token.length() <= KEY_CHARS_MAX;
       return isKey ? new Credential(Sha256.hex(token), null) : ofSession(token);
     }
-    boolean isApi = path.startsWith("/api/") || path.startsWith("/streams/");
-    boolean followedLink = isApi && "navigate".equalsIgnoreCase(headers.get("Sec-Fetch-Mode"));
+    boolean followedLink =
+        "navigate".equalsIgnoreCase(headers.get("Sec-Fetch-Mode"))
+            && RouteClassifier.mayBeApi(path);
     return followedLink || (!reads && isFromElsewhere(headers)) ? NONE : ofCookie(headers);
   }
 

@@ -10,7 +10,6 @@ import tools.jackson.databind.JsonNode;
  * have ids; of these the broker refuses what deduplication does not cover.
  */
 final class Harmless {
-  private static final String ACK = "/api/v1/ack";
 
   /** A larger body is not worth the tree that it takes to look at it. */
   private static final int BODY_BYTES_MAX = 256 * 1024;
@@ -19,15 +18,11 @@ final class Harmless {
 
   static boolean isTwice(Exchange exchange, byte[] body) {
     return switch (exchange.route) {
-      case POP, EPHEMERAL_POP, FETCH, READ -> true;
-      case CONSUME_OTHER -> !isAcknowledgement(exchange) || all(body, "acknowledgments");
+      case POP, EPHEMERAL_POP, FETCH, CONSUME_OTHER, READ -> true;
+      case ACK -> all(body, "acknowledgments");
       case PUSH -> all(body, "items");
       default -> exchange.reads();
     };
-  }
-
-  static boolean isAcknowledgement(Exchange exchange) {
-    return exchange.uri.getPath().startsWith(ACK);
   }
 
   private static boolean all(byte[] body, String list) {

@@ -15,6 +15,7 @@ public enum Route {
   TRANSACTION(PRODUCE),
   POP(CONSUME),
   FETCH(CONSUME),
+  ACK(CONSUME),
   CONSUME_OTHER(CONSUME),
   CONFIGURE(QUEUE_ADMIN),
   QUEUE_DELETE(QUEUE_ADMIN),
@@ -78,7 +79,7 @@ public enum Route {
 
   /** True for the routes of most requests: these need no thread and can go over a link. */
   public boolean isFrequent() {
-    return this == PUSH || this == POP || this == CONSUME_OTHER;
+    return this == PUSH || this == POP || this == ACK || this == CONSUME_OTHER;
   }
 
   /** True for what hands messages out and may wait for some. */

@@ -25,6 +25,7 @@ public final class RouteClassifier {
   /** At the end of a path: whatever follows. */
   private static final String REST = "**";
 
+  private static final Set<String> API_ROOTS = Set.of("api", "streams");
   private static final Pattern SPACES = Pattern.compile(" +");
 
   /** Lines are looked up by the word behind {@code /api/v1} or {@code /streams/v1}. */
@@ -47,8 +48,8 @@ public final class RouteClassifier {
       POST     /api/v1/transaction                                      TRANSACTION
       GET      /api/v1/pop/queue/*                                      POP
       GET      /api/v1/pop/queue/*/partition/*                          POP
-      POST     /api/v1/ack                                              CONSUME_OTHER
-      POST     /api/v1/ack/batch                                        CONSUME_OTHER
+      POST     /api/v1/ack                                              ACK
+      POST     /api/v1/ack/batch                                        ACK
       POST     /api/v1/lease/*/extend                                   CONSUME_OTHER
       POST     /api/v1/fetch                                            FETCH
       POST     /api/v1/partitions/changed                               CONSUME_OTHER
@@ -133,7 +134,7 @@ public final class RouteClassifier {
       return method.equals("POST") ? Route.PUSH : Route.UNKNOWN;
     }
     if (rawPath.equals("/api/v1/ack") || rawPath.equals("/api/v1/ack/batch")) {
-      return method.equals("POST") ? Route.CONSUME_OTHER : Route.UNKNOWN;
+      return method.equals("POST") ? Route.ACK : Route.UNKNOWN;
     }
     var segments = PathSegments.read(rawPath);
     if (segments == null) {
@@ -146,6 +147,12 @@ public final class RouteClassifier {
     return route;
   }
 
+  /** True for a path under {@code /api} or {@code /streams} in any spelling, and for an odd one. */
+  public static boolean mayBeApi(String rawPath) {
+    var segments = PathSegments.read(rawPath);
+    return segments == null || (!segments.isEmpty() && API_ROOTS.contains(segments.getFirst()));
+  }
+
   /** The queue that a {@link Route#QUEUE_DELETE} names. */
   public static String deletedQueue(String rawPath) {
     return PathSegments.read(rawPath).getLast();
@@ -154,7 +161,7 @@ public final class RouteClassifier {
   /** Only names under the API may hold a slash or the like; the rest of the paths has no names. */
   private static boolean meansTheSameResplit(String method, List<String> segments, Route route) {
     var resplit = PathSegments.resplit(segments);
-    if (resplit == null || !Set.of("api", "streams").contains(segments.getFirst())) {
+    if (resplit == null || !API_ROOTS.contains(segments.getFirst())) {
       return false;
     }
     var other = match(method, resplit);

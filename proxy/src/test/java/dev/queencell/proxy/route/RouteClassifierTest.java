@@ -19,8 +19,8 @@ class RouteClassifierTest {
     "POST, /api/v1/transaction, TRANSACTION",
     "GET, /api/v1/pop/queue/orders, POP",
     "GET, /api/v1/pop/queue/orders/partition/p1, POP",
-    "POST, /api/v1/ack, CONSUME_OTHER",
-    "POST, /api/v1/ack/batch, CONSUME_OTHER",
+    "POST, /api/v1/ack, ACK",
+    "POST, /api/v1/ack/batch, ACK",
     "POST, /api/v1/lease/0195/extend, CONSUME_OTHER",
     "POST, /api/v1/fetch, FETCH",
     "POST, /api/v1/partitions/changed, CONSUME_OTHER",
@@ -224,6 +224,7 @@ class RouteClassifierTest {
     "DELETE, /api/v1/resources/queues/a%2Fb, QUEUE_DELETE",
     // Encoded letters of a static part are that part.
     "POST, /api/v1/%70ush, PUSH",
+    "POST, /api/v1/%61ck, ACK",
   })
   void namesMayHoldEscapes(String method, String path, Route expected) {
     assertEquals(expected, RouteClassifier.classify(method, path));
