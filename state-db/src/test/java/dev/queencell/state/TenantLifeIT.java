@@ -57,6 +57,17 @@ class TenantLifeIT {
   }
 
   @Test
+  void aProvisionMayDemoteTheLastAdminAndAGrantNamesANewOne() {
+    var body = Json.object().put("tenant_slug", "acme").put("email", "a@acme.test");
+    for (var role : List.of("admin", "viewer")) {
+      client.post("/api/cp/provision", body.put("role", role).toString());
+      var members = client.get("/api/cp/clusters/acme/members").body();
+      assertEquals(role, members.at("/members/0/role").stringValue());
+    }
+    assertEquals(200, grant("a@acme.test", "admin").status());
+  }
+
+  @Test
   void keysOfTheSameSecondAreListedOldestFirst() {
     var cluster = state.tenant("many-keys");
     var names = List.of("default", "a", "b", "c", "d", "e", "f");

@@ -9,8 +9,8 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * People's roles on clusters. A cluster that has an admin keeps one: who takes the last one away is
- * refused.
+ * People's roles on clusters. {@link #setRole} refuses to take a cluster's last admin away; {@link
+ * Provisioning} stores any role, since the calling system keeps the roles.
  */
 public final class Members {
 
