@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -42,7 +43,7 @@ final class RecordingBroker implements AutoCloseable {
   private final HttpServer server;
   private final Queue<Seen> seen = new ConcurrentLinkedQueue<>();
   private final AtomicInteger parked = new AtomicInteger();
-  private final AtomicInteger left = new AtomicInteger();
+  private volatile AtomicInteger left = new AtomicInteger();
   private volatile CountDownLatch released = new CountDownLatch(1);
   private volatile Answer answer = RecordingBroker::usual;
 
@@ -74,7 +75,7 @@ final class RecordingBroker implements AutoCloseable {
     return parked.get();
   }
 
-  /** Parked pops whose client left. */
+  /** Pops since the last reset whose client left; {@link #parked} counts none of them. */
   int left() {
     return left.get();
   }
@@ -88,7 +89,7 @@ final class RecordingBroker implements AutoCloseable {
   void reset() {
     release();
     seen.clear();
-    left.set(0);
+    left = new AtomicInteger();
     released = new CountDownLatch(1);
     answer = RecordingBroker::usual;
   }
@@ -129,6 +130,7 @@ final class RecordingBroker implements AutoCloseable {
   private void park(Context ctx) throws InterruptedException {
     var ended = new CountDownLatch(1);
     var latch = released;
+    var leftInThisTest = left;
     parked.incrementAndGet();
     var waker =
         Thread.ofVirtual()
@@ -142,11 +144,12 @@ final class RecordingBroker implements AutoCloseable {
                     Thread.currentThread().interrupt();
                   }
                 });
+    var gone = new AtomicBoolean();
     var watch =
         ClientWatch.open(
             ctx,
             () -> {
-              left.incrementAndGet();
+              gone.set(true);
               ended.countDown();
             });
     try {
@@ -155,6 +158,9 @@ final class RecordingBroker implements AutoCloseable {
       watch.close();
       waker.interrupt();
       parked.decrementAndGet();
+      if (gone.get()) {
+        leftInThisTest.incrementAndGet();
+      }
     }
   }
 
