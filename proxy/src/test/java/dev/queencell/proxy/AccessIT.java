@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -291,7 +290,7 @@ class AccessIT extends EdgeFixture {
     assertEquals(204, get(tenant, "/api/v1/pop/queue/q").status());
     assertEquals(200, get(tenant, "/api/v1/resources/queues").status());
     state.tenantStatus(tenant, "active");
-    Await.until("grace ends", Duration.ofSeconds(2), () -> push(tenant, ONE).status() == 201);
+    Await.until("grace ends", BY_THE_FEED, () -> push(tenant, ONE).status() == 201);
   }
 
   @ParameterizedTest
@@ -304,20 +303,18 @@ class AccessIT extends EdgeFixture {
     } else {
       state.clusterStatus(tenant, status);
     }
-    Await.until(
-        "the status arrives", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 403);
+    Await.until("the status arrives", BY_THE_FEED, () -> get(tenant, "/health").status() == 403);
     assertRefused(403, "cluster_suspended", get(tenant, "/api/v1/pop/queue/q"));
     assertRefused(403, "cluster_suspended", push(tenant, ONE));
     assertRefused(403, "cluster_suspended", get(tenant, "/metrics"));
   }
 
   @Test
-  void aRevokedKeyStopsWithinTwoSeconds() {
+  void aRevokedKeyStopsBeforeItsCachedEntryExpires() {
     var tenant = state.tenant("bench");
     assertEquals(200, get(tenant, "/health").status());
     state.revoke(tenant);
-    Await.until(
-        "the key is refused", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 401);
+    Await.until("the key is refused", BY_THE_FEED, () -> get(tenant, "/health").status() == 401);
   }
 
   @Test
@@ -327,7 +324,7 @@ class AccessIT extends EdgeFixture {
     var key = state.key(tenant, "read");
     Await.until(
         "the key works",
-        Duration.ofSeconds(2),
+        BY_THE_FEED,
         () -> client.get("/health").host(tenant.host()).key(key).send().status() == 200);
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -16,6 +17,9 @@ abstract class EdgeFixture {
 
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
+
+  /** Shorter than the life of any cached entry: a change that arrives in time came by the feed. */
+  static final Duration BY_THE_FEED = Duration.ofSeconds(8);
 
   static EdgeBench bench;
   static TenantState state;

@@ -9,7 +9,6 @@ import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What changes while requests are under way, who signs in, and who smuggles. */
 class LiveChangeIT extends EdgeFixture {
-  private static final Duration SOON = Duration.ofSeconds(2);
   private static final String WAITING = "/api/v1/pop/queue/q?wait=true&timeout=60000";
 
   private int loginAttempts;
@@ -45,7 +43,7 @@ class LiveChangeIT extends EdgeFixture {
       } else {
         state.tenantStatus(tenant, "suspended");
       }
-      Await.until("the broker is left", SOON, () -> bench.broker.left() == 1);
+      Await.until("the broker is left", BY_THE_FEED, () -> bench.broker.left() == 1);
       var answer = EdgeClient.read(socket.getInputStream(), "GET");
       assertEquals(how.equals("revoked") ? 401 : 403, answer.status());
       assertEquals(how.equals("revoked") ? "unauthorized" : "cluster_suspended", answer.code());
@@ -61,10 +59,10 @@ class LiveChangeIT extends EdgeFixture {
         "the cap is there", () -> call("POST", "/api/v1/push").body(push).send().status() == 403);
     try {
       state.enforce(false);
-      Await.until("it is only noted", SOON, () -> !enforces());
+      Await.until("it is only noted", BY_THE_FEED, () -> !enforces());
       assertEquals(201, call("POST", "/api/v1/push").body(push).send().status());
       state.enforce(true);
-      Await.until("it is enforced", SOON, this::enforces);
+      Await.until("it is enforced", BY_THE_FEED, this::enforces);
       assertEquals(403, call("POST", "/api/v1/push").body(push).send().status());
     } finally {
       state.enforce(null);
@@ -148,7 +146,7 @@ class LiveChangeIT extends EdgeFixture {
     byCookie("POST", "/auth/logout", cookie).body("{}").send();
     Await.until(
         "the session has ended",
-        SOON,
+        BY_THE_FEED,
         () -> byCookie("GET", "/api/v1/resources/queues", cookie).send().status() == 401);
   }
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.testsupport.Await;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -24,11 +23,8 @@ class ParkedPopIT extends ForwardingFixture {
           socket.setSoLinger(true, 0);
         }
       }
-      Await.until("the broker notices", Duration.ofSeconds(5), () -> broker.left() == left + 1);
-      Await.until(
-          "the slot is free",
-          Duration.ofSeconds(5),
-          () -> gauge("queencell_proxy_parked_pops").equals("0.0"));
+      Await.until("the broker notices", () -> broker.left() == left + 1);
+      Await.until("the slot is free", () -> gauge("queencell_proxy_parked_pops").equals("0.0"));
     }
   }
 

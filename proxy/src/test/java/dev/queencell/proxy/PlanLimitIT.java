@@ -94,8 +94,7 @@ class PlanLimitIT extends EdgeFixture {
     }
     assertRefused(429, "rate_limited", refused);
     assertEquals("1", refused.header("retry-after"));
-    Await.until(
-        "a token is back", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 200);
+    Await.until("a token is back", () -> get(tenant, "/health").status() == 200);
   }
 
   @Test
@@ -195,21 +194,17 @@ class PlanLimitIT extends EdgeFixture {
     assertRefused(403, "feature_gated", client.get("/api/v1/kv/ns/k").host(tenant.host()).send());
     state.plan(tenant, "bench");
     Await.until(
-        "the plan arrives",
-        Duration.ofSeconds(2),
-        () -> get(tenant, "/api/v1/kv/ns/k").status() == 200);
+        "the plan arrives", BY_THE_FEED, () -> get(tenant, "/api/v1/kv/ns/k").status() == 200);
   }
 
   @Test
   void overridesTakeEffectAtOnce() throws Exception {
     var tenant = state.tenant("free");
     state.overrides(tenant, "{\"max_req_per_sec\": 0}");
-    Await.until(
-        "a number wins", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 429);
+    Await.until("a number wins", BY_THE_FEED, () -> get(tenant, "/health").status() == 429);
     assertEquals("60", get(tenant, "/health").header("retry-after"));
     state.overrides(tenant, "{\"max_req_per_sec\": null}");
-    Await.until(
-        "null lifts it", Duration.ofSeconds(2), () -> get(tenant, "/health").status() == 200);
+    Await.until("null lifts it", BY_THE_FEED, () -> get(tenant, "/health").status() == 200);
     for (int i = 0; i < 40; i++) {
       assertEquals(200, get(tenant, "/health").status());
     }

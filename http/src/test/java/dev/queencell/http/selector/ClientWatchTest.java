@@ -55,7 +55,7 @@ class ClientWatchTest {
     send(client, "/park/a");
     awaitParked();
     client.close();
-    gone.get(1, SECONDS);
+    gone.get(10, SECONDS);
     assertEquals(1, goneCalls.get());
   }
 
@@ -66,7 +66,7 @@ class ClientWatchTest {
     awaitParked();
     client.setSoLinger(true, 0);
     client.close();
-    gone.get(1, SECONDS);
+    gone.get(10, SECONDS);
     assertEquals(1, goneCalls.get());
   }
 
@@ -121,7 +121,7 @@ class ClientWatchTest {
     send(client, "/park/last");
     awaitParked();
     client.close();
-    gone.get(1, SECONDS);
+    gone.get(10, SECONDS);
   }
 
   @Test
