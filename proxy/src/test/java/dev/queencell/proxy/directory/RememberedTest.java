@@ -290,8 +290,9 @@ class RememberedTest {
   }
 
   private Optional<String> ask(String key) {
-    questions.incrementAndGet();
     var answer = Optional.ofNullable(truth.get(key));
+    // Counted after the read: a test changes the truth as soon as it sees the count.
+    questions.incrementAndGet();
     try {
       assertTrue(hold.await(10, TimeUnit.SECONDS));
     } catch (InterruptedException e) {
