@@ -50,11 +50,13 @@ public final class Await {
     long start = System.nanoTime();
     long pauseMs = FIRST_PAUSE_MS;
     while (true) {
+      // Read before the look, so that a stall after the look can't fail on an outdated value.
+      boolean lastLook = System.nanoTime() - start > deadline.toNanos();
       var value = source.get();
       if (wanted.test(value)) {
         return value;
       }
-      if (System.nanoTime() - start > deadline.toNanos()) {
+      if (lastLook) {
         throw new AssertionError(
             "not within %d ms: %s; last seen: %s".formatted(deadline.toMillis(), what, value));
       }
