@@ -27,6 +27,7 @@ class MeterTest {
   private static final UUID CLUSTER = new UUID(1, 2);
   private static final Instant NOW = Instant.parse("2026-11-30T18:55:17Z");
   private static final long NEVER_MS = 3_600_000;
+  private static final long DRAIN_MS = Await.USUAL_DEADLINE.toMillis();
 
   @TempDir private Path folder;
 
@@ -70,7 +71,7 @@ class MeterTest {
   }
 
   private Meter meter(UsageSink sink, long intervalMs) {
-    return new Meter(folder, sink, () -> NOW, intervalMs, Meter.BATCH_ROWS_MAX, 2_000);
+    return new Meter(folder, sink, () -> NOW, intervalMs, Meter.BATCH_ROWS_MAX, DRAIN_MS);
   }
 
   private static void push(Meter meter, long messages) {
@@ -142,7 +143,7 @@ class MeterTest {
     }
     killed.close();
     ledger.there = true;
-    try (var next = new Meter(copy, ledger, () -> NOW, 10, Meter.BATCH_ROWS_MAX, 2_000)) {
+    try (var next = new Meter(copy, ledger, () -> NOW, 10, Meter.BATCH_ROWS_MAX, DRAIN_MS)) {
       Await.until("it is sent", () -> next.taken() == 1);
     }
     assertEquals(7, ledger.messages());
