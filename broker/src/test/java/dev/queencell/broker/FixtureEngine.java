@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -45,13 +44,13 @@ public final class FixtureEngine implements Engine {
       PopRequest request,
       CompletableFuture<PopResult> result,
       CompletableFuture<Void> gone,
-      AtomicBoolean taken,
+      boolean taken,
       CompletableFuture<Void> late)
       implements PopTicket {
     @Override
     public void endWait() {
       late.complete(null);
-      if (!taken.get()) {
+      if (!taken) {
         gone.complete(null);
         result.complete(PopResult.EMPTY);
       }
@@ -70,6 +69,7 @@ public final class FixtureEngine implements Engine {
   volatile FixtureMetering metering = new FixtureMetering();
   public volatile Role role = Role.OWNER;
   public volatile String ownerUrl;
+  public volatile boolean popsAreTaken;
   volatile boolean databaseAnswers = true;
 
   /** Answers a parked pop with one message. */
@@ -120,7 +120,7 @@ public final class FixtureEngine implements Engine {
             request,
             new CompletableFuture<>(),
             new CompletableFuture<>(),
-            new AtomicBoolean(),
+            popsAreTaken,
             new CompletableFuture<>());
     var items = pushed.remove(request.tenant() + request.queue());
     if (items != null) {

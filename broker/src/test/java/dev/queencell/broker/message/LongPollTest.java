@@ -76,9 +76,9 @@ class LongPollTest {
 
   @Test
   void whatWasTakenForAPopIsDeliveredThoughItsTimeIsOver() throws Exception {
+    engine.popsAreTaken = true;
     try (var client = poll(1500)) {
       var parked = parked();
-      parked.taken().set(true);
       parked.late().get(10, SECONDS);
       FixtureEngine.serve(parked, new PushItem("q", "p", null, null, Slice.utf8("7")));
       assertEquals("HTTP/1.1 200 OK", reader(client).readLine());
