@@ -25,13 +25,13 @@ final class Rehearsal {
   private static final int BATCH = 2;
   private static final int PAYLOAD_BYTES = 160;
   private static final int IN_FLIGHT_MAX = 16;
-  private static final int SECONDS_MAX = 3;
+  static final int SECONDS_MAX = 3;
   private static final long LOOK_EVERY_MS = 10;
 
   private Rehearsal() {}
 
   /** Pushes, pops and acks in the way that the options say; returns the rehearsal's counts. */
-  static Meter run(Options real) throws IOException, InterruptedException {
+  static Meter run(Options real, int secondsMax) throws IOException, InterruptedException {
     var options =
         real.with(RunOptions.PUSH_BATCH, BATCH)
             .with(RunOptions.PAYLOAD, PAYLOAD_BYTES)
@@ -46,7 +46,7 @@ final class Rehearsal {
       var consumer = new Consumer(bench, member, bench.pop(member));
       var load = PacedLoad.of(bench, PUSHES_PER_SECOND * BATCH, new MovingWindow(1, 1));
       // The first reading of the usage loads many classes.
-      bench.meter = new Meter(new Window(Usage.now().nanoTime(), 0, 0, SECONDS_MAX));
+      bench.meter = new Meter(new Window(Usage.now().nanoTime(), 0, 0, secondsMax));
       consumer.start();
       load.start();
       while (bench.meter.total.get(Counter.DELIVERED) < PUSHES * BATCH

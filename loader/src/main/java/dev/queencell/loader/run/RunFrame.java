@@ -130,7 +130,7 @@ public final class RunFrame {
     record.set("cell", cell());
     record.set("builds", Builds.read(brokerUrl, proxyUrl));
     if (RunOptions.rehearsed(options)) {
-      Rehearsal.run(options);
+      Rehearsal.run(options, Rehearsal.SECONDS_MAX);
     }
     int idle = options.get(RunOptions.IDLE_CONNS, 0);
     var pool =

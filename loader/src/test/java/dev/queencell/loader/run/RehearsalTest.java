@@ -13,7 +13,7 @@ class RehearsalTest {
   @ParameterizedTest
   @ValueSource(strings = {"-send=false", "-send=true"})
   void theClientUnderstandsEveryAnswerOfTheRehearsal(String option) throws Exception {
-    var counters = Rehearsal.run(CloudMode.OPTIONS.parse(option));
+    var counters = Rehearsal.run(CloudMode.OPTIONS.parse(option), 30);
     assertEquals(Map.of(), counters.errors());
     assertTrue(counters.total.get(Counter.ACCEPTED) > 0);
     assertEquals(counters.total.get(Counter.DELIVERED), counters.total.get(Counter.ACKED));
