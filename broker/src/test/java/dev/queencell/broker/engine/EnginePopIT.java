@@ -92,6 +92,19 @@ class EnginePopIT {
     }
   }
 
+  private void restartWithMessagesADayOlder() throws SQLException {
+    cell.engine.close();
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      statement.execute(
+          "UPDATE queen.segments s SET created_at_micros = s.created_at_micros - 86400000000"
+              + " FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id"
+              + " WHERE p.id = s.partition_id AND q.tenant = '%s' AND q.name = '%s'"
+                  .formatted(TENANT, queue));
+    }
+    cell.start();
+  }
+
   private long leases() {
     return count(
         "SELECT count(*) FROM queen.cursors c JOIN queen.groups g ON g.id = c.group_id"
@@ -123,11 +136,12 @@ class EnginePopIT {
 
   @Test
   void aDelayShowsTheNewestThatIsOldEnoughThoughItIsCold() throws Exception {
-    configure("{\"delayedProcessing\":1}");
+    configure("{\"delayedProcessing\":3600}");
     for (int i = 0; i < 70; i++) {
       cell.push(queue, "p", "m" + i);
     }
     assertEquals(List.of(), cell.pop(conflating(queue, 0)));
+    configure("{\"delayedProcessing\":1}");
     var got = cell.pop(conflating(queue, 60_000));
     assertEquals(1, got.size());
     assertTrue(got.getFirst().text().startsWith("m"), got.toString());
@@ -139,13 +153,9 @@ class EnginePopIT {
       cell.push(queue, "p", "old" + i);
     }
     pop(0);
-    configure("{\"ttl\":1}");
+    configure("{\"ttl\":3600}");
+    restartWithMessagesADayOlder();
     cell.groups().seek(TENANT, "g", queue, null, java.time.Instant.EPOCH);
-    Await.until(
-        "all of them are too old",
-        () ->
-            cell.groups().lagging(TENANT, 2).stream()
-                .anyMatch(place -> place.group.queue.equals(queue)));
     cell.push(queue, "p", "young");
     assertEquals(List.of("young"), texts(pop(0)));
     cell.restart();
@@ -161,20 +171,15 @@ class EnginePopIT {
   @Test
   void whatIsNotYetDueIsNoneOfTheOldThoughItIsCold() throws Exception {
     for (int i = 0; i < 30; i++) {
-      int delaySeconds = i == 20 ? 3_600 : 0;
+      int delaySeconds = i == 20 ? 2 * 86_400 : 0;
       var text = Slice.utf8("\"m" + i + '"');
       cell.engine.push(
           TENANT, List.of(new PushItem(queue, "p", null, null, text, null, delaySeconds)));
     }
     cell.neighbour.push(queue, "p");
-    configure("{\"ttl\":1}");
-    cell.restart();
+    configure("{\"ttl\":3600}");
+    restartWithMessagesADayOlder();
     cell.groups().seek(TENANT, "g", queue, null, java.time.Instant.EPOCH);
-    Await.until(
-        "the first of them are too old",
-        () ->
-            cell.groups().lagging(TENANT, 2).stream()
-                .anyMatch(place -> place.group.queue.equals(queue)));
     assertEquals(List.of(), pop(0));
     var place =
         cell.groups().list(TENANT, "g").stream()
