@@ -188,7 +188,9 @@ final class Summary {
     put("samplerCores", cores("sampler"));
     put("samplerSessionCores", cores("samplerSessions"));
     // Without a loader's line nobody knows what of the rest is the loader's.
-    put("othersCores", cores("machine") - cores("slice") - cores("loader") - cores("sampler"));
+    double others = cores("machine") - cores("slice") - cores("loader") - cores("sampler");
+    // The kernel samples the machine's CPU at its ticks, and can count less than the parts used.
+    put("othersCores", Math.max(0, others));
     var before = point.sampler().path("neighbours");
     out.set("neighbours", before.isEmpty() ? null : before);
   }

@@ -176,6 +176,17 @@ class SummaryTest {
   }
 
   @Test
+  void othersUseNothingWhenTheMachineCountsLessThanItsParts() {
+    var usage = new ArrayList<>(Recorded.unit("machine", 60, Map.of("cpuMicros", 700_000L)));
+    usage.addAll(Recorded.unit("slice", 60, Map.of("cpuMicros", 500_000L)));
+    usage.addAll(Recorded.unit("sampler", 60, Map.of("cpuMicros", 12_000L)));
+    assertTrue(summary(record(), usage, database()).path("othersCores").isNull(), "no loader");
+
+    usage.addAll(Recorded.unit("loader", 60, Map.of("cpuMicros", 310_000L)));
+    assertEquals(0, summary(record(), usage, database()).path("othersCores").asDouble(-1));
+  }
+
+  @Test
   void rampAndDrainAreLeftOut() {
     var usage = new ArrayList<Sample>();
     for (var line : usage()) {
