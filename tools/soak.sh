@@ -77,7 +77,12 @@ clean_up() {
   rm -rf -- "$WORK"
 }
 
+# The loader opens its interval file at the first moment of the load.
+load_began() { [[ -e $OUT/$RUN_ID-interval.csv ]]; }
+
 watch_run() {
+  # A check before the load would show nothing, and use up the warm-up.
+  while is_alive "$POINT" && ! load_began; do sleep 0.2; done
   while ! wait_for_end "$EVERY_S"; do
     if ! check; then
       note 'something grows for good; the run is ended'
@@ -109,7 +114,7 @@ set -m
 POINT=$!
 set +m
 watch_run
-if [[ -e $OUT/$RUN_ID-interval.csv ]]; then
+if load_began; then
   if ! $TREND; then check --last || true; fi
   # The intervals' lines are in RUN-ID.stdout; the end is what is left to say.
   grep -vE '^ +[0-9]+s offered |^config ' -- "$WORK/said" || true

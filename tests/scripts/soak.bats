@@ -38,7 +38,8 @@ teardown() {
 }
 
 # loader: what loader.sh does: a line every second until $BATS_TEST_TMPDIR/end is there or a signal
-# comes, a record at the end, and the text on standard input once before.
+# comes, a record at the end, and the text on standard input once before. One more line follows
+# whatever each_second has seen.
 loader() {
   {
     printf '#!/usr/bin/env bash\nOUT=%q END=%q CELL=%q\n' "$RECORD" "$BATS_TEST_TMPDIR/end" "$CELL"
@@ -53,9 +54,9 @@ trap 'finish true 130' TERM
 echo 'seconds,delivered,endToEndP99Ms' >"$OUT/s1-interval.csv"
 for ((second = 1; ; second++)); do
   sleep 1
+  each_second
   echo "$second,50,7.5" >>"$OUT/s1-interval.csv"
   echo "     ${second}s offered 50/s accepted 50/s"
-  each_second
   if [[ -e $END ]]; then finish false "$CODE"; fi
 done
 END
@@ -125,9 +126,11 @@ document() { tr -d ' \n' <"$RECORD/s1.soak.json"; }
   [[ ! -e $RECORD ]]
 }
 
-@test "a row for each check and one at the end, and the loader's verdict and status" {
+@test "a row for each check of the load and one at the end, and the loader's verdict and status" {
   loader <<'END'
 VERDICT=FAIL CODE=3
+# The load begins later than a check would be due.
+sleep 6
 each_second() { if [[ -e $OUT/s1.soak.csv && $(wc -l <"$OUT/s1.soak.csv") -ge 3 ]]; then : >"$END"; fi; }
 END
   soak --every 5 "$RECORD" s1 -- -mode max
