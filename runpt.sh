@@ -45,14 +45,11 @@ Example: runpt.sh out s1-2000 -- -mode cloud -tenants 4 -partitions 8 -rate 2000
 END
 }
 
-# prepare_folder: makes OUT absolute; a run never writes over another one's record.
+# prepare_folder: makes OUT absolute.
 prepare_folder() {
-  local file
   if [[ ! -e $OUT ]]; then MADE_OUT=true; fi
   make_out "$OUT"
-  for file in "$OUT/$RUN_ID"{.*,-interval.csv}; do
-    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); take another RUN-ID"; fi
-  done
+  refuse_taken_run_id
 }
 
 # take_point: one point at a time on a cell, and none while the cell is being changed. What a

@@ -103,6 +103,7 @@ EVERY_S=${OPT_EVERY:-$EVERY_S} WARM_UP_CHECKS=${OPT_WARM_UP:-$WARM_UP_CHECKS}
 check_whole --every "$EVERY_S" "$EVERY_S_MIN" "$EVERY_S_MAX"
 check_whole --warm-up "$WARM_UP_CHECKS" 0 "$WARM_UP_CHECKS_MAX"
 need_running_cell "$OPT_HOME"
+refuse_taken_run_id
 find_jdk
 WORK=$(mktemp -d)
 trap clean_up EXIT

@@ -126,6 +126,14 @@ document() { tr -d ' \n' <"$RECORD/s1.soak.json"; }
   [[ ! -e $RECORD ]]
 }
 
+@test "the record of an earlier run gets no row" {
+  mkdir -- "$RECORD"
+  echo 'seconds,delivered,endToEndP99Ms' >"$RECORD/s1-interval.csv"
+  wrong "$RECORD" s1 -- -mode max
+  has "there is a record of 's1'"
+  [[ $(ls -- "$RECORD") == s1-interval.csv ]]
+}
+
 @test "a row for each check of the load and one at the end, and the loader's verdict and status" {
   loader <<'END'
 VERDICT=FAIL CODE=3

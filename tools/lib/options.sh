@@ -124,6 +124,14 @@ take_point_options() {
   OUT=${WORDS[0]} RUN_ID=${WORDS[1]}
 }
 
+# refuse_taken_run_id: a run never writes into another one's record.
+refuse_taken_run_id() {
+  local file
+  for file in "$OUT/$RUN_ID"{.*,-interval.csv}; do
+    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); take another RUN-ID"; fi
+  done
+}
+
 # make_out DIR: makes the folder for records and sets OUT to its absolute path.
 make_out() {
   mkdir -p -- "$1" 2>/dev/null || die "can't make the folder $1"
