@@ -20,7 +20,8 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   echo "$output"
   [[ $status == 0 || $status == 3 ]]
   has 'make the tenants that are missing'
-  [[ $(grep -c '"ratePerSec"' "$FOLDER/out/ladder.json") -ge 2 ]]
+  # A stall at the edge of the first step's window ends the climb there.
+  if ((status == 0)); then grep -q '^40,rate-40,' "$FOLDER/out/ladder.csv"; else has 'of offered'; fi
   grep -q '"verdict" : "PASS"' "$FOLDER/out/rate-20.summary.json"
   grep -q '"proxyRequestsPerSec" : [1-9]' "$FOLDER/out/rate-20.summary.json"
   [[ $(sed -n 2p "$FOLDER/out/ladder.csv") == 20,rate-20,*,PASS,* ]]

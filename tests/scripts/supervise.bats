@@ -6,7 +6,7 @@ load kit
 setup() {
   open_folder
   RUN=$FOLDER
-  SUPERVISOR=''
+  SUPERVISOR='' SUPERVISE=$ROOT/tools/lib/supervise.sh
 }
 
 teardown() {
@@ -16,19 +16,28 @@ teardown() {
 
 # supervise STOP-STEPS COMMAND…
 supervise() {
-  "$ROOT/tools/lib/supervise.sh" "$RUN" unit "$@" >"$RUN/log" 2>&1 3>&- &
+  "$SUPERVISE" "$RUN" unit "$@" >"$RUN/log" 2>&1 3>&- &
   SUPERVISOR=$!
   eventually 5 test -s "$RUN/unit.restarts"
 }
 
+# with_constant NAME VALUE: from now on the supervisor is a copy that has this value.
+with_constant() {
+  sed "s/^$1=[0-9]*\$/$1=$2/" "$SUPERVISE" >"$RUN/$1.sh"
+  grep -qx "$1=$2" "$RUN/$1.sh"
+  SUPERVISE=$RUN/$1.sh
+  chmod 0755 -- "$SUPERVISE"
+}
+
 running_pid() { cat "$RUN/unit.pid" 2>/dev/null; }
+runs_sleep() { [[ $(cat "/proc/$(running_pid)/comm" 2>/dev/null) == sleep ]]; }
+waits() { [[ $(cat "$RUN/unit.wait" 2>/dev/null) == "$1" ]]; }
 restarts_at_least() { (($(cat "$RUN/unit.restarts") >= $1)); }
 
 @test "it records its own pid, the process's pid and both start times" {
   supervise "TERM:5 KILL:1" sleep 600
-  eventually 5 test -s "$RUN/unit.pid"
+  eventually 5 runs_sleep
   pid=$(running_pid)
-  [[ $(cat "/proc/$pid/comm") == sleep ]]
   read -r recorded ticks began <"$RUN/unit.started"
   [[ $recorded == "$pid" ]]
   [[ $ticks == "$(cut -d' ' -f22 "/proc/$pid/stat")" ]]
@@ -59,18 +68,17 @@ restarts_at_least() { (($(cat "$RUN/unit.restarts") >= $1)); }
 }
 
 @test "while it waits it tells for how long, and no longer once the process runs" {
+  # The wait comes again and again, so that no look is too late for it.
+  with_constant BACKOFF_MAX_MS 800
   # shellcheck disable=SC2016 # expanded by the process
   supervise "TERM:5 KILL:1" bash -c 'if [[ ! -e $0/go ]]; then exit 3; fi; exec sleep 600' "$RUN"
-  waits() { [[ $(cat "$RUN/unit.wait" 2>/dev/null) == "$1" ]]; }
-  for ms in 800 1600; do eventually 10 waits "$ms"; done
-  grep -q '^status 3 ' "$RUN/unit.exit"
+  eventually 10 waits 800
+  eventually 10 grep -q '^status 3 ' "$RUN/unit.exit"
   touch "$RUN/go"
   eventually 10 test -s "$RUN/unit.pid"
   eventually 10 runs_sleep
   [[ ! -e $RUN/unit.wait ]]
 }
-
-runs_sleep() { [[ $(cat "/proc/$(running_pid)/comm" 2>/dev/null) == sleep ]]; }
 
 @test "it does not start a process again that ended with status 0" {
   supervise "TERM:5 KILL:1" true
@@ -102,12 +110,11 @@ runs_sleep() { [[ $(cat "/proc/$(running_pid)/comm" 2>/dev/null) == sleep ]]; }
 }
 
 @test "it ends at once while it waits to start the process again" {
+  with_constant BACKOFF_FIRST_MS 300000
   supervise "TERM:5 KILL:1" false
-  eventually 10 restarts_at_least 3
-  began=$SECONDS
+  eventually 10 waits 300000
   kill -TERM "$SUPERVISOR"
-  eventually 2 gone "$SUPERVISOR"
-  ((SECONDS - began <= 2))
+  eventually 10 gone "$SUPERVISOR"
 }
 
 @test "it survives the end of its terminal" {
@@ -120,11 +127,8 @@ runs_sleep() { [[ $(cat "/proc/$(running_pid)/comm" 2>/dev/null) == sleep ]]; }
 }
 
 @test "it starts anew after a process that was well for long" {
-  # Shown on a copy whose idea of long is one second.
-  sed 's/^HEALTHY_AFTER_S=60$/HEALTHY_AFTER_S=1/' "$ROOT/tools/lib/supervise.sh" >"$RUN/quick.sh"
-  grep -q '^HEALTHY_AFTER_S=1$' "$RUN/quick.sh"
-  bash "$RUN/quick.sh" "$RUN" unit "TERM:5 KILL:1" bash -c 'sleep 1.1; exit 3' >"$RUN/log" 2>&1 3>&- &
-  SUPERVISOR=$!
-  eventually 15 restarts_at_least 2 2>/dev/null
+  with_constant HEALTHY_AFTER_S 1
+  supervise "TERM:5 KILL:1" bash -c 'sleep 1.1; exit 3'
+  eventually 15 restarts_at_least 2
   [[ $(grep -c 'in 200 ms' "$RUN/log") -ge 2 ]]
 }

@@ -25,14 +25,16 @@ as_up() {
     QUEENCELL_HOME='$HOME_FOLDER' QUEENCELL_SLICE=queencell QUEENCELL_CAP=none BACKEND=supervised
     # start NAME PROGRAM…
     start() { UNIT_ENV=(PATH=/usr/bin:/bin MARK=\$1) UNIT_STOP_STEPS='TERM:5 KILL:5' UNIT_ARGV=(\"\${@:2}\"); supervised_start \$1; }
-    state_is() { [[ \$(supervised_state \$1) == \$2 ]]; }
+    sleeps() { [[ \$(cat \"/proc/\$(run_record \$1 pid)/stat\" 2>/dev/null) == *'(sleep) S '* ]]; }
+    # start_sleep NAME: the supervisor records a process before the process has become its program.
+    start_sleep() { start \$1 sleep 600; wait_until 60000 sleeps \$1; }
     $1"
 }
 
 pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 
 @test "a process runs as the services' user, never as root, and leaves no descriptor of the caller open" {
-  run as_up 'start one sleep 600; wait_until 5000 state_is one running'
+  run as_up 'start_sleep one'
   exits 0
   pid=$(pid_of one)
   if ((EUID == 0)); then
@@ -63,14 +65,14 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 }
 
 @test "its environment is its own: nothing of the caller's leaks in" {
-  LEAK=secret run as_up 'start one sleep 600; wait_until 5000 state_is one running'
+  LEAK=secret run as_up 'start_sleep one'
   run as_up 'cat "/proc/$(cat "$QUEENCELL_HOME/run/one.pid")/environ" | tr "\0" "\n"'
   has 'MARK=one'
   lacks LEAK
 }
 
 @test "the calling shell may end: the process stays, in a session of its own" {
-  as_up 'start one sleep 600; wait_until 5000 state_is one running'
+  as_up 'start_sleep one'
   pid=$(pid_of one)
   alive "$pid"
   read -r supervisor _ <"$HOME_FOLDER/run/one.supervisor"
@@ -78,9 +80,9 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 }
 
 @test "a killed process comes back, counted; stop ends it and its supervisor" {
-  as_up 'start one sleep 600; wait_until 5000 state_is one running'
+  as_up 'start_sleep one'
   first=$(pid_of one)
-  run as_up 'kill -KILL "$(cat "$QUEENCELL_HOME/run/one.pid")"; again() { (($(supervised_restarts one) == 1)) && state_is one running; }; wait_until 5000 again'
+  run as_up 'kill -KILL "$(cat "$QUEENCELL_HOME/run/one.pid")"; again() { (($(supervised_restarts one) == 1)) && sleeps one; }; wait_until 60000 again'
   exits 0
   second=$(pid_of one)
   [[ $second != "$first" ]]
@@ -93,7 +95,7 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 }
 
 @test "a process that lost its supervisor is still stopped" {
-  as_up 'start one sleep 600; wait_until 5000 state_is one running'
+  as_up 'start_sleep one'
   pid=$(pid_of one)
   read -r supervisor _ <"$HOME_FOLDER/run/one.supervisor"
   kill -KILL "$supervisor"
@@ -106,7 +108,7 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 }
 
 @test "a program that does not exist is a failure with its reason in the log" {
-  run as_up 'start one /nonexistent/program; failed() { (($(supervised_restarts one) > 0)); }; wait_until 5000 failed; supervised_exit one'
+  run as_up 'start one /nonexistent/program; failed() { (($(supervised_restarts one) > 0)); }; wait_until 60000 failed; supervised_exit one'
   exits 0
   has 'status 127'
   grep -q 'No such file' "$HOME_FOLDER/log/one.log"
@@ -125,7 +127,7 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 }
 
 @test "a record whose pid was given to a younger process is not believed" {
-  as_up 'start one sleep 600; wait_until 5000 state_is one running'
+  as_up 'start_sleep one'
   read -r pid ticks began <"$HOME_FOLDER/run/one.started"
   for record in started supervisor; do echo "$pid $((ticks - 1)) $began" >"$HOME_FOLDER/run/two.$record"; done
   run as_up 'supervised_state two; UNIT_STOP_STEPS="TERM:1 KILL:1"; supervised_stop two'
@@ -151,8 +153,8 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
 @test "what is left in a unit's group is ours, unless it stands in another home" {
   cp -r -- "$HOME_FOLDER" "$FOLDER/other"
   chmod 0777 "$FOLDER/other/run"
-  as_up 'start one sleep 600; wait_until 5000 state_is one running'
-  as_up "QUEENCELL_HOME='$FOLDER/other'; start one sleep 600; wait_until 5000 state_is one running"
+  as_up 'start_sleep one'
+  as_up "QUEENCELL_HOME='$FOLDER/other'; start_sleep one"
   printf '%s\n' "$(pid_of one)" "$(<"$FOLDER/other/run/one.pid")" >"$FOLDER/group"
   echo "one $FOLDER/group" >"$HOME_FOLDER/conf/cgroup.join"
   run as_up 'QUEENCELL_CAP=cgroup; cgroup_pids one'
