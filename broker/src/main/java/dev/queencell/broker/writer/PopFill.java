@@ -51,6 +51,18 @@ final class PopFill {
     return true;
   }
 
+  /**
+   * Lets go of a pop whose time is over; true when it was held. A long commit keeps the writer from
+   * serving the pop before its end.
+   */
+  boolean lastCall(Group group, PopWork pop) {
+    boolean held = alarm != null && !group.parked.isEmpty() && group.parked.getFirst() == pop;
+    if (held) {
+      end();
+    }
+    return held;
+  }
+
   /** Nobody is held any more; the next one begins anew. */
   void end() {
     if (alarm != null) {

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Begins and ends the waits of pops. Used by the writer's thread. */
 public final class PopWaits {
-  /** A pop whose time is over while it waits for reads is served with what there is, or ends. */
+  /** A pop whose time is over while it waits for reads or a fuller batch gets what there is. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
   private final Deliveries delivery;
@@ -54,7 +54,7 @@ public final class PopWaits {
   }
 
   private void timedOut(PopWork pop) {
-    if (!pop.isOver() && pop.reads.lastCall()) {
+    if (!pop.isOver() && lastCall(pop)) {
       endAt(pop, System.nanoTime() + LAST_CALL_NANOS);
       if (pop.group == null) {
         delivery.discovery.look(pop);
@@ -68,6 +68,10 @@ public final class PopWaits {
     if (pop.endEmpty()) {
       countEmpty(pop);
     }
+  }
+
+  private static boolean lastCall(PopWork pop) {
+    return pop.reads.lastCall() || (pop.group != null && pop.group.fill.lastCall(pop.group, pop));
   }
 
   /** A pop waits no more. */

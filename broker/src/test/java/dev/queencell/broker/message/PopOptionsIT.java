@@ -10,10 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -34,6 +36,9 @@ import tools.jackson.databind.JsonNode;
 @Timeout(120)
 class PopOptionsIT {
   private static final String GROUP = "consumerGroup=g&subscriptionMode=all";
+
+  /** The broker counts delays on the clock of its commits. */
+  private static final long CLOCK_SLACK_MS = 100;
 
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
@@ -97,6 +102,18 @@ class PopOptionsIT {
   private Message awaitOne(String query) {
     return Await.value("a message", () -> client.pop(queue, query), got -> !got.isEmpty())
         .getFirst();
+  }
+
+  private static Duration since(long nanoTime) {
+    return Duration.ofNanos(System.nanoTime() - nanoTime);
+  }
+
+  /** What a waiting pop gets, which a delay that began after an instant has to hold back. */
+  private List<String> popDelayed(long beforeNanos, long delayMs) {
+    var got = texts(client.pop(queue, GROUP + "&wait=true&timeout=60000"));
+    long waitedMs = since(beforeNanos).toMillis();
+    assertTrue(waitedMs >= delayMs - CLOCK_SLACK_MS, () -> got + " after " + waitedMs + " ms");
+    return got;
   }
 
   // Conflation.
@@ -237,6 +254,29 @@ class PopOptionsIT {
   }
 
   @Test
+  void aFillWaitThatASlowCommitOutlastsEndsWithWhatIsThere() throws Exception {
+    client.configure(queue, "{\"minPopWaitTime\":60000}");
+    client.push(queue, "p", "1");
+    // At the engine: the route gives a pop up by itself once its client's time is over.
+    var request =
+        PopRequests.plain(
+            client.tenant(), queue, null, null, null, "g", 3, 1, false, 1000, 0, false, null);
+    var pop = engine.pop(request).result();
+    Await.until("the pop is held", () -> engine.stats().parkedConsumers() > 0 || pop.isDone());
+    long heldNanos = System.nanoTime();
+    Thread slowPush;
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      session.setAutoCommit(false);
+      statement.execute("LOCK TABLE queen.partitions IN EXCLUSIVE MODE");
+      slowPush = Thread.startVirtualThread(() -> client.push(queue + "-new", "p", "x"));
+      Await.until("the pop's time is over", () -> since(heldNanos).toMillis() > 1000);
+    }
+    assertEquals(1, pop.get().claims().size());
+    slowPush.join();
+  }
+
+  @Test
   void aDelayHidesAndLoweringItShowsToAParkedPop() throws Exception {
     client.configure(queue, "{\"delayedProcessing\":3600}");
     client.push(queue, "p", "1");
@@ -254,9 +294,9 @@ class PopOptionsIT {
   @Test
   void aDelayedMessageComesToAParkedPopByItself() {
     client.configure(queue, "{\"delayedProcessing\":1}");
+    long before = System.nanoTime();
     client.push(queue, "p", "1");
-    assertEquals(List.of(), client.pop(queue, GROUP));
-    assertEquals(List.of("1"), texts(client.pop(queue, GROUP + "&wait=true&timeout=60000")));
+    assertEquals(List.of("1"), popDelayed(before, 1000));
   }
 
   @Test
@@ -310,9 +350,11 @@ class PopOptionsIT {
                 .get("/api/v1/consumer-groups/lagging?minLagSeconds=2")
                 .body()
                 .contains(queue + "-clock"));
+    assertEquals(List.of(), client.pop(queue, GROUP));
+    // Stepped over for good.
+    client.configure(queue, "{\"ttl\":3000}");
     client.push(queue, "p", "young");
     assertEquals(List.of("young"), texts(client.pop(queue, GROUP)));
-    // Stepped over for good.
     configured = client.configure(queue, "{\"ttl\":null}");
     assertEquals("[]", configured.get("enforced").toString());
     assertEquals(List.of(), client.pop(queue, GROUP));
@@ -326,9 +368,9 @@ class PopOptionsIT {
     assertEquals(List.of("1"), data(popAnswer(GROUP + "&leaseSeconds=1")));
     client.configure(queue, "{\"retryDelay\":1500}");
     var got = awaitOne(GROUP);
+    long before = System.nanoTime();
     ackAs(got.json(), "retry");
-    assertEquals(List.of(), client.pop(queue, GROUP));
-    assertEquals(List.of("1"), texts(client.pop(queue, GROUP + "&wait=true&timeout=60000")));
+    assertEquals(List.of("1"), popDelayed(before, 1500));
   }
 
   @Test
@@ -386,15 +428,14 @@ class PopOptionsIT {
     var body = Json.object();
     var items = body.putArray("items");
     items.addObject().put("queue", queue).put("payload", "now");
-    items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 1);
+    items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 5);
     items.addObject().put("queue", queue).put("payload", "behind");
+    long before = System.nanoTime();
     assertEquals(201, client.post("/api/v1/push", body).status());
     var now = popAnswer(GROUP + "&batch=10");
     assertEquals(List.of("now"), data(now));
     ackAs(now.get("messages").get(0), "completed");
-    assertEquals(List.of(), client.pop(queue, GROUP));
-    assertEquals(
-        List.of("later", "behind"), texts(client.pop(queue, GROUP + "&wait=true&timeout=60000")));
+    assertEquals(List.of("later", "behind"), popDelayed(before, 5000));
     items.addObject().put("queue", queue).put("payload", 1).put("delaySeconds", -1);
     assertEquals(400, client.post("/api/v1/push", body).status());
   }
