@@ -13,7 +13,6 @@ import dev.queencell.state.usage.RollUp;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +49,7 @@ class MeteringIT {
   void aBatchSentAgainCountsOnce() throws Exception {
     var cluster = state.tenant("acme");
     var id = UUID.randomUUID();
-    var rows = List.of(RunningState.row(cluster, minute(0), "push", 7));
+    var rows = List.of(RunningState.row(cluster, minute(), "push", 7));
     var first = state.usage(id, rows);
     assertEquals(200, first.status(), first::toString);
     assertTrue(first.body().get("applied").booleanValue());
@@ -68,8 +67,8 @@ class MeteringIT {
   void anIdWithOtherRowsIsAConflictAndCountsNothing() throws Exception {
     var cluster = state.tenant("acme");
     var id = UUID.randomUUID();
-    state.usage(id, List.of(RunningState.row(cluster, minute(0), "push", 7)));
-    var other = state.usage(id, List.of(RunningState.row(cluster, minute(0), "push", 8)));
+    state.usage(id, List.of(RunningState.row(cluster, minute(), "push", 7)));
+    var other = state.usage(id, List.of(RunningState.row(cluster, minute(), "push", 8)));
     assertEquals(409, other.status());
     assertEquals(7, state.count(MSGS + "usage_minutes"));
   }
@@ -81,6 +80,7 @@ class MeteringIT {
     var clusters = List.of(state.tenant("a"), state.tenant("b"), state.tenant("c"));
     var calls = new ArrayList<Callable<StateClient.Answer>>();
     long expected = 0;
+    var latest = Instant.parse(minute());
     for (int i = 0; i < 40; i++) {
       var rows = new ArrayList<ObjectNode>();
       for (var cluster : clusters) {
@@ -89,7 +89,7 @@ class MeteringIT {
           expected += msgs;
           rows.add(
               random.nextInt(rows.size() + 1),
-              RunningState.row(cluster, minute(back), "push", msgs));
+              RunningState.row(cluster, latest.minusSeconds(60L * back).toString(), "push", msgs));
         }
       }
       var id = UUID.randomUUID();
@@ -110,16 +110,16 @@ class MeteringIT {
   @Test
   void minutesOutOfTimeAndBadRowsAreRefusedWhole() throws Exception {
     var cluster = state.tenant("acme");
-    var good = RunningState.row(cluster, minute(0), "push", 7);
+    var good = RunningState.row(cluster, minute(), "push", 7);
     var old = Instant.now().minus(46, ChronoUnit.DAYS).truncatedTo(ChronoUnit.MINUTES).toString();
     assertEquals("too_old", refused(good, RunningState.row(cluster, old, "push", 1)).code());
-    var tenSeconds = minute(0).replace(":00Z", ":10Z");
+    var tenSeconds = minute().replace(":00Z", ":10Z");
     assertTrue(
         refused(RunningState.row(cluster, tenSeconds, "push", 1))
             .error()
             .contains("rows[0].minute"));
     assertTrue(
-        refused(good, RunningState.row(cluster, minute(0), "ack", 1))
+        refused(good, RunningState.row(cluster, minute(), "ack", 1))
             .error()
             .contains("rows[1].op_class"));
     assertTrue(refused(good, good).error().contains("repeats the key"));
@@ -136,7 +136,7 @@ class MeteringIT {
     var tomorrow = Instant.now().plus(1, ChronoUnit.DAYS).truncatedTo(ChronoUnit.MINUTES);
     var rows =
         List.of(
-            RunningState.row(cluster, minute(0), "push", 1),
+            RunningState.row(cluster, minute(), "push", 1),
             RunningState.row(cluster, tomorrow.toString(), "push", 2),
             RunningState.row(cluster, tomorrow.plus(1, ChronoUnit.MINUTES).toString(), "push", 4),
             RunningState.row(cluster, tomorrow.plus(5000, ChronoUnit.DAYS).toString(), "read", 8));
@@ -157,7 +157,7 @@ class MeteringIT {
         List.of(
             RunningState.row(cluster, yesterday, "push", 3),
             RunningState.row(cluster, longAgo, "delivery", 11),
-            RunningState.row(cluster, minute(0), "push", 100)));
+            RunningState.row(cluster, minute(), "push", 100)));
     assertEquals(2, rollUp());
     assertEquals(14, state.count(MSGS + "usage_days"));
     assertEquals(0, rollUp());
@@ -270,7 +270,7 @@ class MeteringIT {
 
   private void push(String cluster, long msgs) {
     var answer =
-        state.usage(UUID.randomUUID(), List.of(RunningState.row(cluster, minute(0), "push", msgs)));
+        state.usage(UUID.randomUUID(), List.of(RunningState.row(cluster, minute(), "push", msgs)));
     assertEquals(200, answer.status(), answer::toString);
   }
 
@@ -313,12 +313,7 @@ class MeteringIT {
         new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
   }
 
-  /** A full minute so many minutes ago, but in this month. */
-  private static String minute(int ago) {
-    var now = Instant.now().truncatedTo(ChronoUnit.MINUTES);
-    var then = now.minus(ago, ChronoUnit.MINUTES);
-    boolean sameMonth =
-        then.atOffset(ZoneOffset.UTC).getMonth() == now.atOffset(ZoneOffset.UTC).getMonth();
-    return (sameMonth ? then : now).toString();
+  private static String minute() {
+    return Instant.now().truncatedTo(ChronoUnit.MINUTES).toString();
   }
 }
