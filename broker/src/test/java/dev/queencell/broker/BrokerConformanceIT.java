@@ -77,7 +77,7 @@ class BrokerConformanceIT {
   @Test
   void check1AckOfTheLastCompletesTheWholeBatch() {
     client.push(queue, "p", "1", "2", "3", "4", "5");
-    var got = client.pop(queue, "batch=5&leaseSeconds=1");
+    var got = client.pop(queue, "batch=5");
     var ack = client.ack(got.getLast(), "completed");
     assertTrue(ack.get("success").booleanValue());
     assertTrue(ack.get("leaseReleased").booleanValue());
@@ -88,7 +88,7 @@ class BrokerConformanceIT {
   @Test
   void check2AckOfTheMiddleLeavesTheRestToRedelivery() {
     client.push(queue, "p", "1", "2", "3");
-    var got = client.pop(queue, "batch=3&leaseSeconds=1");
+    var got = client.pop(queue, "batch=3&leaseSeconds=5");
     var middle = client.ack(got.get(1), "completed");
     assertTrue(middle.get("success").booleanValue());
     assertFalse(middle.get("leaseReleased").booleanValue());
@@ -222,7 +222,7 @@ class BrokerConformanceIT {
     client.pop(queue, "batch=1&leaseSeconds=1");
     for (int poll = 0; poll < 5; poll++) {
       client.pop(queue, "batch=2&leaseSeconds=1&consumerGroup=other");
-      client.get("/api/v1/pop/queue/" + queue + "?batch=2&wait=true&timeout=20");
+      client.get("/api/v1/pop/queue/" + queue + "?batch=2&leaseSeconds=1&wait=true&timeout=20");
     }
     assertEquals(List.of("1", "2"), texts(popUntilAll("1", "2")));
   }
@@ -320,7 +320,7 @@ class BrokerConformanceIT {
 
   @Test
   void check19AForeignPartitionIsNobodysPartition() {
-    var foreign = neighbour.pop(queue, "batch=1&leaseSeconds=1").getFirst();
+    var foreign = neighbour.pop(queue, "batch=1").getFirst();
     client.push(queue, "p", "1");
     var own = client.pop(queue, "batch=1").getFirst();
     assertNotEquals(foreign.partitionId(), own.partitionId());

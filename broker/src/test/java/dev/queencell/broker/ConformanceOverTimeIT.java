@@ -177,14 +177,14 @@ class ConformanceOverTimeIT {
         client.configure(queue, "{\"delayedProcessing\":5,\"maxWaitTimeSeconds\":5}").get("error");
     assertTrue(
         refused.stringValue().contains("maxWaitTimeSeconds more than 5"), refused.toString());
-    client.configure(queue, "{\"ttl\":1}");
+    client.configure(queue, "{\"ttl\":6}");
     client.configure(queue + "-delay", "{\"delayedProcessing\":3600}");
     client.push(queue + "-delay", "p", "1");
     client.push(queue + "-clock", "p", "1");
     for (var name : List.of("-delay", "-clock")) {
       client.pop(queue + name, READERS);
     }
-    pushDelayed("soon", 3);
+    pushDelayed("soon", 7);
     pushDelayed("late", 3600);
     assertEquals(List.of(), client.pop(queue, READERS));
     var lagging = "/api/v1/consumer-groups/lagging?minLagSeconds=2";

@@ -24,9 +24,15 @@ class TransportFailureTest {
   }
 
   private static QueenTransportException failureAgainst(Peer peer) throws IOException {
+    return failureAgainst(peer, QueenTransport.Options.DEFAULTS);
+  }
+
+  private static QueenTransportException failureAgainst(Peer peer, QueenTransport.Options options)
+      throws IOException {
     try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var transport =
-            new QueenTransport(URI.create("http://127.0.0.1:" + listener.getLocalPort()), SHORT)) {
+            new QueenTransport(
+                URI.create("http://127.0.0.1:" + listener.getLocalPort()), options)) {
       var released = new CompletableFuture<Void>();
       var thread =
           Thread.ofVirtual()
@@ -121,7 +127,7 @@ class TransportFailureTest {
 
   @Test
   void silenceIsATimeoutWhoseOutcomeIsUnknown() throws IOException {
-    var failure = failureAgainst(_ -> {});
+    var failure = failureAgainst(_ -> {}, SHORT);
     assertEquals(Failure.TIMEOUT, failure.failure());
     assertEquals(true, failure.outcomeUnknown());
   }

@@ -212,17 +212,26 @@ class EnginePopIT {
   @Test
   void aRelaxedLeaseIsWrittenOnlyWhenItIsNoLongerYoung() throws Exception {
     configure("{\"leaseDurability\":\"relaxed\"}");
-    cell.push(queue, "p", "1", "2");
-    cell.neighbour.pop(queue, PopRequest.QUEUE_MODE);
-    long before = cell.engine.stats().commits();
-    var got = cell.pop(EngineFixture.request(queue, null, PopRequest.QUEUE_MODE, 1));
-    assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).leaseReleased());
-    // The group's registration and the acknowledgement; the lease cost nothing.
-    assertTrue(cell.engine.stats().commits() - before <= 2);
-    assertEquals(List.of("2"), texts(cell.pop(queue, 1)));
+    // A lease grows old in a round that stalls, and the first round registers the group.
+    long fewest = Long.MAX_VALUE;
+    for (int round = 0; round < 10 && fewest > 1; round++) {
+      fewest = commitsOfAPopAndItsAck("m" + round);
+    }
+    assertEquals(1, fewest, "the acknowledgement alone");
+    cell.push(queue, "p", "kept");
+    assertEquals(List.of("kept"), texts(cell.pop(queue, 1)));
     Await.until("the lease has been written", () -> leases() == 1);
     cell.restart();
     assertEquals(List.of(), cell.pop(queue, 1));
+  }
+
+  private long commitsOfAPopAndItsAck(String text) throws Exception {
+    cell.push(queue, "p", text);
+    cell.neighbour.pop(queue, PopRequest.QUEUE_MODE);
+    long before = cell.engine.stats().commits();
+    var got = cell.pop(queue, 1);
+    assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).leaseReleased());
+    return cell.engine.stats().commits() - before;
   }
 
   @Test

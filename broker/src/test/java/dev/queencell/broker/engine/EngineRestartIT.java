@@ -148,7 +148,7 @@ class EngineRestartIT {
     cell.push("killer", "p", "fine", "deadly", "next");
     // Nobody knows which of the three it was: from here on they come one by one.
     assertEquals(3, popWhenItComes("killer", 3).size());
-    var fine = popWhenItComes("killer", 3);
+    var fine = popWhenItComes("killer", 3, 600);
     assertEquals(List.of("fine"), texts(fine));
     cell.ackAll(fine);
     assertEquals(List.of("deadly"), texts(popWhenItComes("killer", 3)));
@@ -163,10 +163,27 @@ class EngineRestartIT {
   }
 
   private static List<Got> popWhenItComes(String queue, int batch) throws Exception {
+    return popWhenItComes(queue, batch, 0);
+  }
+
+  private static List<Got> popWhenItComes(String queue, int batch, int leaseSeconds)
+      throws Exception {
     var group = PopRequest.QUEUE_MODE;
     return cell.pop(
         PopRequests.plain(
-            TENANT, queue, null, null, null, group, batch, 1, false, 15_000, 0, false, null));
+            TENANT,
+            queue,
+            null,
+            null,
+            null,
+            group,
+            batch,
+            1,
+            false,
+            15_000,
+            leaseSeconds,
+            false,
+            null));
   }
 
   @Test

@@ -175,6 +175,7 @@ class RetentionIT {
     assertEquals(0, view("evict").processing());
     assertEquals(0, view("evict").deadLetters());
     assertTrue(cell.ackAll(got).stream().allMatch(AckOutcome::success));
+    configure("evict", "maxWaitTimeSeconds", "3600");
     cell.push("evict", "p", "3");
     assertEquals(List.of("3"), texts(cell.pop("evict", 10)));
   }

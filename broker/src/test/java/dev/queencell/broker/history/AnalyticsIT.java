@@ -130,10 +130,11 @@ class AnalyticsIT {
     assertEquals(2 * times, sum(document, "ackSuccess"));
     assertEquals(times, sum(document, "ackFailed"));
     assertEquals(2, sum(document, "partitionsCreated"));
-    var row = document.get("series").get(0);
-    assertTrue(row.get("avgLagMs").isNumber());
-    assertTrue(row.get("pushPerSecond").doubleValue() > 0);
-    assertEquals(2, row.get("partitionCount").intValue());
+    // A minute may end anywhere in the work.
+    var rows = document.get("series").valueStream().toList();
+    assertTrue(rows.stream().anyMatch(row -> row.get("avgLagMs").isNumber()));
+    assertTrue(rows.getFirst().get("pushPerSecond").doubleValue() > 0);
+    assertTrue(rows.stream().anyMatch(row -> row.get("partitionCount").asInt(0) == 2));
   }
 
   private static long sum(JsonNode document, String key) {

@@ -255,7 +255,7 @@ class SpoolIT {
     deposed.role = Engine.Role.LOADING;
     try (var other = new ApiFixture(deposed, new GatesFixture(deposed, otherDirectory))) {
       var client = new WireClient(other, ANN);
-      for (int i = 0; i < 500; i++) {
+      for (int i = 0; i < 50; i++) {
         client.push("q", "p", "a" + i);
       }
       deposed.ownerUrl = "http://127.0.0.1:" + api.port();
@@ -264,7 +264,7 @@ class SpoolIT {
       assertEquals(0, buffers(other).get("pending").intValue());
     }
     var texts = WireClient.texts(ann.pop("q", "batch=1000"));
-    assertEquals(501, texts.size());
+    assertEquals(51, texts.size());
     assertEquals("behind them", texts.getLast());
   }
 

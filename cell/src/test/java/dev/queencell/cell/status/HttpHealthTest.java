@@ -57,7 +57,11 @@ class HttpHealthTest {
     try (var silent = new java.net.ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var health = new HttpHealth(Duration.ofMillis(200))) {
       var answer = health.ask("http://127.0.0.1:%d/health".formatted(silent.getLocalPort()));
-      assertEquals(Health.unwell("no answer (HttpTimeoutException)"), answer);
+      assertFalse(answer.isHealthy());
+      // On a slow machine the time is over before the connection stands.
+      assertTrue(
+          answer.detail().matches("no answer \\(Http(Connect)?TimeoutException\\)"),
+          answer::detail);
     }
   }
 

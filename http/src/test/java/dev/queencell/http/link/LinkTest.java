@@ -51,7 +51,7 @@ class LinkTest {
     for (int i = 0; i < large.length; i++) {
       large[i] = (byte) ('a' + i % 26);
     }
-    server = server(0);
+    server = server(0, 1_000);
     own =
         HttpServer.start(
             Listener.on("127.0.0.1", 0),
@@ -67,10 +67,10 @@ class LinkTest {
     server.close();
   }
 
-  private HttpServer server(int port) {
+  private HttpServer server(int port, long stopMs) {
     return HttpServer.start(
         Listener.on("127.0.0.1", port),
-        1_000,
+        stopMs,
         routes ->
             routes.get("/route", ctx -> HttpServer.json(ctx, 200, "\"route\"".getBytes(ASCII))),
         new HttpServer.Async(exchange -> begin(exchange, overHttp), this::overLink, null));
@@ -277,12 +277,16 @@ class LinkTest {
     held.take();
     server.close();
     assertEquals("BROKEN", push.failure());
-    server = server(port);
+    server = server(port, 1_000);
     awaitLink();
   }
 
   @Test
   void aServerThatStopsAnswersWhatItWasAskedAndIsAskedNothingMore() throws Exception {
+    int port = server.port();
+    server.close();
+    server = server(port, TIMEOUT_MS);
+    awaitLink();
     var push = call("POST", "/held", "", "a push");
     var exchange = held.take();
     var stopping = Thread.ofVirtual().start(server::close);
