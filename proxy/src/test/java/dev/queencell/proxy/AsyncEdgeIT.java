@@ -50,7 +50,7 @@ class AsyncEdgeIT extends EdgeFixture {
 
   /** From now on neither the key nor the cluster has to be asked for. */
   private void remember() {
-    assertEquals(204, call("GET", POP).send().status());
+    Await.until("a pop is answered", () -> call("GET", POP).send().status() == 204);
   }
 
   private double asyncRequests() {

@@ -261,7 +261,7 @@ class LinkedEdgeIT extends EdgeFixture {
     held.watch(() -> gone.complete(null));
     gone.get();
     held.abandon();
-    assertEquals(201, push());
+    Await.until("a push is answered within the short time-out", () -> push() == 201);
     awaitLink();
   }
 

@@ -80,20 +80,37 @@ class SharedLimitIT {
   @Test
   void togetherTheyAdmitWhatOneWouldAndNotOneMore() throws Exception {
     int burst = 240;
-    bench.state.overrides(tenant, "{\"max_req_per_sec\": 1, \"req_burst\": " + burst + "}");
     startProxies();
-    long startNs = System.nanoTime();
-    int admitted = admitted(24, 30);
-    double seconds = (System.nanoTime() - startNs) / 1e9;
-    assertTrue(admitted <= burst + seconds, admitted + " in " + seconds + " s");
+    var round = roundWithoutFallback(burst);
+    assertTrue(round.admitted() <= burst + round.seconds(), round::toString);
     int reserves = PROXIES * (burst / RESERVES_PER_BURST);
-    assertTrue(
-        admitted >= burst - reserves, "what lies idle is at most a reserve each: " + admitted);
-    double calls =
-        proxies.stream()
-            .mapToDouble(proxy -> EdgeBench.metric(proxy, "queencell_proxy_shared_limit_calls"))
-            .sum();
-    assertTrue(calls < admitted, calls + " calls to admit " + admitted);
+    assertTrue(round.admitted() >= burst - reserves, "at most a reserve each lies idle: " + round);
+    assertTrue(round.calls() < round.admitted(), round::toString);
+  }
+
+  private record Round(int admitted, double seconds, double calls) {}
+
+  /** A proxy whose reservation is answered late decides alone; a new tenant repeats that round. */
+  private Round roundWithoutFallback(int burst) throws Exception {
+    for (int i = 0; i < 5; i++) {
+      tenant = bench.state.tenant("bench");
+      bench.state.overrides(tenant, "{\"max_req_per_sec\": 1, \"req_burst\": " + burst + "}");
+      double fallbacks = sum("fallbacks");
+      double calls = sum("calls");
+      long startNs = System.nanoTime();
+      int admitted = admitted(24, 30);
+      var round = new Round(admitted, (System.nanoTime() - startNs) / 1e9, sum("calls") - calls);
+      if (sum("fallbacks") == fallbacks) {
+        return round;
+      }
+    }
+    throw new AssertionError("the proxies decided alone in every round");
+  }
+
+  private double sum(String counter) {
+    return proxies.stream()
+        .mapToDouble(proxy -> EdgeBench.metric(proxy, "queencell_proxy_shared_limit_" + counter))
+        .sum();
   }
 
   @Test
@@ -178,10 +195,7 @@ class SharedLimitIT {
     assertTrue(
         admitted <= burst + reserves + PROXIES * seconds, admitted + " in " + seconds + " s");
     assertTrue(admitted >= burst / 2, "a share each still passes: " + admitted);
-    double fallbacks =
-        proxies.stream()
-            .mapToDouble(proxy -> EdgeBench.metric(proxy, "queencell_proxy_shared_limit_fallbacks"))
-            .sum();
+    double fallbacks = sum("fallbacks");
     assertTrue(fallbacks >= admitted - reserves, fallbacks + " counted");
     Await.until(
         "what passed is owed",

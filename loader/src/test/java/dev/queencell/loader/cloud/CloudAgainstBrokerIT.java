@@ -112,7 +112,8 @@ class CloudAgainstBrokerIT {
     var faults =
         "dup-push=%d,lose-msg=%d,drop-ack=%d,swap=%d,cross=%d"
             .formatted(dupPush, loseMsg, dropAck, swap, cross);
-    try (var loader = load(run, "-duration 4 -lease-time 5 -fault " + faults + " -drain 20")) {
+    // A swap needs pushes that were sent after a cold broker has begun to answer.
+    try (var loader = load(run, "-duration 12 -rate 35 -lease-time 5 -drain 20 -fault " + faults)) {
       assertEquals(3, loader.exitCode(PATIENCE), () -> said(loader));
       var record = record(run);
       assertEquals(dupPush + dropAck, record.path("duplicate").asInt(), () -> said(loader));

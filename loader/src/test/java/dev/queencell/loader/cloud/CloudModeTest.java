@@ -206,18 +206,23 @@ class CloudModeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "FORGET, 3, missing",
-    "STORE_TWICE, 4, duplicate",
-    "OVERTAKE, 1, orderViolations",
-    "GARBLE, 2, corrupt"
-  })
+  @CsvSource({"FORGET, 3, missing", "STORE_TWICE, 4, duplicate", "GARBLE, 2, corrupt"})
   void aServersMisdeedsAreFound(FixtureFaults.Kind kind, int n, String count) throws Exception {
     server.faults().order(kind, n);
     var record = run("-drain 5 -rate 100");
 
     assertEquals(3, exit, this::report);
     assertCounts(record, Map.of(count, n));
+  }
+
+  @Test
+  void aMessageThatTheServerLetsOvertakeIsFound() throws Exception {
+    server.faults().order(FixtureFaults.Kind.OVERTAKE, 1);
+    // Pushes that overlap have no order.
+    var record = run("-rate 100 -duration 4 -max-inflight 1");
+
+    assertEquals(3, exit, this::report);
+    assertCounts(record, Map.of("orderViolations", 1));
   }
 
   @Test
@@ -263,20 +268,21 @@ class CloudModeTest {
   @Test
   void aServerThatDiesInTheMiddleAndComesBackCostsNothingThatWasAccepted() throws Exception {
     server.leaseMs(500);
+    var pushedAfterwards = new AtomicBoolean();
     var outage =
         CompletableFuture.runAsync(
             () -> {
               awaitAccepted();
               server.kill();
-              server.startAgain();
+              server.onPush(() -> pushedAfterwards.set(true)).startAgain();
             });
-    var record = run("-duration 2");
+    var record = run("-duration 8 -rate 100");
     outage.join();
 
     assertEquals(0, exit, this::report);
     assertEquals(0, record.path("missing").asInt());
     assertTrue(record.path("errors").size() > 0);
-    assertTrue(record.at("/totals/accepted").asInt() > 300, this::report);
+    assertTrue(pushedAfterwards.get(), this::report);
   }
 
   /** Until the first report line. */

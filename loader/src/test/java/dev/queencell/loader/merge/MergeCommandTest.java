@@ -36,13 +36,17 @@ class MergeCommandTest {
 
   /** A real run's record under another name. */
   private Path record(String name, int messages) throws Exception {
+    return record(name, messages, 30);
+  }
+
+  private Path record(String name, int messages, int drainSeconds) throws Exception {
     var run =
         new ModeRun(directory)
             .run(
                 ThroughputMode.ORDER_OPTIONS,
                 ThroughputMode::run,
-                "-url %s -queue %s -messages %d -pop-timeout 300 -drain 1"
-                    .formatted(server.url(), name, messages));
+                "-url %s -queue %s -messages %d -pop-timeout 300 -drain %d"
+                    .formatted(server.url(), name, messages, drainSeconds));
     var text = Files.readString(directory.resolve("r.json"));
     assertTrue(run.exit() == 0 || run.exit() == 3, run::said);
     return Files.writeString(
@@ -87,7 +91,7 @@ class MergeCommandTest {
   void theVerdictIsTheWorst() throws Exception {
     var good = record("good", 50);
     server.faults().order(FixtureFaults.Kind.FORGET, 1);
-    var bad = record("bad", 50);
+    var bad = record("bad", 50, 5);
     assertEquals(3, merge("-out=" + directory.resolve("m.json"), good, bad), said::toString);
     assertEquals(1, merged().path("missing").asInt());
     assertEquals("FAIL", merged().path("verdict").asString());

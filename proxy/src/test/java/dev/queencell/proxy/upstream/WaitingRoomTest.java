@@ -159,9 +159,12 @@ class WaitingRoomTest {
 
   @Test
   void whoseTimeIsOverIsToldAndWhoLeftIsNot() {
-    var left = enter("a", "gone", true, 1);
-    assertTrue(left.leave());
-    assertFalse(left.leave());
+    // The room's monitor keeps its sweep away until the guest has left.
+    synchronized (room) {
+      var left = enter("a", "gone", true, 1);
+      assertTrue(left.leave());
+      assertFalse(left.leave());
+    }
     enter("a", "pop", true, 1);
     Await.until("it is told", () -> !heard.isEmpty());
     assertEquals(List.of("pop is late"), heard);
