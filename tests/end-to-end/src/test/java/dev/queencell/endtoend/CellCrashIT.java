@@ -19,6 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
  * The loader judges: nothing missing, nothing at the wrong tenant, every duplicate explained.
  */
 class CellCrashIT {
+  private static final int LOAD_SECONDS = 15;
   private static final int SECONDS_BEFORE_THE_FAULT = 4;
   private static final int LOW_RATE = 150;
   private static final int RATE_OF_A_POINT = 500;
@@ -119,7 +120,10 @@ class CellCrashIT {
               "-lease-time",
               Integer.toString(leaseSeconds),
               "-duration",
-              "15",
+              Integer.toString(LOAD_SECONDS),
+              // No push is shed, however long a restart takes.
+              "-max-inflight",
+              Integer.toString(LOAD_SECONDS * rate),
               "-drain",
               "30",
               "-report",
@@ -128,7 +132,10 @@ class CellCrashIT {
               folder.toString(),
               "-run-id",
               name);
-      Await.until("messages flow", () -> cell.pushed() >= (long) SECONDS_BEFORE_THE_FAULT * rate);
+      Await.until(
+          "messages flow",
+          RUN_DEADLINE,
+          () -> cell.pushed() >= (long) SECONDS_BEFORE_THE_FAULT * rate);
       fault.accept(cell);
       int code = run.exitCode(RUN_DEADLINE);
       var output = String.join("\n", run.output());

@@ -41,7 +41,7 @@ class MeteredTotalsIT {
   private static final int STEP_MESSAGES = 50;
 
   /** Long enough for three restarts on a busy machine. */
-  private static final int LOAD_SECONDS = 25;
+  private static final int LOAD_SECONDS = 45;
 
   private static final Duration RUN_DEADLINE = Duration.ofMinutes(2);
 

@@ -59,6 +59,8 @@ class StateOutageIT {
       var cell = outage.cell;
       var load = outage.load(40, LOAD_SECONDS);
       Await.until("the load flows", DEADLINE, () -> cell.pushed() >= FLOWING_MESSAGES);
+      // The grace of each counts from its last look-up.
+      OutageCell.STOPPED.forEach(slug -> outage.await(slug, OutageCell.REFUSED));
       outage.await("known", OutageCell.TAKEN);
       if (how.equals("killed")) {
         cell.state.kill9();

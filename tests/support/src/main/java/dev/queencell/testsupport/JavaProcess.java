@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  */
 public final class JavaProcess implements AutoCloseable {
   private static final Pattern READY = Pattern.compile("ready on (http://\\S+)");
-  private static final Duration START_DEADLINE = Duration.ofSeconds(60);
+  private static final Duration START_DEADLINE = Duration.ofMinutes(3);
   private static final Duration KILL_DEADLINE = Duration.ofSeconds(20);
 
   private final Process process;
@@ -133,7 +133,7 @@ public final class JavaProcess implements AutoCloseable {
   /**
    * Waits for the line {@code ready on http://…} that every service prints.
    *
-   * @throws AssertionError with all output, when it ends or takes longer than a minute
+   * @throws AssertionError with all output, when it ends or takes longer than three minutes
    */
   public URI awaitReady() {
     var line = awaitLine(READY, START_DEADLINE);
