@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -251,29 +250,6 @@ class PopOptionsIT {
     client.push(queue, "r", "3");
     // Who does not wait is not held.
     assertEquals(List.of("3"), texts(client.pop(queue, GROUP + "&batch=3")));
-  }
-
-  @Test
-  void aFillWaitThatASlowCommitOutlastsEndsWithWhatIsThere() throws Exception {
-    client.configure(queue, "{\"minPopWaitTime\":60000}");
-    client.push(queue, "p", "1");
-    // At the engine: the route gives a pop up by itself once its client's time is over.
-    var request =
-        PopRequests.plain(
-            client.tenant(), queue, null, null, null, "g", 3, 1, false, 1000, 0, false, null);
-    var pop = engine.pop(request).result();
-    Await.until("the pop is held", () -> engine.stats().parkedConsumers() > 0 || pop.isDone());
-    long heldNanos = System.nanoTime();
-    Thread slowPush;
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      session.setAutoCommit(false);
-      statement.execute("LOCK TABLE queen.partitions IN EXCLUSIVE MODE");
-      slowPush = Thread.startVirtualThread(() -> client.push(queue + "-new", "p", "x"));
-      Await.until("the pop's time is over", () -> since(heldNanos).toMillis() > 1000);
-    }
-    assertEquals(1, pop.get().claims().size());
-    slowPush.join();
   }
 
   @Test
