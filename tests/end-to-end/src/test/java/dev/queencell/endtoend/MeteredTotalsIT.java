@@ -40,14 +40,15 @@ class MeteredTotalsIT {
   private static final int POP_BATCH = 20;
   private static final int STEP_MESSAGES = 50;
 
-  /** Long enough for three restarts on a busy machine. */
-  private static final int LOAD_SECONDS = 45;
+  private static final int LOAD_SECONDS_MIN = 20;
 
   private static final Duration RUN_DEADLINE = Duration.ofMinutes(2);
 
   @TempDir Path folder;
   private CellProcesses cell;
   private Path file;
+  private long loadSeconds;
+  private JavaProcess run;
 
   @AfterEach
   void stop() {
@@ -55,7 +56,11 @@ class MeteredTotalsIT {
   }
 
   private List<JsonNode> start() throws IOException {
+    long beganNanos = System.nanoTime();
     cell = new CellProcesses(folder);
+    // The load outlasts three starts, which the cell's own three have just timed on this machine.
+    long startSeconds = Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds();
+    loadSeconds = LOAD_SECONDS_MIN + 2 * startSeconds;
     file = folder.resolve("tenants.json");
     cell.provision(TENANTS, file);
     var tenants = new ArrayList<JsonNode>();
@@ -66,7 +71,7 @@ class MeteredTotalsIT {
   @Test
   void theTotalsAreEqualThoughTheTenantStateIsKilledAndTheProxyRestarted() throws Exception {
     var tenants = start();
-    var run = load("equal");
+    run = load("equal");
     flow();
     cell.state.kill9();
     flow();
@@ -78,7 +83,7 @@ class MeteredTotalsIT {
     cell.startProxy();
     flow();
     cell.startState();
-    var told = record(run, "equal");
+    var told = record("equal");
     stopProxy();
     assertEquals(List.of(), cell.spooled());
     for (int t = 0; t < TENANTS; t++) {
@@ -91,7 +96,7 @@ class MeteredTotalsIT {
   @Test
   void aKilledProxyLeavesOnlyItsUnansweredRequestsInDoubt() throws Exception {
     var tenants = start();
-    var run = load("kills");
+    run = load("kills");
     flow();
     cell.proxy.kill9();
     cell.startProxy();
@@ -102,7 +107,7 @@ class MeteredTotalsIT {
     cell.startState();
     cell.startProxy();
     flow();
-    var told = record(run, "kills");
+    var told = record("kills");
     stopProxy();
     assertEquals(List.of(), cell.spooled());
     for (int t = 0; t < TENANTS; t++) {
@@ -112,7 +117,14 @@ class MeteredTotalsIT {
 
   private void flow() {
     long wanted = cell.pushed() + STEP_MESSAGES;
-    Await.until("messages flow", RUN_DEADLINE, () -> cell.pushed() >= wanted);
+    long pushed =
+        Await.value(
+            "messages flow", RUN_DEADLINE, cell::pushed, n -> n >= wanted || !run.isAlive());
+    assertTrue(pushed >= wanted, this::said);
+  }
+
+  private String said() {
+    return String.join("\n", run.output());
   }
 
   private void compare(JsonNode tenant, JsonNode counted) {
@@ -145,15 +157,15 @@ class MeteredTotalsIT {
   private JavaProcess load(String name) {
     return cell.loader(
         ("-mode cloud -target proxy -shared-queue -partitions 2 -rate 150 -consumers-per-tenant %d"
-                + " -pop-batch %d -pop-wait -pop-timeout 1000 -lease-time 2 -duration %d -drain 20"
+                + " -pop-batch %d -pop-wait -pop-timeout 1000 -lease-time 2 -duration %d -drain 60"
                 + " -report 1 -url %s -tenants-file %s -out %s -run-id %s")
-            .formatted(CONSUMERS, POP_BATCH, LOAD_SECONDS, cell.proxyUrl(), file, folder, name)
+            .formatted(CONSUMERS, POP_BATCH, loadSeconds, cell.proxyUrl(), file, folder, name)
             .split(" "));
   }
 
   /** The accounts of a run that passed. */
-  private JsonNode record(JavaProcess run, String name) throws IOException {
-    assertEquals(0, run.exitCode(RUN_DEADLINE), () -> String.join("\n", run.output()));
+  private JsonNode record(String name) throws IOException {
+    assertEquals(0, run.exitCode(RUN_DEADLINE.plusSeconds(loadSeconds)), this::said);
     return JsonMapper.shared()
         .readTree(Files.readAllBytes(folder.resolve(name + ".json")))
         .get("tenants");
