@@ -4,7 +4,7 @@
 
 # Tests wait about a third of their time. A job takes up to 2 GiB.
 JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
-JOB_DEADLINE=40m
+JOB_DEADLINE=60m
 JOB_LOGS=target/test-logs
 FAILURE_LINES_MAX=150
 

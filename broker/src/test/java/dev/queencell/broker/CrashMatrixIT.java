@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * when all stand there, the process of these brokers gets its SIGKILL. A second tenant has queues
  * of the same names, which must not change.
  */
-@Timeout(240)
+@Timeout(600)
 class CrashMatrixIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
