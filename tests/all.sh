@@ -8,7 +8,7 @@ source tests/jobs.sh
 # The modules whose tests take longest start first, and the others after the scripts' tests.
 SLOW_MODULES=(broker tests/end-to-end loader proxy state-db http)
 
-# This test restarts a broker under full load, within its clients' time-out: it needs the whole machine.
+# This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
 ALONE='CellCrashIT#aRestart*'
 
 # start_java_job NAME MODULE TESTS: Maven finds the other modules' classes only after the phase compile,

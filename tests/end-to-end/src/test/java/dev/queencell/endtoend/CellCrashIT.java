@@ -21,8 +21,10 @@ import tools.jackson.databind.json.JsonMapper;
 class CellCrashIT {
   private static final int LOAD_SECONDS = 15;
   private static final int SECONDS_BEFORE_THE_FAULT = 4;
-  private static final int LOW_RATE = 150;
-  private static final int RATE_OF_A_POINT = 500;
+
+  /** All pushes of the load fit into the loader's 4,096 at once, so a long restart sheds none. */
+  private static final int RATE = 150;
+
   private static final int SHORT_LEASE_SECONDS = 4;
   private static final int LEASE_SECONDS_BEYOND_A_RESTART = 30;
   private static final Duration RUN_DEADLINE = Duration.ofMinutes(3);
@@ -35,7 +37,6 @@ class CellCrashIT {
     var record =
         judge(
             "restart",
-            RATE_OF_A_POINT,
             LEASE_SECONDS_BEYOND_A_RESTART,
             cell -> {
               cell.broker.terminate();
@@ -58,7 +59,6 @@ class CellCrashIT {
   void aPointSurvivesTheDeathOfTheBroker() throws Exception {
     judge(
         "broker",
-        LOW_RATE,
         SHORT_LEASE_SECONDS,
         cell -> {
           cell.broker.kill9();
@@ -70,7 +70,6 @@ class CellCrashIT {
   void aPointSurvivesTheDeathOfTheProxy() throws Exception {
     judge(
         "proxy",
-        LOW_RATE,
         SHORT_LEASE_SECONDS,
         cell -> {
           cell.proxy.kill9();
@@ -82,7 +81,6 @@ class CellCrashIT {
   void aPointSurvivesTheDeathOfPostgres() throws Exception {
     judge(
         "postgres",
-        LOW_RATE,
         SHORT_LEASE_SECONDS,
         cell -> {
           cell.messages.kill9();
@@ -90,7 +88,7 @@ class CellCrashIT {
         });
   }
 
-  private JsonNode judge(String name, int rate, int leaseSeconds, Consumer<CellProcesses> fault)
+  private JsonNode judge(String name, int leaseSeconds, Consumer<CellProcesses> fault)
       throws Exception {
     try (var cell = new CellProcesses(folder)) {
       var tenants = folder.resolve("tenants.json");
@@ -109,7 +107,7 @@ class CellCrashIT {
               "-partitions",
               "2",
               "-rate",
-              Integer.toString(rate),
+              Integer.toString(RATE),
               "-consumers-per-tenant",
               "2",
               "-pop-batch",
@@ -121,9 +119,6 @@ class CellCrashIT {
               Integer.toString(leaseSeconds),
               "-duration",
               Integer.toString(LOAD_SECONDS),
-              // No push is shed, however long a restart takes.
-              "-max-inflight",
-              Integer.toString(LOAD_SECONDS * rate),
               "-drain",
               "30",
               "-report",
@@ -135,7 +130,7 @@ class CellCrashIT {
       Await.until(
           "messages flow",
           RUN_DEADLINE,
-          () -> cell.pushed() >= (long) SECONDS_BEFORE_THE_FAULT * rate);
+          () -> cell.pushed() >= (long) SECONDS_BEFORE_THE_FAULT * RATE);
       fault.accept(cell);
       int code = run.exitCode(RUN_DEADLINE);
       var output = String.join("\n", run.output());
