@@ -115,7 +115,7 @@ class ModesAgainstBrokerIT {
       throws IOException {
     try (var loader =
         load(
-            "-mode openloop -queue f-%s-%d -verify -manual-ack -lease-time 6 -rate 300 -duration 3"
+            "-mode openloop -queue f-%s-%d -verify -manual-ack -lease-time 6 -rate 100 -duration 9"
                     .formatted(fault, n)
                 + " -push-batch 1 -partitions 6 -consumers 4 -pop-wait -drain 60 -fault "
                 + fault
