@@ -1,0 +1,113 @@
+package dev.queencell.broker.message;
+
+import static dev.queencell.broker.WireClient.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.WireClient;
+import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * A queue for each test, over HTTP on the real engine. Beside each test a second tenant has a plain
+ * queue of the same name, which must deliver everything at once.
+ */
+@Timeout(120)
+abstract class PopsOverHttp {
+  static final String GROUP = "consumerGroup=g&subscriptionMode=all";
+
+  /** The broker counts delays on the clock of its commits. */
+  private static final long CLOCK_SLACK_MS = 100;
+
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  static OwnerEngine engine;
+  static ApiFixture api;
+
+  final WireClient client = new WireClient(api, UUID.randomUUID());
+  final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  String queue;
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    api.close();
+  }
+
+  @BeforeEach
+  void giveTheNeighbourTheSameNames(TestInfo test) {
+    queue = "options." + test.getTestMethod().orElseThrow().getName();
+    neighbour.push(queue, "p", "1", "2", "3");
+  }
+
+  @AfterEach
+  void theNeighbourGetsAllAtOnce() {
+    assertEquals(List.of("1", "2", "3"), texts(neighbour.pop(queue, GROUP + "&batch=10")));
+  }
+
+  JsonNode popAnswer(String query) {
+    var answer = client.get("/api/v1/pop/queue/" + queue + "?" + query);
+    return answer.status() == 204 ? Json.object() : answer.json();
+  }
+
+  static List<String> data(JsonNode answer) {
+    var texts = new ArrayList<String>();
+    if (answer.has("messages")) {
+      answer.get("messages").forEach(message -> texts.add(message.get("data").stringValue()));
+    }
+    return texts;
+  }
+
+  JsonNode ackAs(JsonNode message, String status) {
+    return client
+        .post(
+            "/api/v1/ack",
+            Json.object()
+                .put("consumerGroup", "g")
+                .put("transactionId", message.get("transactionId").stringValue())
+                .put("partitionId", message.get("partitionId").stringValue())
+                .put("leaseId", message.get("leaseId").stringValue())
+                .put("status", status))
+        .json()
+        .get(0);
+  }
+
+  Message awaitOne(String query) {
+    return Await.value("a message", () -> client.pop(queue, query), got -> !got.isEmpty())
+        .getFirst();
+  }
+
+  private static Duration since(long nanoTime) {
+    return Duration.ofNanos(System.nanoTime() - nanoTime);
+  }
+
+  /** What a waiting pop gets, which a delay that began after an instant has to hold back. */
+  List<String> popDelayed(long beforeNanos, long delayMs) {
+    var got = texts(client.pop(queue, GROUP + "&wait=true&timeout=60000"));
+    long waitedMs = since(beforeNanos).toMillis();
+    assertTrue(waitedMs >= delayMs - CLOCK_SLACK_MS, () -> got + " after " + waitedMs + " ms");
+    return got;
+  }
+}

@@ -1,0 +1,139 @@
+package dev.queencell.broker.message;
+
+import static dev.queencell.broker.WireClient.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What the options of a queue do to pushes and pops once they were asked for. */
+class QueueEffectsIT extends PopsOverHttp {
+  @Test
+  void ttlIsEnforcedOnceItWasAskedFor() {
+    var configured = client.configure(queue, "{\"leaseTime\":5}");
+    assertEquals(3600, configured.get("options").get("ttl").intValue());
+    assertEquals("[]", configured.get("enforced").toString());
+    configured = client.configure(queue, "{\"ttl\":1}");
+    assertEquals("[\"ttl\"]", configured.get("enforced").toString());
+    client.push(queue, "p", "old");
+    client.push(queue, "p", "older");
+    client.push(queue + "-clock", "p", "1");
+    client.pop(queue + "-clock", GROUP);
+    Await.until(
+        "the messages are too old",
+        () ->
+            client
+                .get("/api/v1/consumer-groups/lagging?minLagSeconds=2")
+                .body()
+                .contains(queue + "-clock"));
+    assertEquals(List.of(), client.pop(queue, GROUP));
+    // Stepped over for good.
+    client.configure(queue, "{\"ttl\":3000}");
+    client.push(queue, "p", "young");
+    assertEquals(List.of("young"), texts(client.pop(queue, GROUP)));
+    configured = client.configure(queue, "{\"ttl\":null}");
+    assertEquals("[]", configured.get("enforced").toString());
+    assertEquals(List.of(), client.pop(queue, GROUP));
+    assertEquals(List.of("old", "older", "young"), texts(client.pop(queue, "batch=10")));
+  }
+
+  @Test
+  void aFailedPartitionRestsOnlyWhereThatWasAskedFor() {
+    client.push(queue, "p", "1");
+    ackAs(popAnswer(GROUP).get("messages").get(0), "failed");
+    assertEquals(List.of("1"), data(popAnswer(GROUP + "&leaseSeconds=1")));
+    client.configure(queue, "{\"retryDelay\":1500}");
+    var got = awaitOne(GROUP);
+    long before = System.nanoTime();
+    ackAs(got.json(), "retry");
+    assertEquals(List.of("1"), popDelayed(before, 1500));
+  }
+
+  @Test
+  void aFullQueueRefusesByItemUntilSomethingWasCompleted() {
+    client.configure(queue, "{\"maxSize\":3}");
+    var results = client.push(queue, "p", "1", "2", "3", "4");
+    assertEquals("queued", results.get(2).get("status").stringValue());
+    assertEquals("failed", results.get(3).get("status").stringValue());
+    assertEquals("queue is full", results.get(3).get("error").stringValue());
+    assertEquals("duplicate", client.push(queue, "p", "1").get(0).get("status").stringValue());
+    assertEquals("failed", client.push(queue, "q", "5").get(0).get("status").stringValue());
+    var got = client.pop(queue, "batch=2");
+    client.ack(got.getLast(), "completed");
+    Await.until(
+        "room for one more",
+        () -> client.push(queue, "p", "6").get(0).get("status").stringValue().equals("queued"));
+  }
+
+  @Test
+  void aFullQueueWithBackPressureAnswersTooManyRequests() {
+    var configured = client.configure(queue, "{\"maxSize\":1,\"backPressure\":true}");
+    assertTrue(configured.get("options").get("backPressure").booleanValue());
+    client.push(queue, "p", "1");
+    var body = Json.object();
+    body.putArray("items").addObject().put("queue", queue).put("payload", 1);
+    var refused = client.post("/api/v1/push", body);
+    assertEquals(429, refused.status());
+    assertEquals("1", refused.header("Retry-After"));
+    assertEquals("queue_full", refused.json().get("code").stringValue());
+    // With something taken beside it, each item is told for itself.
+    ((tools.jackson.databind.node.ArrayNode) body.get("items"))
+        .addObject()
+        .put("queue", queue + "-other")
+        .put("payload", 1);
+    assertEquals(201, client.post("/api/v1/push", body).status());
+  }
+
+  @Test
+  void aDiscoveryPopTakesTheHigherPriorityFirst() {
+    for (var name : List.of("low", "high", "middle")) {
+      client.push(queue + "-" + name, "p", name);
+    }
+    client.configure(queue + "-high", "{\"priority\":9,\"namespace\":\"ranked\"}");
+    client.configure(queue + "-middle", "{\"priority\":5,\"namespace\":\"ranked\"}");
+    client.configure(queue + "-low", "{\"priority\":-1,\"namespace\":\"ranked\"}");
+    var seen = new ArrayList<String>();
+    for (int i = 0; i < 3; i++) {
+      seen.addAll(texts(client.popPath("/api/v1/pop?namespace=ranked&batch=1")));
+    }
+    assertEquals(List.of("high", "middle", "low"), seen);
+  }
+
+  @Test
+  void attemptsCountWhatBeganAtTheSameOffset() {
+    client.push(queue, "p", "1", "2");
+    assertEquals(
+        1, popAnswer(GROUP + "&batch=1").get("messages").get(0).get("deliveryAttempt").intValue());
+    client.get("/api/v1/pop/queue/" + queue + "?" + GROUP);
+    var other = "consumerGroup=h&subscriptionMode=all&batch=2&leaseSeconds=1";
+    assertEquals(1, popAnswer(other).get("messages").get(0).get("deliveryAttempt").intValue());
+    var again = awaitOne(other);
+    assertEquals(2, again.attempt());
+    var automatic = popAnswer("consumerGroup=i&subscriptionMode=all&autoAck=true");
+    assertEquals(1, automatic.get("messages").get(0).get("deliveryAttempt").intValue());
+    assertEquals("", automatic.get("leaseId").stringValue());
+  }
+
+  @Test
+  void leasesMayBeRelaxedAndNothingElse() {
+    var configured = client.configure(queue, "{\"leaseDurability\":\"relaxed\"}");
+    assertEquals("relaxed", configured.get("options").get("leaseDurability").stringValue());
+    client.push(queue, "p", "1");
+    var got = popAnswer(GROUP).get("messages").get(0);
+    assertEquals(List.of(), client.pop(queue, GROUP));
+    assertTrue(ackAs(got, "completed").get("leaseReleased").booleanValue());
+    var wrong = Json.object().put("queue", queue).put("leaseDurability", "loose");
+    var refused = client.post("/api/v1/configure", wrong);
+    assertEquals(400, refused.status());
+    assertTrue(refused.json().get("error").stringValue().contains("leaseDurability"));
+    configured = client.configure(queue, "{\"leaseDurability\":null}");
+    assertNull(configured.get("options").get("leaseDurability"));
+    assertNotEquals(0, configured.get("options").size());
+  }
+}
