@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Every integration test lets a second tenant with the same names work beside the first: by the
  * engine's fixture, which brings one and fails when it was given nothing to do, or by a field named
- * {@code neighbour} that the test uses.
+ * {@code neighbour} that the test or its superclass uses.
  */
 class NeighbourRuleTest {
   private static final Map<String, String> ALONE_WITH_REASON =
@@ -38,7 +38,9 @@ class NeighbourRuleTest {
     var tests = TESTS.stream().filter(type -> type.getSimpleName().endsWith("IT")).toList();
     var alone =
         tests.stream()
-            .filter(type -> !hasNeighbour(type))
+            .filter(
+                type ->
+                    type.getClassHierarchy().stream().noneMatch(NeighbourRuleTest::hasNeighbour))
             .map(JavaClass::getSimpleName)
             .collect(Collectors.toCollection(TreeSet::new));
     assertEquals(new TreeSet<>(ALONE_WITH_REASON.keySet()), alone);
