@@ -104,10 +104,8 @@ build_jars() {
   if [[ $# -gt 0 && -z $(stale_jar) ]]; then
     STEP_NOTE='built by another command meanwhile'
   else
-    modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
     tell_progress maven_progress "$log"
-    # Tests, and the checks of form and style, are for those who change the code.
-    if ! (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$jdk" mvn -B -T2 -Dmaven.test.skip=true -Dspotless.check.skip=true -Djavac.checks=-proc:none -pl "$modules" -am package) >"$log" 2>&1 </dev/null 8<&- 9>&-; then
+    if ! run_maven "$jdk" "$log" && ! build_without_postgres "$jdk" "$log"; then
       errors=$(awk '/^\[ERROR\] *[^ ]/ {sub(/ -> \[Help [0-9]+\]/, ""); print substr($0, 9, 800); if (++n == 5) exit}' "$log")
       if [[ -n $errors ]]; then die "the build failed:"$'\n  | '"${errors//$'\n'/$'\n  | '}" "$(quoted less "$log")"; fi
       die_with_log 'the build failed' "$log" "$(quoted mvn -f "$QUEENCELL_ROOT/pom.xml" -DskipTests package)"
@@ -120,6 +118,30 @@ build_jars() {
     STEP_NOTE=${1:-asked for}
   fi
   exec 8<&-
+}
+
+# run_maven JDK LOG [OPTION…]: maven.test.skip leaves out the tests, the checks of form and style, and
+# the dependencies of both.
+run_maven() {
+  local modules
+  modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
+  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" mvn -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
+}
+
+# build_without_postgres JDK LOG: builds again where Maven could not fetch the embedded PostgreSQL and
+# this cell needs none. Fails when the LOG shows another cause.
+build_without_postgres() {
+  local line pg=${OPT_PG:-${QUEENCELL_PG_MODE:-embedded}} statepg=${OPT_STATE_PG:-${QUEENCELL_STATEPG_MODE:-embedded}}
+  while IFS= read -r line; do
+    if [[ $line != '[ERROR]'*embedded-postgres-binaries* ]]; then continue; fi
+    if [[ $pg == embedded || ($pg != system && $statepg == embedded) ]]; then
+      die "Maven could not fetch the embedded PostgreSQL for $(uname -m) (see $2); install PostgreSQL $PG_MAJOR_MIN or newer, and run the cell on that" \
+        "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --pg system)"
+    fi
+    run_maven "$1" "$2" -Dpostgres.skip
+    return
+  done <"$2"
+  return 1
 }
 
 # install_runtime: a package's runtime runs from the home, like the jars. The services' user may be unable to

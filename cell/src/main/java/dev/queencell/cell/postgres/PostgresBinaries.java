@@ -147,7 +147,9 @@ public record PostgresBinaries(Path bin) {
     createOpen(target);
     var packed = PostgresBinaries.class.getResourceAsStream(resource);
     if (packed == null) {
-      throw new IOException("the jar lacks " + resource);
+      throw new IOException(
+          "the jar was built without %s; use --pg system, or build again with --build"
+              .formatted(resource));
     }
     try (var tar =
         new TarArchiveInputStream(new XZCompressorInputStream(new BufferedInputStream(packed)))) {
