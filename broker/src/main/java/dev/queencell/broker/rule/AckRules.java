@@ -1,6 +1,7 @@
 package dev.queencell.broker.rule;
 
 import dev.queencell.broker.engine.AckStatus;
+import java.util.List;
 
 /**
  * The rule of one group of acknowledgements (same partition, same lease): the lowest explicit
@@ -91,6 +92,25 @@ public final class AckRules {
   }
 
   private AckRules() {}
+
+  /**
+   * Pairs the acknowledgements of one id in a call with the messages that have this id, in order. A
+   * call that names the id more often than messages are open begins with the completed messages;
+   * what is still left over is for the last message.
+   *
+   * @param messages their offsets, in order; at least one
+   * @return for each acknowledgement its offset, or {@link #BELOW_CURSOR}
+   */
+  public static long[] pair(int acknowledgements, List<Long> messages, long committed) {
+    long completed = messages.stream().filter(offset -> offset <= committed).count();
+    int first = Math.clamp(messages.size() - acknowledgements, 0, (int) completed);
+    var offsets = new long[acknowledgements];
+    for (int i = 0; i < offsets.length; i++) {
+      long offset = messages.get(Math.min(first + i, messages.size() - 1));
+      offsets[i] = offset <= committed ? BELOW_CURSOR : offset;
+    }
+    return offsets;
+  }
 
   /**
    * Decides.

@@ -10,9 +10,11 @@ import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Segment;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
@@ -147,6 +149,7 @@ final class AckGroup {
   /** Finds the offsets of the items; false when one is unknown. */
   private boolean resolve() {
     boolean all = true;
+    boolean ascending = true;
     var lease = cursor.lease;
     for (int i = 0; i < keys.length; i++) {
       offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
@@ -154,8 +157,39 @@ final class AckGroup {
         offsets[i] = lookedUp.resolve(keys[i], cursor.committed, leased);
       }
       all &= offsets[i] != AckRules.UNKNOWN;
+      ascending &= i == 0 || offsets[i] > offsets[i - 1];
+    }
+    if (!ascending) {
+      resolveRepeatedIds();
     }
     return all;
+  }
+
+  /** Gives the n-th acknowledgement of an id the n-th message with that id. */
+  private void resolveRepeatedIds() {
+    var places = new HashMap<TransactionKey, List<Integer>>();
+    for (int i = 0; i < keys.length; i++) {
+      if (offsets[i] >= 0) {
+        places.computeIfAbsent(keys[i], key -> new ArrayList<>(1)).add(i);
+      }
+    }
+    places.values().removeIf(ofKey -> ofKey.size() == 1);
+    if (places.isEmpty()) {
+      return;
+    }
+    Map<TransactionKey, List<Long>> inLease =
+        cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(places.keySet());
+    places.forEach(
+        (key, ofKey) -> {
+          var messages = inLease.getOrDefault(key, List.of());
+          if (!messages.contains(offsets[ofKey.getFirst()])) {
+            messages = lookedUp.offsetsAbove(key);
+          }
+          var paired = AckRules.pair(ofKey.size(), messages, cursor.committed);
+          for (int i = 0; i < paired.length; i++) {
+            offsets[ofKey.get(i)] = paired[i];
+          }
+        });
   }
 
   /** Reads the keys of a lease that was loaded without them. */
@@ -184,7 +218,7 @@ final class AckGroup {
   }
 
   private void lookUp(Writer writer, WriterWork<?> waiter) {
-    var lookup = new AckLookup(cursor, new HashSet<>(Arrays.asList(keys)));
+    var lookup = new AckLookup(cursor, Arrays.asList(keys));
     long keptMicros = cursor.partition.queue.retention.hashSeconds() * 1_000_000L;
     long sinceMicros = writer.commit.createdAtMicros() - keptMicros;
     writer.hold(waiter);

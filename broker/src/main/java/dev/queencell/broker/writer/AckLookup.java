@@ -8,8 +8,10 @@ import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReader.Source;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 
 /**
  * The search for acknowledged messages that no lease covers. It reads segments, newest first, until
@@ -23,19 +25,22 @@ final class AckLookup {
   /** The cursor when the search began. */
   final long committed;
 
-  private final Set<TransactionKey> keys;
+  /** How often each key is acknowledged. */
+  private final Map<TransactionKey, Integer> keys = new HashMap<>();
+
   private final Source source;
   private final long firstOffset;
   private final long nextOffset;
 
-  /** For each key that was seen: its smallest offset, and its smallest above the cursor. */
+  /** For each key that was seen: its smallest offset. */
   private final Map<TransactionKey, Long> first = new HashMap<>();
 
-  private final Map<TransactionKey, Long> firstAbove = new HashMap<>();
+  /** Its smallest offsets above the cursor, at most one for each of its acknowledgements. */
+  private final Map<TransactionKey, NavigableSet<Long>> firstAbove = new HashMap<>();
 
-  AckLookup(GroupCursor cursor, Set<TransactionKey> keys) {
+  AckLookup(GroupCursor cursor, List<TransactionKey> acknowledged) {
     this.committed = cursor.committed;
-    this.keys = keys;
+    acknowledged.forEach(key -> keys.merge(key, 1, Integer::sum));
     this.source = cursor.partition.source();
     this.firstOffset = cursor.partition.firstOffset;
     this.nextOffset = cursor.partition.nextOffset;
@@ -60,10 +65,14 @@ final class AckLookup {
     var frame = new Frames.Reader(segment.frames());
     for (long offset = segment.base(); frame.next(); offset++) {
       var key = TransactionKey.of(frame);
-      if (keys.contains(key)) {
+      if (keys.containsKey(key)) {
         first.merge(key, offset, Math::min);
         if (offset > committed) {
-          firstAbove.merge(key, offset, Math::min);
+          var above = firstAbove.computeIfAbsent(key, none -> new TreeSet<>());
+          above.add(offset);
+          if (above.size() > keys.get(key)) {
+            above.removeLast();
+          }
         }
       }
     }
@@ -74,10 +83,15 @@ final class AckLookup {
     if (!first.containsKey(key)) {
       return AckRules.UNKNOWN;
     }
-    long above = firstAbove.getOrDefault(key, -1L);
+    long above = firstAbove.containsKey(key) ? firstAbove.get(key).first() : -1;
     if (above > committedNow && !leased) {
       return above;
     }
     return first.get(key) <= committedNow ? AckRules.BELOW_CURSOR : AckRules.BEYOND_LEASE;
+  }
+
+  /** The offsets of a key that {@link #resolve} has found above the cursor, in order. */
+  List<Long> offsetsAbove(TransactionKey key) {
+    return List.copyOf(firstAbove.get(key));
   }
 }

@@ -3,10 +3,12 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Frames;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -78,6 +80,18 @@ public final class Lease {
   /** The leased offsets above {@code committed}, in order. */
   long[] offsetsAbove(long committed) {
     return Arrays.stream(offsets).filter(offset -> offset > committed).toArray();
+  }
+
+  /** The leased offsets of each of these keys, in order; the completed ones too. */
+  Map<TransactionKey, List<Long>> offsetsOf(Set<TransactionKey> wanted) {
+    var found = new HashMap<TransactionKey, List<Long>>();
+    for (int i = 0; i < count; i++) {
+      var key = new TransactionKey(keys[2 * i], keys[2 * i + 1]);
+      if (wanted.contains(key)) {
+        found.computeIfAbsent(key, none -> new ArrayList<>()).add(offsets[i]);
+      }
+    }
+    return found;
   }
 
   /** The smallest leased offset above {@code committed} with this key; -1 when there is none. */

@@ -162,7 +162,8 @@ final class TransactionWork extends WriterWork<Outcome> {
     }
     for (int i = 0; i < group.items.size() && step == Step.READY; i++) {
       var verdict = group.verdict(i);
-      if (!verdict.isDone()) {
+      // An acknowledgement that was done before marks a transaction that is sent again.
+      if (verdict != Verdict.DONE) {
         refusal = rejected(acks.get(group).get(i), why(verdict, group.items.get(i)));
         step = Step.REFUSED;
       }
@@ -173,6 +174,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   private static String why(Verdict verdict, AckItem item) {
     return switch (verdict) {
       case BEYOND_LEASE -> "ack is beyond the leased batch";
+      case DONE_BEFORE -> of(item, "already committed by an earlier call");
       case TOO_LATE -> of(item, "already committed, and can't fail any more");
       case BEHIND_FAILURE -> of(item, "a message before it fails in the same transaction");
       case CONTRADICTED -> of(item, "the same transaction also lets this message fail");

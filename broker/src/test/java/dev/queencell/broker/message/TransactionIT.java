@@ -264,16 +264,6 @@ class TransactionIT {
   }
 
   @Test
-  void anAcknowledgementBelowTheCursorIsDoneAlready() {
-    client.push(queue, "p", "1", "2");
-    var got = client.pop(queue, "batch=2");
-    client.ack(got.getFirst(), "completed");
-    var answer = execute(ops(ack(got.getFirst(), "completed", got.getFirst().leaseId())));
-    assertTrue(answer.get("success").booleanValue(), answer.toString());
-    assertTrue(answer.get("results").get(0).get("success").booleanValue());
-  }
-
-  @Test
   void whatIsNotHonouredRollsAllBackAndIsNamed() {
     client.push(queue, "p", "1", "2", "3");
     var got = client.pop(queue, "batch=3");

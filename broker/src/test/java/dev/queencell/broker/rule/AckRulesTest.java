@@ -1,5 +1,6 @@
 package dev.queencell.broker.rule;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -86,6 +87,15 @@ class AckRulesTest {
   void atOneOffsetTheStrongestSignalWins() {
     var decision = decide(BEFORE, 11, AckStatus.RETRY, 11, AckStatus.DLQ, 11, AckStatus.FAILED);
     assertEquals(11, decision.deadLetter());
+  }
+
+  @Test
+  void acknowledgementsOfOneIdArePairedWithItsMessagesInOrder() {
+    var messages = List.of(3L, 5L, 9L);
+    assertArrayEquals(new long[] {3, 5}, AckRules.pair(2, messages, 2));
+    assertArrayEquals(new long[] {5, 9}, AckRules.pair(2, messages, 4));
+    assertArrayEquals(new long[] {AckRules.BELOW_CURSOR, 5, 9}, AckRules.pair(3, messages, 4));
+    assertArrayEquals(new long[] {3, 5, 9, 9}, AckRules.pair(4, messages, 2));
   }
 
   /**
