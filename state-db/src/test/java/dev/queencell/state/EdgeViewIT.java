@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.plan.PlanLimit;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
@@ -49,7 +50,7 @@ class EdgeViewIT extends ControlPlaneFixture {
     seen.get("limits")
         .properties()
         .forEach(limit -> assertTrue(limit.getValue().isNull(), limit.getKey()));
-    assertEquals(12, seen.get("limits").size());
+    assertEquals(PlanLimit.columns(), List.copyOf(seen.get("limits").propertyNames()));
     assertEquals(
         "ephemeral kv streams timers traces",
         seen.get("features").propertyNames().stream().sorted().collect(Collectors.joining(" ")));

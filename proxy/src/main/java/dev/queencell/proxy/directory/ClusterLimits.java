@@ -1,45 +1,100 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.http.plan.PlanLimit;
+import java.util.Arrays;
 import tools.jackson.databind.JsonNode;
 
-/** A cluster's limits in force; {@link #UNLIMITED} where there is none. */
-public record ClusterLimits(
-    long requestsPerSecond,
-    long requestBurst,
-    long messagesPerSecond,
-    long messageBurst,
-    long queues,
-    long partitionsPerQueue,
-    long parkedPops,
-    long payloadBytes,
-    long batchItems,
-    long retentionSeconds,
-    long retainedBytes) {
-
+/** A cluster's limits in force; {@link #UNLIMITED} where there is none. Immutable. */
+public final class ClusterLimits {
   public static final long UNLIMITED = -1;
 
-  /** True when the plan caps the number of queues or of their partitions. */
-  public boolean capsQueues() {
-    return queues != UNLIMITED || partitionsPerQueue != UNLIMITED;
+  public static final ClusterLimits NONE =
+      new ClusterLimits(Arrays.stream(PlanLimit.values()).mapToLong(_ -> UNLIMITED).toArray());
+
+  /** In the order of {@link PlanLimit}. */
+  private final long[] values;
+
+  private ClusterLimits(long[] values) {
+    this.values = values;
   }
 
   static ClusterLimits of(JsonNode limits) {
     return new ClusterLimits(
-        read(limits, "max_req_per_sec"),
-        read(limits, "req_burst"),
-        read(limits, "max_msgs_per_sec"),
-        read(limits, "msgs_burst"),
-        read(limits, "max_queues"),
-        read(limits, "max_partitions_per_queue"),
-        read(limits, "max_parked_pops"),
-        read(limits, "max_payload_bytes"),
-        read(limits, "max_batch_items"),
-        read(limits, "max_retention_seconds"),
-        read(limits, "max_retained_bytes"));
+        PlanLimit.columns().stream()
+            .map(limits::path)
+            .mapToLong(value -> value.isNumber() ? value.longValue() : UNLIMITED)
+            .toArray());
   }
 
-  private static long read(JsonNode limits, String name) {
-    var value = limits.path(name);
-    return value.isNumber() ? value.longValue() : UNLIMITED;
+  @SuppressWarnings("EnumOrdinal") // An array takes a fraction of a map's memory for each cluster.
+  public long get(PlanLimit limit) {
+    return values[limit.ordinal()];
+  }
+
+  /** The same limits with one of them replaced. */
+  public ClusterLimits with(PlanLimit limit, long value) {
+    return new ClusterLimits(
+        Arrays.stream(PlanLimit.values())
+            .mapToLong(one -> one == limit ? value : get(one))
+            .toArray());
+  }
+
+  public long requestsPerSecond() {
+    return get(PlanLimit.MAX_REQ_PER_SEC);
+  }
+
+  public long requestBurst() {
+    return get(PlanLimit.REQ_BURST);
+  }
+
+  public long messagesPerSecond() {
+    return get(PlanLimit.MAX_MSGS_PER_SEC);
+  }
+
+  public long messageBurst() {
+    return get(PlanLimit.MSGS_BURST);
+  }
+
+  public long queues() {
+    return get(PlanLimit.MAX_QUEUES);
+  }
+
+  public long partitionsPerQueue() {
+    return get(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+  }
+
+  public long parkedPops() {
+    return get(PlanLimit.MAX_PARKED_POPS);
+  }
+
+  public long payloadBytes() {
+    return get(PlanLimit.MAX_PAYLOAD_BYTES);
+  }
+
+  public long batchItems() {
+    return get(PlanLimit.MAX_BATCH_ITEMS);
+  }
+
+  public long retentionSeconds() {
+    return get(PlanLimit.MAX_RETENTION_SECONDS);
+  }
+
+  public long retainedBytes() {
+    return get(PlanLimit.MAX_RETAINED_BYTES);
+  }
+
+  /** True when the plan caps the number of queues or of their partitions. */
+  public boolean capsQueues() {
+    return queues() != UNLIMITED || partitionsPerQueue() != UNLIMITED;
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ClusterLimits limits && Arrays.equals(values, limits.values);
+  }
+
+  @Override
+  public int hashCode() {
+    return Arrays.hashCode(values);
   }
 }

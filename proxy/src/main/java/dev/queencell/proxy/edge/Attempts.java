@@ -3,6 +3,8 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
+import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.upstream.BrokerAddress;
@@ -123,6 +125,11 @@ final class Attempts {
     var head = new RequestBytes(exchange.method, pathAndQuery(), owner, inline);
     ForwardedHeaders.toBroker(exchange.headers, head);
     cluster.identify(policy.tenantHeader(), head::header);
+    long groupsMax = cluster.limits().get(PlanLimit.MAX_GROUPS);
+    if (groupsMax != ClusterLimits.UNLIMITED && edge.enforcement.isOn()) {
+      // On every call: the broker knows which of them make a group.
+      head.header(ForwardedHeaders.GROUPS_MAX, Long.toString(groupsMax));
+    }
     if (leaseId != null) {
       head.header(ForwardedHeaders.LEASE, leaseId);
     }

@@ -16,6 +16,9 @@ final class ForwardedHeaders {
   /** The header that gives a pop's lease its id. */
   static final String LEASE = "x-queen-lease";
 
+  /** The header that tells the broker how many consumer groups the tenant may have. */
+  static final String GROUPS_MAX = "x-queen-max-groups";
+
   /** Headers that end at the connection, both ways, or that each sender writes anew. */
   private static final Set<String> CONNECTION_ONLY =
       Set.of(
@@ -43,6 +46,7 @@ final class ForwardedHeaders {
           "x-http-method-override",
           "x-queen-tenant",
           LEASE,
+          GROUPS_MAX,
           Gatekeeper.ACT_CLUSTER,
           "x-queen-cp-token",
           "x-queen-edge-token");

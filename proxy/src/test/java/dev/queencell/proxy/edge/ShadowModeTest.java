@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
@@ -141,9 +142,18 @@ class ShadowModeTest {
       @ForAll @IntRange(min = 1, max = 5) int cap) {
     var random = new Random(seed);
     var clock = new Clock();
-    long no = ClusterLimits.UNLIMITED;
+
     var cluster =
-        cluster(new ClusterLimits(rate, burst, rate, burst, cap, cap, cap, no, no, 100, no));
+        cluster(
+            ClusterLimits.NONE
+                .with(PlanLimit.MAX_REQ_PER_SEC, rate)
+                .with(PlanLimit.REQ_BURST, burst)
+                .with(PlanLimit.MAX_MSGS_PER_SEC, rate)
+                .with(PlanLimit.MSGS_BURST, burst)
+                .with(PlanLimit.MAX_QUEUES, cap)
+                .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, cap)
+                .with(PlanLimit.MAX_PARKED_POPS, cap)
+                .with(PlanLimit.MAX_RETENTION_SECONDS, 100));
     try (var enforcing = new World(true, clock);
         var shadowing = new World(false, clock)) {
       List<Boolean> enforced = new ArrayList<>();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.time.Duration;
@@ -103,18 +104,12 @@ class ClusterUseTest {
 
   private static ClusterLimits limits(
       long requestsPerSecond, long messagesPerSecond, long parkedPops, long queues) {
-    return new ClusterLimits(
-        requestsPerSecond,
-        UNLIMITED,
-        messagesPerSecond,
-        UNLIMITED,
-        queues,
-        queues,
-        parkedPops,
-        UNLIMITED,
-        UNLIMITED,
-        UNLIMITED,
-        UNLIMITED);
+    return ClusterLimits.NONE
+        .with(PlanLimit.MAX_REQ_PER_SEC, requestsPerSecond)
+        .with(PlanLimit.MAX_MSGS_PER_SEC, messagesPerSecond)
+        .with(PlanLimit.MAX_QUEUES, queues)
+        .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, queues)
+        .with(PlanLimit.MAX_PARKED_POPS, parkedPops);
   }
 
   private static ClusterView cluster(String slug, ClusterLimits limits) {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
@@ -31,7 +32,8 @@ final class TestClusters {
 
   /** No limits but on the number of queues and partitions. */
   static ClusterLimits capped(long queues, long partitionsPerQueue) {
-    long no = ClusterLimits.UNLIMITED;
-    return new ClusterLimits(no, no, no, no, queues, partitionsPerQueue, no, no, no, no, no);
+    return ClusterLimits.NONE
+        .with(PlanLimit.MAX_QUEUES, queues)
+        .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, partitionsPerQueue);
   }
 }

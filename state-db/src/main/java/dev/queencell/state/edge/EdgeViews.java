@@ -2,12 +2,12 @@ package dev.queencell.state.edge;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.EffectiveStatus;
 import dev.queencell.state.policy.Features;
-import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.StorageQuota;
 import java.sql.SQLException;
 import java.util.List;
@@ -67,8 +67,10 @@ public final class EdgeViews {
     boolean storage =
         row.get("storage_over").booleanValue()
             && StorageQuota.over(
-                true, limits.get(Limit.MAX_RETAINED_BYTES), row.get("storage_bytes").longValue());
-    var quota = limits.get(Limit.MONTHLY_MSGS_QUOTA);
+                true,
+                limits.get(PlanLimit.MAX_RETAINED_BYTES),
+                row.get("storage_bytes").longValue());
+    var quota = limits.get(PlanLimit.MONTHLY_MSGS_QUOTA);
     boolean monthly = quota != null && row.get("month_msgs").longValue() >= quota;
     row.set("features", Features.effective(row.get("features"), row.get("overrides")));
     var view =
@@ -76,7 +78,7 @@ public final class EdgeViews {
             "id", "slug", "tenant_id", "broker_tenant_uuid", "plan_code", "cell", "features");
     view.put("status", status.wireName());
     var shown = view.putObject("limits");
-    for (var limit : Limit.values()) {
+    for (var limit : PlanLimit.values()) {
       shown.put(limit.column(), limits.get(limit));
     }
     view.putObject("blocks").put("storage", storage).put("monthly", monthly);

@@ -1,10 +1,10 @@
 package dev.queencell.state.http;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.Features;
-import dev.queencell.state.policy.Limit;
 import io.javalin.http.Context;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -34,12 +34,15 @@ final class LimitOverrides {
     var object = overrides.node("an object of limits", JsonNode::isObject);
     for (var name : overrides.value().propertyNames()) {
       var field = overrides.optional(Field.cut(name));
-      if (Limit.columns().contains(name)) {
-        var _ = field.node("a whole number from 0, or null for unlimited", LimitOverrides::isLimit);
+      var limit = PlanLimit.named(name).orElse(null);
+      if (limit != null) {
+        var accepted = "a whole number from %d, or null for unlimited".formatted(limit.min());
+        var _ = field.node(accepted, value -> fits(limit, value));
       } else if (!Features.NAMES.contains(name)) {
         throw field.refusal(
             "is no limit; there are %s, and the features %s"
-                .formatted(String.join(", ", Limit.columns()), String.join(", ", Features.NAMES)));
+                .formatted(
+                    String.join(", ", PlanLimit.columns()), String.join(", ", Features.NAMES)));
       } else if (!field.value().isBoolean()) {
         throw field.refusal("is a feature; it takes true or false (on or off)");
       }
@@ -47,7 +50,7 @@ final class LimitOverrides {
     return (ObjectNode) object.orElse(null);
   }
 
-  private static boolean isLimit(JsonNode value) {
-    return value.isIntegralNumber() && value.canConvertToLong() && value.longValue() >= 0;
+  private static boolean fits(PlanLimit limit, JsonNode value) {
+    return value.isIntegralNumber() && value.canConvertToLong() && value.longValue() >= limit.min();
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.state.policy;
 
+import dev.queencell.http.plan.PlanLimit;
 import java.util.EnumMap;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
@@ -11,8 +12,6 @@ import tools.jackson.databind.node.ObjectNode;
  * ignored, so that a slip never locks a tenant out.
  */
 public final class EffectiveLimits {
-  /** A rate without a burst of its own may burst to this many seconds' worth. */
-  private static final long BURST_DEFAULT_SECONDS = 2;
 
   private EffectiveLimits() {}
 
@@ -22,25 +21,32 @@ public final class EffectiveLimits {
    * @param plan the plan's limits, without the unlimited ones
    * @param overrides an object of overrides, or null
    */
-  public static Map<Limit, Long> of(Map<Limit, Long> plan, JsonNode overrides) {
-    var merged = new EnumMap<Limit, Long>(Limit.class);
-    for (var limit : Limit.values()) {
+  public static Map<PlanLimit, Long> of(Map<PlanLimit, Long> plan, JsonNode overrides) {
+    var merged = new EnumMap<PlanLimit, Long>(PlanLimit.class);
+    for (var limit : PlanLimit.values()) {
       var value = one(limit, plan.get(limit), overrides);
       if (value != null) {
         merged.put(limit, value);
       }
     }
-    defaultBurst(merged, Limit.MAX_REQ_PER_SEC, Limit.REQ_BURST);
-    defaultBurst(merged, Limit.MAX_MSGS_PER_SEC, Limit.MSGS_BURST);
+    for (var burst : PlanLimit.values()) {
+      burst
+          .rate()
+          .map(merged::get)
+          .ifPresent(rate -> merged.putIfAbsent(burst, PlanLimit.defaultBurst(rate)));
+    }
     return merged;
   }
 
-  /** Merges what a row says: the plan's columns, and {@code overrides} of the cluster. */
-  public static Map<Limit, Long> of(ObjectNode row) {
-    var plan = new EnumMap<Limit, Long>(Limit.class);
-    for (var limit : Limit.values()) {
-      if (row.hasNonNull(limit.column())) {
-        plan.put(limit, row.get(limit.column()).longValue());
+  /**
+   * Merges what a row says: the plan's row as {@code plan}, and {@code overrides} of the cluster.
+   */
+  public static Map<PlanLimit, Long> of(ObjectNode row) {
+    var plan = new EnumMap<PlanLimit, Long>(PlanLimit.class);
+    for (var limit : PlanLimit.values()) {
+      var value = row.path("plan").path(limit.column());
+      if (value.isNumber()) {
+        plan.put(limit, value.longValue());
       }
     }
     return of(plan, row.get("overrides"));
@@ -51,7 +57,7 @@ public final class EffectiveLimits {
    *
    * @param plan the plan's value, or null for unlimited
    */
-  public static Long one(Limit limit, Long plan, JsonNode overrides) {
+  public static Long one(PlanLimit limit, Long plan, JsonNode overrides) {
     var override = overrides == null ? null : overrides.get(limit.column());
     if (override == null) {
       return plan;
@@ -63,15 +69,7 @@ public final class EffectiveLimits {
         override.isNumber()
             && override.canConvertToExactIntegral()
             && override.canConvertToLong()
-            && override.longValue() >= 0;
+            && override.longValue() >= limit.min();
     return usable ? Long.valueOf(override.longValue()) : plan;
-  }
-
-  private static void defaultBurst(Map<Limit, Long> merged, Limit rate, Limit burst) {
-    var perSecond = merged.get(rate);
-    if (perSecond != null && !merged.containsKey(burst)) {
-      boolean overflows = perSecond > Long.MAX_VALUE / BURST_DEFAULT_SECONDS;
-      merged.put(burst, overflows ? Long.MAX_VALUE : perSecond * BURST_DEFAULT_SECONDS);
-    }
   }
 }

@@ -1,8 +1,8 @@
 package dev.queencell.state.quota;
 
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.policy.EffectiveLimits;
-import dev.queencell.state.policy.Limit;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,13 +25,13 @@ import tools.jackson.databind.node.ObjectNode;
 public final class Reservations {
   /** The kinds of buckets, each with its two limits. */
   public enum Bucket {
-    REQUESTS(Limit.MAX_REQ_PER_SEC, Limit.REQ_BURST),
-    MESSAGES(Limit.MAX_MSGS_PER_SEC, Limit.MSGS_BURST);
+    REQUESTS(PlanLimit.MAX_REQ_PER_SEC, PlanLimit.REQ_BURST),
+    MESSAGES(PlanLimit.MAX_MSGS_PER_SEC, PlanLimit.MSGS_BURST);
 
-    private final Limit rate;
-    private final Limit capacity;
+    private final PlanLimit rate;
+    private final PlanLimit capacity;
 
-    Bucket(Limit rate, Limit capacity) {
+    Bucket(PlanLimit rate, PlanLimit capacity) {
       this.rate = rate;
       this.capacity = capacity;
     }
@@ -84,7 +84,7 @@ public final class Reservations {
     return asks.stream().map(grants::get).toList();
   }
 
-  private static Grant reserve(Tx tx, Ask ask, Map<Limit, Long> limits) throws SQLException {
+  private static Grant reserve(Tx tx, Ask ask, Map<PlanLimit, Long> limits) throws SQLException {
     var cluster = ask.clusterId();
     var bucket = ask.bucket().wireName();
     var rate = bounded(limits.get(ask.bucket().rate));
@@ -107,7 +107,7 @@ public final class Reservations {
         .orElseThrow();
   }
 
-  private static Map<UUID, Map<Limit, Long>> limits(Tx tx, List<Ask> asks) throws SQLException {
+  private static Map<UUID, Map<PlanLimit, Long>> limits(Tx tx, List<Ask> asks) throws SQLException {
     var ids = asks.stream().map(Ask::clusterId).distinct().toList();
     return tx.list("quota/limits_of_clusters", ObjectNode.class, ids).stream()
         .collect(

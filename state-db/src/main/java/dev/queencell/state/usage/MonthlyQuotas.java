@@ -1,12 +1,12 @@
 package dev.queencell.state.usage;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.policy.EffectiveLimits;
-import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.MonthlyQuota;
 import java.sql.SQLException;
 import java.util.List;
@@ -76,7 +76,7 @@ public final class MonthlyQuotas {
 
   private void judge(Mutation tx, Standing now) throws SQLException {
     var quota =
-        EffectiveLimits.one(Limit.MONTHLY_MSGS_QUOTA, now.monthlyMsgsQuota(), now.overrides());
+        EffectiveLimits.one(PlanLimit.MONTHLY_MSGS_QUOTA, now.monthlyMsgsQuota(), now.overrides());
     var level = MonthlyQuota.of(now.msgs(), quota, warnPercent);
     boolean blocked = level == MonthlyQuota.BLOCKED;
     boolean rises = level.compareTo(MonthlyQuota.named(now.announced())) > 0;

@@ -2,12 +2,12 @@ package dev.queencell.state.usage;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.policy.EffectiveLimits;
-import dev.queencell.state.policy.Limit;
 import dev.queencell.state.policy.StorageQuota;
 import java.sql.SQLException;
 import java.util.List;
@@ -61,7 +61,8 @@ public final class Storage {
 
   private static void judge(Mutation tx, Known known, long measuredBytes) throws SQLException {
     var capBytes =
-        EffectiveLimits.one(Limit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
+        EffectiveLimits.one(
+            PlanLimit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
     boolean over = StorageQuota.over(known.overQuota(), capBytes, measuredBytes);
     tx.change("storage/set_state", known.id(), measuredBytes, over);
     if (over != known.overQuota()) {

@@ -3,10 +3,7 @@ SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.s
        t.status AS tenant_status,
        jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
                           'secret', l.cell_secret) AS cell,
-       p.max_req_per_sec, p.req_burst, p.max_msgs_per_sec, p.msgs_burst,
-       p.max_queues, p.max_partitions_per_queue, p.max_parked_pops,
-       p.max_payload_bytes, p.max_batch_items, p.max_retained_bytes, p.max_retention_seconds,
-       p.monthly_msgs_quota, p.features,
+       to_jsonb(p) AS plan, p.features,
        coalesce(s.over_quota, false) AS storage_over,
        coalesce(s.retained_bytes, 0) AS storage_bytes, coalesce(m.msgs, 0) AS month_msgs
 FROM queen_proxy.clusters c
@@ -24,10 +21,7 @@ SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.s
        t.status AS tenant_status,
        jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
                           'secret', l.cell_secret) AS cell,
-       p.max_req_per_sec, p.req_burst, p.max_msgs_per_sec, p.msgs_burst,
-       p.max_queues, p.max_partitions_per_queue, p.max_parked_pops,
-       p.max_payload_bytes, p.max_batch_items, p.max_retained_bytes, p.max_retention_seconds,
-       p.monthly_msgs_quota, p.features,
+       to_jsonb(p) AS plan, p.features,
        coalesce(s.over_quota, false) AS storage_over,
        coalesce(s.retained_bytes, 0) AS storage_bytes, coalesce(m.msgs, 0) AS month_msgs
 FROM queen_proxy.clusters c

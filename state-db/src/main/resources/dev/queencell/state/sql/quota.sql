@@ -1,10 +1,7 @@
 -- name: limits_of_clusters
 -- Primary keys.
 SELECT c.id, coalesce(c.limit_overrides, '{}') AS overrides,
-       p.max_req_per_sec, p.req_burst, p.max_msgs_per_sec, p.msgs_burst,
-       p.max_queues, p.max_partitions_per_queue, p.max_parked_pops,
-       p.max_payload_bytes, p.max_batch_items, p.max_retained_bytes, p.max_retention_seconds,
-       p.monthly_msgs_quota
+       to_jsonb(p) AS plan
 FROM queen_proxy.clusters c
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 WHERE c.id = ANY (?::uuid[]);

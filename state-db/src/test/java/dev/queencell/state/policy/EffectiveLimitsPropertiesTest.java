@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.PlanLimit;
 import java.util.EnumMap;
 import java.util.Map;
 import net.jqwik.api.Arbitraries;
@@ -17,22 +18,22 @@ import net.jqwik.api.constraints.LongRange;
 
 class EffectiveLimitsPropertiesTest {
   @Property
-  void withoutOverridesThePlanStands(@ForAll("plans") Map<Limit, Long> plan) {
+  void withoutOverridesThePlanStands(@ForAll("plans") Map<PlanLimit, Long> plan) {
     assertEquals(withBursts(plan), EffectiveLimits.of(plan, null));
     assertEquals(withBursts(plan), EffectiveLimits.of(plan, Json.object()));
   }
 
   @Property
   void nullLiftsALimitWhateverThePlanSays(
-      @ForAll("plans") Map<Limit, Long> plan, @ForAll("plainLimits") Limit limit) {
+      @ForAll("plans") Map<PlanLimit, Long> plan, @ForAll("plainLimits") PlanLimit limit) {
     var merged = EffectiveLimits.of(plan, Json.object().putNull(limit.column()));
     assertFalse(merged.containsKey(limit));
   }
 
   @Property
   void aNumberWinsOverThePlan(
-      @ForAll("plans") Map<Limit, Long> plan,
-      @ForAll Limit limit,
+      @ForAll("plans") Map<PlanLimit, Long> plan,
+      @ForAll PlanLimit limit,
       @ForAll @LongRange(min = 0, max = Long.MAX_VALUE) long number) {
     var merged = EffectiveLimits.of(plan, Json.object().put(limit.column(), number));
     assertEquals(number, merged.get(limit));
@@ -40,8 +41,8 @@ class EffectiveLimitsPropertiesTest {
 
   @Property
   void anythingElseKeepsThePlansValueAndIsNeverZero(
-      @ForAll("plans") Map<Limit, Long> plan,
-      @ForAll("plainLimits") Limit limit,
+      @ForAll("plans") Map<PlanLimit, Long> plan,
+      @ForAll("plainLimits") PlanLimit limit,
       @ForAll("nonsense") String json) {
     var overrides = Json.object();
     overrides.set(limit.column(), Json.mapper().readTree(json));
@@ -50,8 +51,8 @@ class EffectiveLimitsPropertiesTest {
 
   @Property
   void anOverrideOfOneLimitLeavesTheOthersAlone(
-      @ForAll("plans") Map<Limit, Long> plan,
-      @ForAll("plainLimits") Limit limit,
+      @ForAll("plans") Map<PlanLimit, Long> plan,
+      @ForAll("plainLimits") PlanLimit limit,
       @ForAll @LongRange(min = 0) long number) {
     var merged = EffectiveLimits.of(plan, Json.object().put(limit.column(), number));
     merged.remove(limit);
@@ -62,35 +63,36 @@ class EffectiveLimitsPropertiesTest {
 
   @Example
   void aRateWithoutABurstMayBurstToTwoSecondsWorth() {
-    var merged = EffectiveLimits.of(Map.of(Limit.MAX_REQ_PER_SEC, 7L), null);
-    assertEquals(14L, merged.get(Limit.REQ_BURST));
-    assertNull(merged.get(Limit.MSGS_BURST));
+    var merged = EffectiveLimits.of(Map.of(PlanLimit.MAX_REQ_PER_SEC, 7L), null);
+    assertEquals(14L, merged.get(PlanLimit.REQ_BURST));
+    assertNull(merged.get(PlanLimit.MSGS_BURST));
   }
 
   @Example
   void aHugeRateDoesNotOverflowItsBurst() {
-    var merged = EffectiveLimits.of(Map.of(Limit.MAX_REQ_PER_SEC, Long.MAX_VALUE - 1), null);
-    assertEquals(Long.MAX_VALUE, merged.get(Limit.REQ_BURST));
+    var merged = EffectiveLimits.of(Map.of(PlanLimit.MAX_REQ_PER_SEC, Long.MAX_VALUE - 1), null);
+    assertEquals(Long.MAX_VALUE, merged.get(PlanLimit.REQ_BURST));
   }
 
   /** Any plan: each limit is there or not. */
   @Provide
-  Arbitrary<Map<Limit, Long>> plans() {
-    return Arbitraries.maps(Arbitraries.of(Limit.class), Arbitraries.longs().between(0, 1L << 40));
+  Arbitrary<Map<PlanLimit, Long>> plans() {
+    return Arbitraries.maps(
+        Arbitraries.of(PlanLimit.class), Arbitraries.longs().between(0, 1L << 40));
   }
 
   /** The limits that no other limit is derived from, nor derived themselves. */
   @Provide
-  Arbitrary<Limit> plainLimits() {
+  Arbitrary<PlanLimit> plainLimits() {
     return Arbitraries.of(
-        Limit.MAX_QUEUES,
-        Limit.MAX_PARTITIONS_PER_QUEUE,
-        Limit.MAX_PARKED_POPS,
-        Limit.MAX_PAYLOAD_BYTES,
-        Limit.MAX_BATCH_ITEMS,
-        Limit.MAX_RETAINED_BYTES,
-        Limit.MAX_RETENTION_SECONDS,
-        Limit.MONTHLY_MSGS_QUOTA);
+        PlanLimit.MAX_QUEUES,
+        PlanLimit.MAX_PARTITIONS_PER_QUEUE,
+        PlanLimit.MAX_PARKED_POPS,
+        PlanLimit.MAX_PAYLOAD_BYTES,
+        PlanLimit.MAX_BATCH_ITEMS,
+        PlanLimit.MAX_RETAINED_BYTES,
+        PlanLimit.MAX_RETENTION_SECONDS,
+        PlanLimit.MONTHLY_MSGS_QUOTA);
   }
 
   @Provide
@@ -109,15 +111,15 @@ class EffectiveLimitsPropertiesTest {
         "9223372036854775808");
   }
 
-  private static Map<Limit, Long> withBursts(Map<Limit, Long> plan) {
-    var expected = new EnumMap<Limit, Long>(Limit.class);
+  private static Map<PlanLimit, Long> withBursts(Map<PlanLimit, Long> plan) {
+    var expected = new EnumMap<PlanLimit, Long>(PlanLimit.class);
     expected.putAll(plan);
-    addBurst(expected, Limit.MAX_REQ_PER_SEC, Limit.REQ_BURST);
-    addBurst(expected, Limit.MAX_MSGS_PER_SEC, Limit.MSGS_BURST);
+    addBurst(expected, PlanLimit.MAX_REQ_PER_SEC, PlanLimit.REQ_BURST);
+    addBurst(expected, PlanLimit.MAX_MSGS_PER_SEC, PlanLimit.MSGS_BURST);
     return expected;
   }
 
-  private static void addBurst(Map<Limit, Long> limits, Limit rate, Limit burst) {
+  private static void addBurst(Map<PlanLimit, Long> limits, PlanLimit rate, PlanLimit burst) {
     if (limits.containsKey(rate)) {
       limits.putIfAbsent(burst, 2 * limits.get(rate));
     }
