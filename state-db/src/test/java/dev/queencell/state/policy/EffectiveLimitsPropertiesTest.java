@@ -36,7 +36,7 @@ class EffectiveLimitsPropertiesTest {
       @ForAll PlanLimit limit,
       @ForAll @LongRange(min = 0, max = Long.MAX_VALUE) long number) {
     var merged = EffectiveLimits.of(plan, Json.object().put(limit.column(), number));
-    assertEquals(number, merged.get(limit));
+    assertEquals(number < limit.min() ? plan.get(limit) : Long.valueOf(number), merged.get(limit));
   }
 
   @Property
