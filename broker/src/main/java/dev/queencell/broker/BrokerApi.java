@@ -28,6 +28,7 @@ import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.Routing;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.kv.KvRoutes;
 import dev.queencell.broker.maintenance.Switches;
@@ -124,6 +125,7 @@ public final class BrokerApi implements AutoCloseable {
           crossOrigin(routes, config.corsOrigin());
           console(routes, gates.access());
           new AccessGate(gates.access()).register(routes);
+          Routing.refuseUnlisted(routes);
           // Routes are tried in this order: the busiest stand first.
           new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
           new PopRoutes(engine, pops, tenancy).register(routes);
@@ -145,6 +147,7 @@ public final class BrokerApi implements AutoCloseable {
     var threadless = new HttpServer.Async(async, async, null);
     var listener = new Listener(socket, null, config.probes());
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
+    Routing.requireRows(server.routes());
     replays.start();
     return new BrokerApi(
         server,

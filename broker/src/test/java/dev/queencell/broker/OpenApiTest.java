@@ -4,13 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.auth.AccessLevel;
-import dev.queencell.broker.auth.AccessTable;
+import dev.queencell.http.route.AccessLevel;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteTable;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -27,14 +29,18 @@ class OpenApiTest {
   }
 
   @Test
-  void theDocumentListsWhatIsRegisteredAndNothingElse() {
-    var registered = new TreeSet<String>();
-    api.routes()
-        .forEach(
-            route ->
-                registered.add(route.method() + " " + route.path().replaceAll("<(.*)>", "{$1}")));
-    assertEquals(String.join("\n", registered), String.join("\n", openApi.routes()));
+  void theRouterTheTableAndTheDocumentListTheSameRoutes() {
+    var listed = lines(RouteTable.all().stream().map(Route::toString));
+    assertEquals(listed, lines(api.routes().stream().map(one -> one.method() + " " + one.path())));
+    assertEquals(listed, String.join("\n", openApi.routes()));
     assertEquals("3.1.0", openApi.document().get("openapi").stringValue());
+  }
+
+  private static String lines(Stream<String> routes) {
+    return routes
+        .map(route -> route.replaceAll("<(.*)>", "{$1}"))
+        .sorted()
+        .collect(Collectors.joining("\n"));
   }
 
   @Test
@@ -44,7 +50,8 @@ class OpenApiTest {
         var operation = method.getValue();
         var where = method.getKey() + " " + path.getKey();
         assertTrue(operation.get("summary").isString(), where);
-        var level = AccessTable.levelOf(method.getKey().toUpperCase(Locale.ROOT), path.getKey());
+        var level =
+            RouteTable.find(method.getKey().toUpperCase(Locale.ROOT), path.getKey()).level();
         assertEquals(
             level.name().toLowerCase(Locale.ROOT).replace('_', '-'),
             operation.get("x-access-level").stringValue(),

@@ -3,13 +3,13 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.auth.AccessLevel;
-import dev.queencell.broker.auth.AccessTable;
 import dev.queencell.broker.auth.Role;
 import dev.queencell.broker.auth.Tokens;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Neighbour;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.http.route.AccessLevel;
+import dev.queencell.http.route.RouteTable;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ class RouteAccessIT {
     var wrong = new ArrayList<String>();
     for (var route : api.routes()) {
       var path = route.path().replaceAll("\\{[^}]*}", "x").replaceAll("<[^>]*>", "x");
-      var level = AccessTable.levelOf(route.method(), path);
+      var level = RouteTable.row(route.method(), route.path()).level();
       boolean open = level == AccessLevel.PUBLIC;
       if ((call(route.method(), path, null) == 401) == open) {
         wrong.add(route + " without a token");

@@ -1,9 +1,12 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.AccessLevel;
+import dev.queencell.http.route.RouteTable;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -13,6 +16,12 @@ import java.util.stream.Stream;
  */
 public final class AccessControl implements AutoCloseable {
   private static final String BEARER = "bearer ";
+
+  /** Browsers and dashboards ask for these pages without a token; they are told 404, not 401. */
+  private static final Set<String> PAGES = Set.of("/", "/auth/me", "/auth/login", "/auth/logout");
+
+  private static final List<String> PAGE_PREFIXES = List.of("/assets/", "/favicon");
+  private static final List<String> ADMIN_PREFIXES = List.of("/api/v1/system/", "/internal/");
 
   private final AuthConfig config;
   private final KeyRing keys;
@@ -47,7 +56,7 @@ public final class AccessControl implements AutoCloseable {
     if (!config.enabled() || isSkipped(path)) {
       return null;
     }
-    var level = AccessTable.levelOf(method, path);
+    var level = levelOf(method, path);
     if (level == AccessLevel.PUBLIC) {
       return null;
     }
@@ -75,6 +84,26 @@ public final class AccessControl implements AutoCloseable {
     return Stream.of(AccessLevel.values())
         .filter(level -> roles.stream().anyMatch(role -> role.satisfies(level)))
         .toList();
+  }
+
+  /**
+   * What a request must be allowed to do: the level of its row in the {@link RouteTable}. A path
+   * without a row asks for read-write at least, so that nobody learns without a token what exists.
+   */
+  static AccessLevel levelOf(String method, String path) {
+    var route = RouteTable.find(method, path);
+    if (route != null) {
+      return route.level();
+    }
+    // A browser sends no token with its preflight, which touches nothing.
+    if (method.equals("OPTIONS")
+        || PAGES.contains(path)
+        || PAGE_PREFIXES.stream().anyMatch(path::startsWith)) {
+      return AccessLevel.PUBLIC;
+    }
+    return ADMIN_PREFIXES.stream().anyMatch(path::startsWith)
+        ? AccessLevel.ADMIN
+        : AccessLevel.READ_WRITE;
   }
 
   private boolean isSkipped(String path) {

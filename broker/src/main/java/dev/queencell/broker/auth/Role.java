@@ -1,5 +1,7 @@
 package dev.queencell.broker.auth;
 
+import dev.queencell.http.route.AccessLevel;
+
 /** A role that a token gives its bearer. */
 public enum Role {
   ADMIN,

@@ -131,7 +131,6 @@ public record DeadLetterRoutes(
     }
     var destination =
         request.body(
-            ApiRequest.BODY_BYTES_MAX,
             body -> Slice.of(body).text().isBlank() ? Json.object() : Json.readObject(body));
     var queue = half(destination, "queue");
     var partition = half(destination, "partition");

@@ -20,7 +20,6 @@ import tools.jackson.databind.node.ObjectNode;
  * tenant's entries.
  */
 public record EntryRoutes(EntryStore store, Maintenance maintenance) {
-  private static final int BODY_BYTES_MAX = 4 * 1024;
 
   /** Entries that one call deletes, so that it is answered within seconds. */
   private static final int DELETED_MAX = 5_000;
@@ -58,7 +57,7 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance) {
 
   private ObjectNode setSwitches(ApiRequest request) {
     var pauses = new EnumMap<Switches.Kind, Boolean>(Switches.Kind.class);
-    var fields = request.body(BODY_BYTES_MAX, Fields::of);
+    var fields = request.body(Fields::of);
     SWITCHES.keySet().stream()
         .filter(fields::has)
         .forEach(name -> pauses.put(SWITCHES.get(name), !fields.flagOr(true, name)));

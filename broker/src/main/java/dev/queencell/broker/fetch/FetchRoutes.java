@@ -24,7 +24,6 @@ import tools.jackson.databind.node.ObjectNode;
  * the writer wakes it, its time is over, or its client leaves.
  */
 public final class FetchRoutes {
-  private static final int BODY_BYTES_MAX = 1024 * 1024;
 
   /** Answers have a sixteenth of the heap, and waiting fetches have another. */
   private static final long BUDGET_BYTES = Runtime.getRuntime().maxMemory() / 16;
@@ -67,7 +66,7 @@ public final class FetchRoutes {
 
   private JsonOut fetch(ApiRequest request) {
     var tenant = request.tenant();
-    var fetch = request.body(BODY_BYTES_MAX, FetchRequest::read);
+    var fetch = request.body(FetchRequest::read);
     var views = awaitViews(request, tenant, fetch);
     int bytesMin = Math.min(ANSWER_BYTES_MIN, fetch.bytesMax());
     var share = request.hold(answers.take(tenant, bytesMin, fetch.bytesMax()));
@@ -127,7 +126,7 @@ public final class FetchRoutes {
   private ObjectNode changed(ApiRequest request) {
     refuseWhilePaused();
     var tenant = request.tenant();
-    var body = request.body(BODY_BYTES_MAX);
+    var body = request.body();
     var share = request.hold(answers.take(tenant, ANSWER_BYTES_MIN, LIST_BYTES_MAX));
     return changed.answer(tenant, Fields.of(body), (int) (share.bytes() / LIST_ROW_BYTES));
   }

@@ -57,7 +57,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
   private Document resubscribe(ApiRequest request) {
     var tenant = request.tenant();
     var group = request.path("group");
-    var body = request.utf8Json(ApiRequest.BODY_BYTES_MAX);
+    var body = request.utf8Json();
     var time = body.path("subscriptionTimestamp").stringValue("");
     if (time.isEmpty()) {
       throw HttpProblem.badRequest("subscriptionTimestamp is required");
@@ -75,7 +75,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     // A seek creates the group, so that its name must be one.
     var group = Names.checked(request.path("group"), "group");
     var queue = request.queueName();
-    var body = request.utf8Json(ApiRequest.BODY_BYTES_MAX);
+    var body = request.utf8Json();
     boolean toEnd = body.path("toEnd").booleanValue(false);
     var time = body.path("timestamp").stringValue("");
     if (partition == null && !toEnd && time.isEmpty()) {

@@ -17,9 +17,6 @@ import tools.jackson.databind.node.ObjectNode;
  * first asks for it. Used by one thread.
  */
 public final class ApiRequest {
-  /** The cap of a body of a few fields. */
-  public static final int BODY_BYTES_MAX = 64 * 1024;
-
   public final Context ctx;
   private final ApiRoutes api;
   private final List<AutoCloseable> held = new ArrayList<>();
@@ -86,32 +83,27 @@ public final class ApiRequest {
 
   /** The body, which holds its share of the budget until the answer is sent. */
   public byte[] body() {
-    return body(Integer.MAX_VALUE);
-  }
-
-  /** The same under a cap below the broker's. */
-  public byte[] body(int bytesMax) {
-    return hold(api.bodies().read(ctx, bytesMax)).bytes();
+    return hold(api.bodies().read(ctx)).bytes();
   }
 
   /** Hands the body to a function, which runs while the body holds its share of the budget. */
-  public <T> T body(int bytesMax, Function<byte[], T> reader) {
-    try (var body = api.bodies().read(ctx, bytesMax)) {
+  public <T> T body(Function<byte[], T> reader) {
+    try (var body = api.bodies().read(ctx)) {
       return reader.apply(body.bytes());
     }
   }
 
   /** The body, a small JSON object. */
   public ObjectNode json() {
-    return body(BODY_BYTES_MAX, Json::readObject);
+    return body(Json::readObject);
   }
 
   /** The body, a JSON object whose encoding is checked first. */
-  public ObjectNode utf8Json(int bytesMax) {
-    return body(bytesMax, ApiRequest::utf8Json);
+  public ObjectNode utf8Json() {
+    return body(ApiRequest::checkedJson);
   }
 
-  private static ObjectNode utf8Json(byte[] body) {
+  private static ObjectNode checkedJson(byte[] body) {
     int invalid = Utf8.firstInvalid(body);
     if (invalid >= 0) {
       throw BodyScan.bad("invalid UTF-8 at byte " + invalid);

@@ -71,16 +71,11 @@ public final class BodyBudget {
   /**
    * The whole body of a request.
    *
-   * @throws HttpProblem 413 above the cap, 503 when the budget stays used up, 400 when the client
-   *     stops in the middle
+   * @throws HttpProblem 413 above its route's bound or the broker's cap, 503 when the budget stays
+   *     used up, 400 when the client stops in the middle
    */
   public Body read(Context ctx) {
-    return read(ctx, bodyBytesMax);
-  }
-
-  /** The same under a smaller cap, for documents that become trees. */
-  public Body read(Context ctx, int bytesMax) {
-    int cap = Math.min(bytesMax, bodyBytesMax);
+    int cap = Math.min(Routing.of(ctx).bodyBytesMax(), bodyBytesMax);
     long announced = ctx.req().getContentLengthLong();
     if (announced > cap) {
       throw tooLarge(cap);

@@ -6,6 +6,8 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Route;
 import dev.queencell.http.selector.ClientWatch;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -33,7 +35,7 @@ import java.util.regex.Pattern;
  *
  * <p>While nobody owns the database the request waits for who will, which may be this broker: then
  * it hands the request to itself. What an owner may have done before it went away is asked again
- * only where that does no harm.
+ * only where the route's rule for repeating allows it, as in the proxy.
  */
 public record OwnerForward(
     Engine engine,
@@ -69,15 +71,9 @@ public record OwnerForward(
   /** An owner's answer to a pop may take this much longer than the pop's own wait. */
   private static final long MARGIN_MS = 2_000;
 
-  /** Asked twice, they do what they do once; as does every request that is no POST. */
-  private static final Pattern HARMLESS =
-      Pattern.compile(
-          "/api/v1/(ack|ack/batch|configure|ephemeral/configure|fetch|partitions/changed|lease/[^/]+/extend)");
-
   /** A fetch names its wait in its body: the owner may take the longest one. */
   private static final long FETCH_WAIT_MS_MAX = 30_000;
 
-  private static final String EPHEMERAL_POP = "/api/v1/ephemeral/pop";
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
 
   /** Whether another broker has handed this request on. */
@@ -108,7 +104,8 @@ public record OwnerForward(
           return;
         }
         if (!Interrupts.sleep(PAUSE_MS)) {
-          throw HttpProblem.unavailable("this broker is stopping", "stopping", Done.NO);
+          var done = call.inDoubt ? Done.UNKNOWN : Done.NO;
+          throw HttpProblem.unavailable("this broker is stopping", "stopping", done);
         }
       }
     }
@@ -129,6 +126,7 @@ public record OwnerForward(
   /** A request and how long there is for it. */
   private final class Call {
     private final Context ctx;
+    private final Route route;
     private final Body body;
     private final String query;
     private final boolean waits;
@@ -137,17 +135,22 @@ public record OwnerForward(
     private final String leaseId;
 
     private boolean isAsked;
+
+    /** Whether an owner may have carried out an earlier try. */
+    private boolean inDoubt;
+
     private final long startNanos = System.nanoTime();
     private final long waitMsMax;
     private volatile boolean isGone;
 
     Call(Context ctx, Body body) {
       this.ctx = ctx;
+      this.route = Routing.of(ctx);
       this.body = body;
       this.query = ctx.req().getQueryString();
       var parsed = Query.of(ctx);
-      boolean pops = ctx.path().startsWith("/api/v1/pop");
-      this.waits = (pops || ctx.path().equals(EPHEMERAL_POP)) && parsed.flag("wait");
+      boolean pops = route.is(Operation.POP);
+      this.waits = route.waiting() == Route.Waiting.QUERY && parsed.flag("wait");
       var named = ctx.req().getHeader(LEASE_HEADER);
       this.leaseId = pops && named == null ? UUID.randomUUID().toString() : named;
       this.waitMsMax = waits ? parsed.integer("timeout", (int) WAIT_MS_MAX) : WAIT_MS_MAX;
@@ -165,9 +168,10 @@ public record OwnerForward(
     /** Whoever waits for messages is told that there are none. */
     void giveUp() throws IOException {
       if (!waits) {
-        throw HttpProblem.unavailable("no broker owns the database", "standby", Done.NO);
+        var done = inDoubt ? Done.UNKNOWN : Done.NO;
+        throw HttpProblem.unavailable("no broker owns the database", "standby", done);
       }
-      if (ctx.path().equals(EPHEMERAL_POP)) {
+      if (route.is(Operation.EPHEMERAL_POP)) {
         var empty = Json.object().put("queue", Query.of(ctx).text("queue"));
         empty.putArray("messages");
         Answer.send(ctx, 200, empty);
@@ -201,7 +205,8 @@ public record OwnerForward(
       } catch (CancellationException e) {
         return null;
       } catch (ExecutionException e) {
-        if (!isGone && !mayBeAskedAgain(e.getCause())) {
+        inDoubt |= mayHaveArrived(e.getCause());
+        if (inDoubt && !isGone && !route.repeat().isIdempotent(body.bytes())) {
           throw HttpProblem.unavailable("the owner went away", "standby", Done.UNKNOWN);
         }
         return null;
@@ -211,18 +216,18 @@ public record OwnerForward(
       }
     }
 
-    private boolean mayBeAskedAgain(Throwable failure) {
-      return failure instanceof ConnectException
-          || failure instanceof HttpConnectTimeoutException
-          || !ctx.req().getMethod().equals("POST")
-          || HARMLESS.matcher(ctx.path()).matches();
+    private static boolean mayHaveArrived(Throwable failure) {
+      return !(failure instanceof ConnectException
+          || failure instanceof HttpConnectTimeoutException);
     }
 
     private HttpRequest request(String ownerUrl) {
       long leftMs = Math.max(1, leftMs());
-      long answerMs = ctx.path().equals("/api/v1/fetch") ? FETCH_WAIT_MS_MAX : leftMs;
+      long answerMs = route.waiting() == Route.Waiting.BODY ? FETCH_WAIT_MS_MAX : leftMs;
       var target = escaped(ctx.req().getRequestURI());
-      if (query != null) {
+      if (inDoubt && route.is(Operation.PUSH)) {
+        target += "?again=true";
+      } else if (query != null) {
         target += "?" + escaped(waits ? withTimeout(leftMs) : query);
       }
       var request =

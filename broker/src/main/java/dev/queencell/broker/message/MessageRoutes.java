@@ -48,7 +48,7 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
   private Document extend(ApiRequest request) {
     var tenant = request.tenant();
     var leaseId = request.path("leaseId");
-    int seconds = request.body(ApiRequest.BODY_BYTES_MAX, MessageRoutes::extendSeconds);
+    int seconds = request.body(MessageRoutes::extendSeconds);
     var outcome = engine.extend(tenant, leaseId, seconds);
     return Document.of("leaseId", leaseId)
         .put("success", outcome.renewed() > 0)

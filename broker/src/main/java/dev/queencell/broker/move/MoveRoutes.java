@@ -4,6 +4,7 @@ import static dev.queencell.broker.move.TenantTable.refusal;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.http.Routing;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.writer.Term;
@@ -30,7 +31,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class MoveRoutes {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);
-  private static final int DESCRIPTION_BYTES_MAX = 256 * 1024;
   private static final long TERM_POLL_MS = 10;
 
   /** The target's clock jumps to the source's, which ages the messages of all its tenants. */
@@ -108,7 +108,8 @@ public final class MoveRoutes {
                 .put("clockMicros", TenantCopy.clockMicros(term))
                 .putPOJO("keys", cipher.keyProofs());
         case "expect" -> {
-          requireFit(Json.readObject(HttpServer.body(ctx, DESCRIPTION_BYTES_MAX)), move, term);
+          requireFit(
+              Json.readObject(HttpServer.body(ctx, Routing.of(ctx).bodyBytesMax())), move, term);
           move.expect();
         }
         case "close" -> move.shut();

@@ -15,8 +15,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** {@code POST /api/v1/configure}: creates a queue or changes its options. */
 public record ConfigureRoute(Engine engine) {
-  /** Some tens of options fit many times; a tree of more would cost memory for nothing. */
-  private static final int BODY_BYTES_MAX = 1024 * 1024;
 
   private static final String SINK_HOLD = "retentionSinkHold";
   private static final String SINK_HOLD_MAX = "retentionSinkHoldMaxSeconds";
@@ -28,9 +26,7 @@ public record ConfigureRoute(Engine engine) {
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
 
   public void register(ApiRoutes routes) {
-    routes.post(
-        "/api/v1/configure",
-        request -> configure(request.tenant(), request.utf8Json(BODY_BYTES_MAX)));
+    routes.post("/api/v1/configure", request -> configure(request.tenant(), request.utf8Json()));
   }
 
   private Document configure(UUID tenant, ObjectNode request) {

@@ -14,7 +14,6 @@ import dev.queencell.http.HttpProblem;
 public record TraceRoutes(Traces traces, Tenancy tenancy) {
   private static final int BY_NAME_DEFAULT = 100;
   private static final int NAMES_DEFAULT = 50;
-  private static final int BODY_BYTES_MAX = 4 * Traces.DATA_BYTES_MAX;
 
   public void register(ApiRoutes routes) {
     routes.post("/api/v1/traces", this::record);
@@ -26,7 +25,7 @@ public record TraceRoutes(Traces traces, Tenancy tenancy) {
 
   private Document record(ApiRequest request) {
     var tenant = request.tenant();
-    var trace = TraceBody.parse(request.body(BODY_BYTES_MAX));
+    var trace = TraceBody.parse(request.body());
     if (PartitionId.parse(trace.partitionId()) == null && !tenancy.isEnabled()) {
       var why = "invalid input syntax for type uuid: \"%s\"".formatted(trace.partitionId());
       throw new HttpProblem(500, "trace failed: " + why, null);

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.proxy.route.Feature;
+import dev.queencell.http.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
 import java.util.Set;

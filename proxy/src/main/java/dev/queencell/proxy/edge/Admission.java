@@ -1,13 +1,14 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.Feature;
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Route;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
-import dev.queencell.proxy.route.Feature;
-import dev.queencell.proxy.route.Route;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
@@ -25,9 +26,6 @@ import java.util.stream.Stream;
  * <p>Serves one request, one step at a time.
  */
 final class Admission {
-  /** The broker's own bound; the body becomes a tree here. */
-  private static final int FETCH_BYTES_MAX = 1024 * 1024;
-
   private final Edge edge;
   private final HttpExchange http;
   private final Exchange exchange;
@@ -44,7 +42,7 @@ final class Admission {
   boolean begin() {
     if (http.waitsForGoAhead()
         || !exchange.hasSmallBody()
-        || exchange.bodyLength > edge.policy.bodyBytesMax()) {
+        || exchange.bodyLength > bodyBytesMax()) {
       return false;
     }
     ClusterView cluster;
@@ -60,7 +58,7 @@ final class Admission {
     guarded(
         () -> {
           takeRequest(cluster);
-          if (exchange.route == Route.ACK || exchange.route == Route.CONSUME_OTHER) {
+          if (exchange.route.is(Operation.ACK) || exchange.route.is(Operation.RENEWAL)) {
             forward(null);
           } else {
             readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
@@ -86,7 +84,7 @@ final class Admission {
   private void inspectAtOnce(byte[] body) {
     exchange.bytesIn = body.length;
     var limits = exchange.limits;
-    var found = exchange.route == Route.PUSH ? limits.look(body, PushScan.Shape.PUSH) : null;
+    var found = exchange.route.is(Operation.PUSH) ? limits.look(body, PushScan.Shape.PUSH) : null;
     if (found == null || limits.partitionsAreKnown(found)) {
       limits.take(found, true);
       forward(body);
@@ -142,9 +140,12 @@ final class Admission {
 
   /** Reads the body if a limit or the audit trail needs it; null otherwise. */
   private byte[] inspected() {
+    if (exchange.bodyLength > exchange.route.bodyBytesMax()) {
+      throw tooLarge(bodyBytesMax());
+    }
     var limits = exchange.limits;
     var read =
-        switch (exchange.route) {
+        switch (exchange.route.operation()) {
           case PUSH -> inspect(body -> limits.take(limits.look(body, PushScan.Shape.PUSH), false));
           case EPHEMERAL_PUSH -> inspect(limits::takeEphemeral);
           case TRANSACTION -> inspect(body -> mixed(body, PushScan.Shape.TRANSACTION));
@@ -221,9 +222,6 @@ final class Admission {
   }
 
   private void fetch(byte[] body) {
-    if (body.length > FETCH_BYTES_MAX) {
-      throw tooLarge(FETCH_BYTES_MAX);
-    }
     exchange.waiting = PopQuery.ofFetch(body);
   }
 
@@ -235,7 +233,7 @@ final class Admission {
    */
   private byte[] body() {
     long announced = exchange.bodyLength;
-    long bytesMax = edge.policy.bodyBytesMax();
+    long bytesMax = bodyBytesMax();
     if (announced > bytesMax) {
       throw tooLarge(bytesMax);
     }
@@ -256,6 +254,11 @@ final class Admission {
     }
     exchange.bytesIn = body.length;
     return body;
+  }
+
+  /** The bound of a body that is held in memory here. */
+  private long bodyBytesMax() {
+    return Math.min(exchange.route.bodyBytesMax(), edge.policy.bodyBytesMax());
   }
 
   private static HttpProblem tooLarge(long bytesMax) {

@@ -4,9 +4,10 @@ import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
 import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Route;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
 import dev.queencell.proxy.upstream.RequestBytes;
@@ -55,7 +56,7 @@ final class Attempts {
     this.exchange = exchange;
     this.cluster = exchange.cluster();
     this.query = exchange.waiting;
-    this.leaseId = exchange.route == Route.POP ? LeaseIds.next() : null;
+    this.leaseId = exchange.route.is(Operation.POP) ? LeaseIds.next() : null;
     this.body = body == null ? NOTHING : body;
     this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
   }
@@ -75,7 +76,7 @@ final class Attempts {
    * a lease.
    */
   boolean endsWithClient() {
-    return !uploads() && exchange.route != Route.ACK;
+    return !uploads() && !exchange.route.is(Operation.ACK);
   }
 
   CellBrokers cell() {
@@ -92,7 +93,7 @@ final class Attempts {
    * push says that it may have been stored.
    */
   private String pathAndQuery() {
-    if (inDoubt && exchange.route == Route.PUSH) {
+    if (inDoubt && exchange.route.is(Operation.PUSH)) {
       return exchange.uri.getPath() + "?again=true";
     }
     if (again && sharesItsWait()) {
@@ -116,7 +117,7 @@ final class Attempts {
     if (exchange.method.equals("HEAD")) {
       call.forHead();
     }
-    return exchange.route.isFrequent() ? call : call.overHttp();
+    return exchange.route.operation().isFrequent() ? call : call.overHttp();
   }
 
   /** The head of the next try, and its body unless that is sent apart. */
@@ -172,7 +173,7 @@ final class Attempts {
     }
     return switch (trouble) {
       case UNREACHABLE, REFUSED -> true;
-      case IN_DOUBT -> !uploads() && Harmless.isTwice(exchange, body);
+      case IN_DOUBT -> !uploads() && exchange.route.repeat().isIdempotent(body);
       case SILENT -> false;
     };
   }
@@ -186,7 +187,7 @@ final class Attempts {
     again = true;
     inDoubt |= trouble == Trouble.IN_DOUBT;
     // A broker whose database is away keeps pushes on its disk.
-    boolean needsOwner = exchange.route != Route.PUSH || trouble != Trouble.UNREACHABLE;
+    boolean needsOwner = !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE;
     long waitMs = sharesItsWait() ? popMs() : policy.brokerWaitMs();
     long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
     return edge.room.enter(
@@ -198,7 +199,7 @@ final class Attempts {
    * All tries of a pop share one wait. The wait of a fetch is in its body, which is never changed.
    */
   private boolean sharesItsWait() {
-    return query.waits() && exchange.route.mayWait();
+    return query.waits() && exchange.route.waiting() == Route.Waiting.QUERY;
   }
 
   private long popMs() {

@@ -1,11 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Route;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.meter.UsageClass;
-import dev.queencell.proxy.route.Route;
-import dev.queencell.proxy.route.RouteClass;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
@@ -40,7 +40,7 @@ final class Bill {
 
   /** True when the count is known only at the end, so that the last piece has to wait for it. */
   boolean needsEnd() {
-    return exchange.route == Route.TRANSACTION || exchange.route == Route.STREAMS_CYCLE;
+    return exchange.route.is(Operation.TRANSACTION) || exchange.route.is(Operation.STREAMS_CYCLE);
   }
 
   /** Counts the next piece; {@link #meter} or {@link #settle} must follow before it goes out. */
@@ -82,13 +82,13 @@ final class Bill {
         bytesUnmetered);
     requestMetered = true;
     bytesUnmetered = 0;
-    if (messages != 0 && exchange.route.mayWait()) {
+    if (messages != 0 && exchange.route.pops()) {
       exchange.limits.debitDelivered(messages);
     }
   }
 
   private static AnswerCount counter(Exchange exchange) {
-    return switch (exchange.route) {
+    return switch (exchange.route.operation()) {
       case PUSH -> new MemberCount(MemberCount.Of.PUSH);
       case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());
       case POP, EPHEMERAL_POP -> new DeliveryCount();
@@ -102,18 +102,18 @@ final class Bill {
   }
 
   private static UsageClass usageClass(Route route) {
-    return switch (route) {
-      case PUSH, EPHEMERAL_PUSH -> UsageClass.PUSH;
-      case TRANSACTION -> UsageClass.TXN;
-      case POP, EPHEMERAL_POP -> UsageClass.DELIVERY;
-      default ->
-          route.routeClass() == RouteClass.QUEUE_ADMIN ? UsageClass.CONFIGURE : UsageClass.READ;
+    return switch (route.billing()) {
+      case PUSH -> UsageClass.PUSH;
+      case TXN -> UsageClass.TXN;
+      case DELIVERY -> UsageClass.DELIVERY;
+      case CONFIGURE -> UsageClass.CONFIGURE;
+      case READ -> UsageClass.READ;
     };
   }
 
   /** What a cycle, a replay or a timer stores counts as pushed, whatever its request counts as. */
   private static UsageClass messageClass(Route route) {
-    return switch (route) {
+    return switch (route.operation()) {
       case STREAMS_CYCLE, DLQ_REPLAY, DLQ_REPLAY_JOB, DLQ_RETRY, TIMERS_BATCH -> UsageClass.PUSH;
       default -> usageClass(route);
     };

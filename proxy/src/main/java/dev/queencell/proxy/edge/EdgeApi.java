@@ -68,7 +68,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
       return false;
     }
     var route = RouteClassifier.classify(http.method(), path);
-    return route.isFrequent() && new Admission(edge, http, route).begin();
+    return route.operation().isFrequent() && new Admission(edge, http, route).begin();
   }
 
   @Override

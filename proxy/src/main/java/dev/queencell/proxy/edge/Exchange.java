@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.route.Route;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.route.Route;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpURI;
@@ -46,7 +46,8 @@ final class Exchange {
     this.route = route;
     this.share = share;
     this.credential = Credential.of(headers, uri.getPath(), reads());
-    this.waiting = route.mayWait() ? PopQuery.of(uri.getQuery()) : PopQuery.AT_ONCE;
+    this.waiting =
+        route.waiting() == Route.Waiting.QUERY ? PopQuery.of(uri.getQuery()) : PopQuery.AT_ONCE;
     boolean chunked = headers.contains(HttpHeader.TRANSFER_ENCODING);
     this.bodyLength = chunked ? -1 : Math.max(0, headers.getLongField(HttpHeader.CONTENT_LENGTH));
   }

@@ -3,8 +3,8 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
+import dev.queencell.http.route.Operation;
 import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpFields;
@@ -134,7 +134,7 @@ final class Forwarding implements AnswerReceiver {
 
   private void giveUp(Trouble trouble, HttpProblem problem) {
     Bill.unanswered(edge, exchange);
-    if (exchange.route == Route.ACK && !attempts.uploads() && attempts.mayRepeat(trouble)) {
+    if (exchange.route.is(Operation.ACK) && !attempts.uploads() && attempts.mayRepeat(trouble)) {
       new LateAcknowledgement(edge, attempts).await();
     }
     throw problem;

@@ -1,6 +1,9 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.Feature;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteClass;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
@@ -11,9 +14,7 @@ import dev.queencell.proxy.directory.SessionView;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.limit.CellUse;
-import dev.queencell.proxy.route.Feature;
-import dev.queencell.proxy.route.Route;
-import dev.queencell.proxy.route.RouteClass;
+import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import org.eclipse.jetty.http.HttpFields;
@@ -180,7 +181,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     if (cluster.status() == ClusterStatus.SUSPENDED) {
       throw new HttpProblem(403, "this cluster is suspended", "cluster_suspended");
     }
-    if (route.alwaysGrows()) {
+    if (route.operation().alwaysGrows()) {
       var block = pushBlock(cluster);
       if (block != null) {
         throw block;
@@ -216,7 +217,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
       }
       return;
     }
-    if (!routeClass.allows(session == null ? principal.key().scopes() : session.scopes())) {
+    if (!Scope.allow(session == null ? principal.key().scopes() : session.scopes(), routeClass)) {
       throw Refusals.forbidden(
           session == null ? neededScope(routeClass) : "a role that may do it on this cluster");
     }

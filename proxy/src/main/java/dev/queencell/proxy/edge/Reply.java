@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.Operation;
 import dev.queencell.http.server.HttpExchange;
-import dev.queencell.proxy.route.Route;
 import dev.queencell.proxy.route.RouteClassifier;
 import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
@@ -55,7 +55,7 @@ final class Reply {
       http.abandon();
       return;
     }
-    if (exchange.route == Route.QUEUE_DELETE && HttpStatus.isSuccess(answer.status())) {
+    if (exchange.route.is(Operation.QUEUE_DELETE) && HttpStatus.isSuccess(answer.status())) {
       exchange.limits.use.queues().remove(RouteClassifier.deletedQueue(exchange.uri.getPath()));
     }
     count(answer.status());
@@ -65,7 +65,7 @@ final class Reply {
   /** Answers a pop that waited in vain. */
   void nothing() {
     Bill.unanswered(edge, exchange);
-    if (exchange.route != Route.POP) {
+    if (!exchange.route.is(Operation.POP)) {
       // The answers of the other families are never empty, and only the broker knows them.
       refuse(Refusals.brokerUnreachable());
       return;

@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.route.RouteClass;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
-import dev.queencell.proxy.route.RouteClass;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

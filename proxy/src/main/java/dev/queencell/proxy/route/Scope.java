@@ -1,5 +1,6 @@
 package dev.queencell.proxy.route;
 
+import dev.queencell.http.route.RouteClass;
 import java.util.Locale;
 import java.util.Set;
 
@@ -18,6 +19,19 @@ public enum Scope {
       case "consumer" -> Set.of(CONSUME, READ);
       case "viewer" -> Set.of(READ);
       default -> Set.of();
+    };
+  }
+
+  /** True when a key or a session with these scopes may call the routes of a class. */
+  public static boolean allow(Set<Scope> held, RouteClass routeClass) {
+    return switch (routeClass) {
+      case PRODUCE -> held.contains(PRODUCE);
+      case CONSUME -> held.contains(CONSUME);
+      case QUEUE_ADMIN -> held.contains(ADMIN);
+      case READ -> held.contains(READ) || held.contains(ADMIN);
+      case GATED_WRITE -> held.contains(PRODUCE) || held.contains(CONSUME);
+      case GATED_READ -> !held.isEmpty();
+      case OPERATOR, BLOCKED -> false;
     };
   }
 

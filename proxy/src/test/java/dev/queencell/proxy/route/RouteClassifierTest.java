@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.RouteClass;
 import java.util.EnumSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -15,26 +17,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RouteClassifierTest {
   @ParameterizedTest
   @CsvSource({
-    "POST, /api/v1/push, PUSH",
-    "POST, /api/v1/transaction, TRANSACTION",
-    "GET, /api/v1/pop/queue/orders, POP",
-    "GET, /api/v1/pop/queue/orders/partition/p1, POP",
-    "POST, /api/v1/ack, ACK",
-    "POST, /api/v1/ack/batch, ACK",
-    "POST, /api/v1/lease/0195/extend, CONSUME_OTHER",
-    "POST, /api/v1/fetch, FETCH",
-    "POST, /api/v1/partitions/changed, CONSUME_OTHER",
-    "POST, /api/v1/configure, CONFIGURE",
-    "DELETE, /api/v1/resources/queues/orders, QUEUE_DELETE",
-    "DELETE, /api/v1/consumer-groups/g, QUEUE_ADMIN_OTHER",
-    "DELETE, /api/v1/consumer-groups/g/queues/q, QUEUE_ADMIN_OTHER",
-    "POST, /api/v1/consumer-groups/g/subscription, QUEUE_ADMIN_OTHER",
-    "POST, /api/v1/consumer-groups/g/queues/q/seek, QUEUE_ADMIN_OTHER",
-    "POST, /api/v1/consumer-groups/g/queues/q/partitions/p/seek, QUEUE_ADMIN_OTHER",
-    "DELETE, /api/v1/dlq, QUEUE_ADMIN_OTHER",
-    "DELETE, /api/v1/messages/p/t, QUEUE_ADMIN_OTHER",
-    "POST, /api/v1/messages/p/t/retry, DLQ_RETRY",
-    "POST, /api/v1/dlq/7/replay, DLQ_REPLAY",
+    "POST, /api/v1/push, PRODUCE",
+    "POST, /api/v1/transaction, PRODUCE",
+    "GET, /api/v1/pop/queue/orders, CONSUME",
+    "GET, /api/v1/pop/queue/orders/partition/p1, CONSUME",
+    "POST, /api/v1/ack, CONSUME",
+    "POST, /api/v1/ack/batch, CONSUME",
+    "POST, /api/v1/lease/0195/extend, CONSUME",
+    "POST, /api/v1/fetch, CONSUME",
+    "POST, /api/v1/partitions/changed, CONSUME",
+    "POST, /api/v1/configure, QUEUE_ADMIN",
+    "DELETE, /api/v1/resources/queues/orders, QUEUE_ADMIN",
+    "DELETE, /api/v1/consumer-groups/g, QUEUE_ADMIN",
+    "DELETE, /api/v1/consumer-groups/g/queues/q, QUEUE_ADMIN",
+    "POST, /api/v1/consumer-groups/g/subscription, QUEUE_ADMIN",
+    "POST, /api/v1/consumer-groups/g/queues/q/seek, QUEUE_ADMIN",
+    "POST, /api/v1/consumer-groups/g/queues/q/partitions/p/seek, QUEUE_ADMIN",
+    "DELETE, /api/v1/dlq, QUEUE_ADMIN",
+    "DELETE, /api/v1/messages/p/t, QUEUE_ADMIN",
+    "POST, /api/v1/messages/p/t/retry, QUEUE_ADMIN",
+    "POST, /api/v1/dlq/7/replay, QUEUE_ADMIN",
     "GET, /api/v1/resources/queues, READ",
     "GET, /api/v1/resources/queues/q, READ",
     "GET, /api/v1/resources/queues/q/depth, READ",
@@ -68,26 +70,26 @@ class RouteClassifierTest {
     "GET, /queues/overview, READ",
     "GET, /assets/app.js, READ",
     "GET, /auth/me, READ",
-    "POST, /streams/v1/queries, STREAMS_OTHER",
-    "POST, /streams/v1/state/get, STREAMS_OTHER",
-    "POST, /streams/v1/cycle, STREAMS_CYCLE",
-    "POST, /api/v1/traces, TRACES_WRITE",
-    "POST, /api/v1/kv, KV_BATCH",
-    "GET, /api/v1/kv/ns/a/b, KV_READ",
-    "PUT, /api/v1/kv/ns/a, KV_PUT",
-    "DELETE, /api/v1/kv/ns/a, KV_DELETE",
-    "POST, /api/v1/timers, TIMERS_BATCH",
-    "GET, /api/v1/timers/q, TIMERS_READ",
-    "GET, /api/v1/timers/q/k/1, TIMERS_READ",
-    "DELETE, /api/v1/timers/q/k, TIMERS_CANCEL",
-    "POST, /api/v1/ephemeral/push, EPHEMERAL_PUSH",
-    "GET, /api/v1/ephemeral/pop, EPHEMERAL_POP",
-    "POST, /api/v1/ephemeral/ack, EPHEMERAL_WRITE",
-    "POST, /api/v1/ephemeral/configure, EPHEMERAL_WRITE",
-    "POST, /api/v1/ephemeral/reset, EPHEMERAL_WRITE",
-    "DELETE, /api/v1/ephemeral/queue/q, EPHEMERAL_WRITE",
-    "GET, /api/v1/ephemeral/queues, EPHEMERAL_READ",
-    "GET, /api/v1/ephemeral/queues/q/depth, EPHEMERAL_READ",
+    "POST, /streams/v1/queries, GATED_WRITE",
+    "POST, /streams/v1/state/get, GATED_WRITE",
+    "POST, /streams/v1/cycle, GATED_WRITE",
+    "POST, /api/v1/traces, GATED_WRITE",
+    "POST, /api/v1/kv, GATED_WRITE",
+    "GET, /api/v1/kv/ns/a/b, GATED_READ",
+    "PUT, /api/v1/kv/ns/a, GATED_WRITE",
+    "DELETE, /api/v1/kv/ns/a, GATED_WRITE",
+    "POST, /api/v1/timers, GATED_WRITE",
+    "GET, /api/v1/timers/q, GATED_READ",
+    "GET, /api/v1/timers/q/k/1, GATED_READ",
+    "DELETE, /api/v1/timers/q/k, GATED_WRITE",
+    "POST, /api/v1/ephemeral/push, GATED_WRITE",
+    "GET, /api/v1/ephemeral/pop, GATED_WRITE",
+    "POST, /api/v1/ephemeral/ack, GATED_WRITE",
+    "POST, /api/v1/ephemeral/configure, GATED_WRITE",
+    "POST, /api/v1/ephemeral/reset, GATED_WRITE",
+    "DELETE, /api/v1/ephemeral/queue/q, GATED_WRITE",
+    "GET, /api/v1/ephemeral/queues, GATED_READ",
+    "GET, /api/v1/ephemeral/queues/q/depth, GATED_READ",
     "GET, /api/v1/status, OPERATOR",
     "GET, /api/v1/status/buffers, OPERATOR",
     "GET, /api/v1/analytics/system-metrics, OPERATOR",
@@ -109,8 +111,8 @@ class RouteClassifierTest {
     "GET, /metrics, BLOCKED",
     "GET, /status, BLOCKED",
   })
-  void everyListedRouteHasItsClass(String method, String path, Route expected) {
-    assertEquals(expected, RouteClassifier.classify(method, path));
+  void everyListedRouteHasItsClass(String method, String path, RouteClass expected) {
+    assertEquals(expected, RouteClassifier.classify(method, path).routeClass());
   }
 
   @ParameterizedTest
@@ -226,8 +228,8 @@ class RouteClassifierTest {
     "POST, /api/v1/%70ush, PUSH",
     "POST, /api/v1/%61ck, ACK",
   })
-  void namesMayHoldEscapes(String method, String path, Route expected) {
-    assertEquals(expected, RouteClassifier.classify(method, path));
+  void namesMayHoldEscapes(String method, String path, Operation expected) {
+    assertEquals(expected, RouteClassifier.classify(method, path).operation());
   }
 
   @ParameterizedTest
@@ -260,18 +262,20 @@ class RouteClassifierTest {
     assertAllows(RouteClass.GATED_READ, true, true, true, true);
     assertAllows(RouteClass.OPERATOR, false, false, false, false);
     assertAllows(RouteClass.BLOCKED, false, false, false, false);
-    assertTrue(RouteClass.PRODUCE.allows(EnumSet.of(Scope.READ, Scope.PRODUCE)));
+    assertTrue(Scope.allow(EnumSet.of(Scope.READ, Scope.PRODUCE), RouteClass.PRODUCE));
     for (var routeClass : RouteClass.values()) {
-      assertFalse(routeClass.allows(EnumSet.noneOf(Scope.class)));
+      assertFalse(Scope.allow(EnumSet.noneOf(Scope.class), routeClass));
     }
   }
 
   private static void assertAllows(
       RouteClass routeClass, boolean produce, boolean consume, boolean admin, boolean read) {
-    assertEquals(produce, routeClass.allows(EnumSet.of(Scope.PRODUCE)), routeClass + " produce");
-    assertEquals(consume, routeClass.allows(EnumSet.of(Scope.CONSUME)), routeClass + " consume");
-    assertEquals(admin, routeClass.allows(EnumSet.of(Scope.ADMIN)), routeClass + " admin");
-    assertEquals(read, routeClass.allows(EnumSet.of(Scope.READ)), routeClass + " read");
+    assertEquals(
+        produce, Scope.allow(EnumSet.of(Scope.PRODUCE), routeClass), routeClass + " produce");
+    assertEquals(
+        consume, Scope.allow(EnumSet.of(Scope.CONSUME), routeClass), routeClass + " consume");
+    assertEquals(admin, Scope.allow(EnumSet.of(Scope.ADMIN), routeClass), routeClass + " admin");
+    assertEquals(read, Scope.allow(EnumSet.of(Scope.READ), routeClass), routeClass + " read");
   }
 
   @ParameterizedTest
@@ -283,7 +287,7 @@ class RouteClassifierTest {
     "owner, ''"
   })
   void aRoleOpensItsClassesAndNoOthers(String role, String expected) {
-    var opened = Stream.of(RouteClass.values()).filter(one -> one.allows(Scope.ofRole(role)));
+    var opened = Stream.of(RouteClass.values()).filter(one -> Scope.allow(Scope.ofRole(role), one));
     assertEquals(expected, opened.map(RouteClass::name).collect(Collectors.joining(" ")));
   }
 }

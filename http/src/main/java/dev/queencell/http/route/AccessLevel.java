@@ -1,4 +1,4 @@
-package dev.queencell.broker.auth;
+package dev.queencell.http.route;
 
 /** The access that a route asks of its caller. Levels are sets of roles, not steps of a ladder. */
 public enum AccessLevel {

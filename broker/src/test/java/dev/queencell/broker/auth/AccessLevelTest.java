@@ -2,10 +2,11 @@ package dev.queencell.broker.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.http.route.AccessLevel;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class AccessTableTest {
+class AccessLevelTest {
   @ParameterizedTest
   @CsvSource({
     "GET, /health, PUBLIC",
@@ -68,7 +69,7 @@ class AccessTableTest {
     "PATCH, /api/v1/push, READ_WRITE"
   })
   void everyPathHasItsLevel(String method, String path, AccessLevel level) {
-    assertEquals(level, AccessTable.levelOf(method, path));
+    assertEquals(level, AccessControl.levelOf(method, path));
   }
 
   @ParameterizedTest

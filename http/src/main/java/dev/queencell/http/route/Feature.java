@@ -1,4 +1,4 @@
-package dev.queencell.proxy.route;
+package dev.queencell.http.route;
 
 import java.util.Locale;
 

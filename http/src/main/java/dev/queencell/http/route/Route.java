@@ -1,0 +1,59 @@
+package dev.queencell.http.route;
+
+/**
+ * One row of the {@link RouteTable}.
+ *
+ * @param path with <code>{name}</code> for one segment and {@code <name>} for the rest of a path
+ * @param level what a token must allow at the broker
+ * @param routeClass which keys and sessions the proxy lets in
+ * @param feature what the cluster's plan must include; null for nothing
+ * @param bodyBytesMax a larger body is refused before it is parsed; settings may lower the bound
+ * @param answerBytesMax an answer of stored items ends behind the item that reaches this size; 0
+ *     for an answer that is no page of payloads
+ */
+public record Route(
+    String method,
+    String path,
+    AccessLevel level,
+    RouteClass routeClass,
+    Feature feature,
+    Billing billing,
+    Repeat repeat,
+    Waiting waiting,
+    int bodyBytesMax,
+    int answerBytesMax,
+    Operation operation) {
+
+  /** The class of usage that a request counts in. */
+  public enum Billing {
+    PUSH,
+    TXN,
+    DELIVERY,
+    CONFIGURE,
+    READ
+  }
+
+  /** Where a request says how long it waits for messages. */
+  public enum Waiting {
+    /** The request is answered at once. */
+    NONE,
+    /** In the parameters {@code wait} and {@code timeout}. */
+    QUERY,
+    /** In the field {@code maxWaitMs}. */
+    BODY
+  }
+
+  public boolean is(Operation wanted) {
+    return operation == wanted;
+  }
+
+  /** True for a pop of any kind: a GET that takes messages, and may wait for some. */
+  public boolean pops() {
+    return is(Operation.POP) || is(Operation.EPHEMERAL_POP);
+  }
+
+  @Override
+  public String toString() {
+    return method + " " + path;
+  }
+}
