@@ -27,8 +27,8 @@ Two other things:
 
 $(point_usage)
 
-Ends with 0, 3 when no round counts because a verdict is no PASS, 130 when interrupted (what is
-finished stays), 2 for a wrong command line, 1 for the rest.
+Ends with 0, 3 when no round counts because a verdict is no PASS or a quota refused requests, 130
+when interrupted (what is finished stays), 2 for a wrong command line, 1 for the rest.
 
 Example: tools/compare.sh --cell-cpus 1 --cell-mem 4 --rates 500,2000 --rounds 5
 END

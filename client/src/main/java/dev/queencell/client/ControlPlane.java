@@ -76,9 +76,33 @@ public final class ControlPlane {
     return clusters;
   }
 
+  /** The code of every cluster's plan, by the cluster's slug. */
+  public Map<String, String> plansOfClusters() {
+    var plans = new LinkedHashMap<String, String>();
+    var after = "";
+    do {
+      var path = "/api/cp/clusters" + (after.isEmpty() ? "" : "?after=" + after);
+      var page = Json.tree(path, exchange.send("GET", path, headers, null, 0, timeoutMs).body());
+      for (var cluster : page.path("clusters")) {
+        plans.put(cluster.path("slug").asString(""), cluster.path("plan_code").asString(""));
+      }
+      after = page.path("next_after").isString() ? page.path("next_after").asString() : "";
+    } while (!after.isEmpty());
+    return plans;
+  }
+
+  /** Puts a cluster on another plan. */
+  public void setPlan(String clusterId, String plan) {
+    send("PUT", "/api/cp/clusters/" + clusterId + "/plan", Map.of("plan", plan));
+  }
+
   private JsonNode post(String path, Object request) {
+    return send("POST", path, request);
+  }
+
+  private JsonNode send(String method, String path, Object request) {
     var body = Json.MAPPER.writeValueAsBytes(request);
-    var answer = exchange.send("POST", path, headers, body, body.length, timeoutMs);
+    var answer = exchange.send(method, path, headers, body, body.length, timeoutMs);
     return Json.tree(path, answer.body());
   }
 }

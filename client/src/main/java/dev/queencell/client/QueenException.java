@@ -25,9 +25,10 @@ public abstract sealed class QueenException extends RuntimeException
   public abstract boolean outcomeUnknown();
 
   /**
-   * Initialises every subclass. While only one is known, JDK 25.0.3 compiles its methods into a
-   * caller's catch block, and a virtual thread may still run that code for the first exception of
-   * the other class.
+   * Initialises every subclass, to work around JDK-8389310: a virtual thread that wakes by an
+   * exception can run compiled code that the JVM has discarded. While only one is known, JDK 25.0.3
+   * compiles its methods into a caller's catch block, and a virtual thread may still run that code
+   * for the first exception of the other class.
    */
   static void initialiseSubclasses() {
     try {

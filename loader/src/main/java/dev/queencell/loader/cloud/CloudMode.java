@@ -1,5 +1,6 @@
 package dev.queencell.loader.cloud;
 
+import dev.queencell.cell.home.CertificateFile;
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
@@ -10,6 +11,7 @@ import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.RoundOfProducers;
 import dev.queencell.loader.provision.BenchTenant;
+import dev.queencell.loader.provision.TenantPlans;
 import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.Consumer;
@@ -21,11 +23,9 @@ import dev.queencell.loader.run.RunOptions;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Gatherers;
@@ -61,6 +61,7 @@ public final class CloudMode {
   private int run() throws IOException, InterruptedException {
     var tenants = tenants();
     check(tenants.size());
+    frame.recordPlans(TenantPlans.count(frame.home, tenants));
     int consumersEach = options.get(CloudOptions.CONSUMERS);
     int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
     var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
@@ -98,8 +99,8 @@ public final class CloudMode {
     if (file == null) {
       return List.of();
     }
-    try (var in = Files.newInputStream(Path.of(file))) {
-      var certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
+    try {
+      var certificates = CertificateFile.read(Path.of(file));
       if (certificates.isEmpty()) {
         throw new CertificateException("it is empty");
       }

@@ -1,13 +1,32 @@
 package dev.queencell.loader.provision;
 
-/** A tenant that the loader may speak for, a row of the tenants file. */
+/**
+ * A tenant that the loader may speak for, a row of the tenants file.
+ *
+ * @param plan the plan on which {@code provision} last found the tenant; null when it isn't known
+ */
 public record BenchTenant(
     int index,
     String tenant,
     String cluster,
     String clusterId,
     String brokerTenantUuid,
-    String apiKey) {
+    String apiKey,
+    String plan) {
+  public BenchTenant(
+      int index,
+      String tenant,
+      String cluster,
+      String clusterId,
+      String brokerTenantUuid,
+      String apiKey) {
+    this(index, tenant, cluster, clusterId, brokerTenantUuid, apiKey, null);
+  }
+
+  BenchTenant onPlan(String code) {
+    return new BenchTenant(index, tenant, cluster, clusterId, brokerTenantUuid, apiKey, code);
+  }
+
   @Override
   public String toString() {
     return "BenchTenant[%d, %s]".formatted(index, tenant);

@@ -30,7 +30,12 @@ public final class ProvisionMode {
           "a slug's beginning",
           "slugs are this and a number");
   private static final Option<String> PLAN =
-      Option.text("plan", "bench", SLUG, "a plan's slug", "plan of new tenants");
+      Option.text(
+          "plan",
+          "bench",
+          SLUG,
+          "a plan's slug",
+          "plan of new tenants; when given, of the others too");
   private static final Option<String> CELL =
       Option.text(
           "cell", null, SLUG, "a cell's slug", "cell of new tenants (the home's, else bench)");
@@ -71,12 +76,14 @@ public final class ProvisionMode {
     var prefix = options.get(PREFIX);
     try (var transport = new QueenTransport(URI.create(url))) {
       var control = transport.controlPlane(token);
-      var outcome =
-          new Provisioner(control, file, prefix, options.get(PLAN), cell, out::println, interrupted)
-              .provision(options.get(TENANTS));
+      var plan = options.get(PLAN);
+      var provisioner =
+          new Provisioner(control, file, prefix, plan, cell, out::println, interrupted);
+      var outcome = provisioner.provision(options.get(TENANTS));
+      var plans = provisioner.settlePlans(options.get(TENANTS), options.isGiven(PLAN));
       out.printf(
-          "%s: %d created, %d given a new key, %d kept%n",
-          file, outcome.created(), outcome.rekeyed(), outcome.kept());
+          "%s: %d created, %d given a new key, %d kept%s%n",
+          file, outcome.created(), outcome.rekeyed(), outcome.kept(), plansText(plans, plan));
       return interrupted.getAsBoolean() ? Exit.INTERRUPTED : 0;
     } catch (IOException e) {
       out.println("provisioning failed: " + Reason.of(e));
@@ -85,6 +92,15 @@ public final class ProvisionMode {
       out.println("provisioning failed: " + e.getMessage());
       return Exit.SETUP_FAILED;
     }
+  }
+
+  private static String plansText(Map<String, Integer> counts, String wanted) {
+    var text = new StringBuilder();
+    counts.forEach((plan, count) -> text.append("; %d on the plan %s".formatted(count, plan)));
+    if (!counts.keySet().stream().allMatch(wanted::equals)) {
+      text.append("; NOT all are on the plan %s: -plan %s moves them".formatted(wanted, wanted));
+    }
+    return text.toString();
   }
 
   private static String token(Options options, Home home, Map<String, String> environment) {

@@ -4,6 +4,7 @@ import dev.queencell.client.ControlPlane;
 import dev.queencell.http.token.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +84,34 @@ public record Provisioner(
       }
     }
     return new Outcome(created, rekeyed, kept);
+  }
+
+  /**
+   * Notes in the file on which plans the first {@code count} tenants are.
+   *
+   * @param move whether tenants on other plans are put on {@link #plan}
+   * @return how many of the tenants are on each plan afterwards
+   */
+  public Map<String, Integer> settlePlans(int count, boolean move) throws IOException {
+    var plans = control.plansOfClusters();
+    var before = TenantsFile.read(file);
+    var after = new ArrayList<BenchTenant>();
+    var counts = new TreeMap<String, Integer>();
+    for (var tenant : before) {
+      var found = plans.get(tenant.cluster());
+      if (tenant.index() < count && found != null) {
+        if (move && !found.equals(plan) && !interrupted.getAsBoolean()) {
+          control.setPlan(tenant.clusterId(), plan);
+          found = plan;
+        }
+        counts.merge(found, 1, Integer::sum);
+      }
+      after.add(tenant.onPlan(found));
+    }
+    if (!after.equals(before)) {
+      TenantsFile.write(file, after);
+    }
+    return counts;
   }
 
   private BenchTenant makeUsable(int index, String slug) {

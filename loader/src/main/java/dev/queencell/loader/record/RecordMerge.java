@@ -99,6 +99,9 @@ public final class RecordMerge {
     for (var key : List.of("totals", "steadyTotals", "errors")) {
       sumAll((ObjectNode) merged.get(key), record.path(key));
     }
+    if (merged.get("plans") instanceof ObjectNode plans) {
+      sumAll(plans, record.path("plans"));
+    }
     for (var fault : record.path("faults").properties()) {
       sumAll((ObjectNode) merged.at("/faults/" + fault.getKey()), fault.getValue());
     }

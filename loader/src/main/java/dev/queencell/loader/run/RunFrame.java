@@ -78,6 +78,12 @@ public final class RunFrame {
     var kind = mode.equals("cloud") ? mode + "-" + target : mode;
     runId = options.get(RunOptions.RUN_ID, kind + "-" + System.currentTimeMillis() / 1000);
     record.json().put("runId", runId).put("mode", mode).put("target", target);
+    record.json().putNull("plans");
+  }
+
+  /** Records how many of the run's tenants are on each plan. */
+  public void recordPlans(Map<String, Integer> tenantsByPlan) {
+    record.set("plans", tenantsByPlan);
   }
 
   /** Runs a mode's body; a set-up that fails is said in words and ends with 1. */

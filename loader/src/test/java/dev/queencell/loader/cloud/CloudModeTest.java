@@ -104,6 +104,7 @@ class CloudModeTest {
     assertEquals(0, exit);
     assertEquals("PASS", record.path("verdict").asString());
     assertCounts(record, Map.of());
+    assertEquals(2, record.at("/plans/unknown").asInt());
     assertEquals(300, record.at("/totals/offered").asInt());
     assertEquals(300, record.at("/totals/accepted").asInt());
     assertEquals(300, record.at("/totals/delivered").asInt());

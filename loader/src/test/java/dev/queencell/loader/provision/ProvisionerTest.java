@@ -9,9 +9,11 @@ import dev.queencell.client.QueenTransport;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Options;
+import io.javalin.http.Context;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -23,8 +25,10 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ProvisionerTest {
   private final Set<String> tenants = ConcurrentHashMap.newKeySet();
   private final Map<String, String> tenantByHash = new ConcurrentHashMap<>();
+  private final Map<String, String> planByTenant = new ConcurrentSkipListMap<>();
   private volatile int failAfter = Integer.MAX_VALUE;
   private int bootstraps;
   private final HttpServer server =
@@ -52,12 +57,15 @@ class ProvisionerTest {
                   // A tenant that is there keeps its keys; none is made, whatever its name.
                   var key = tenants.add(slug) ? "qk_" + slug + "_" + bootstraps : null;
                   if (key != null) {
+                    planByTenant.put(slug, request.path("plan").asString());
                     tenantByHash.put(sha256(key), slug);
                   }
                   var answer = Json.object().put("tenant_id", "T" + slug).put("api_key", key);
                   answer.put("cluster_id", "C" + slug).put("broker_tenant_uuid", "B" + slug);
                   HttpServer.json(ctx, 200, Json.bytes(answer));
                 });
+            routes.get("/api/cp/clusters", this::listClusters);
+            routes.put("/api/cp/clusters/{id}/plan", this::setPlan);
             routes.post(
                 "/api/cp/keys",
                 ctx -> {
@@ -83,7 +91,25 @@ class ProvisionerTest {
                   HttpServer.json(ctx, 200, Json.bytes(answer));
                 });
           });
+  private final ByteArrayOutputStream said = new ByteArrayOutputStream();
   @TempDir private Path directory;
+
+  /** One cluster a page. */
+  private void listClusters(Context ctx) throws IOException {
+    var after = Objects.requireNonNullElse(ctx.queryParam("after"), "");
+    var slug = planByTenant.keySet().stream().filter(one -> one.compareTo(after) > 0).findFirst();
+    var answer = Json.object().put("next_after", slug.orElse(null));
+    var rows = answer.putArray("clusters");
+    slug.ifPresent(
+        one -> rows.addObject().put("slug", one).put("plan_code", planByTenant.get(one)));
+    HttpServer.json(ctx, 200, Json.bytes(answer));
+  }
+
+  private void setPlan(Context ctx) throws IOException {
+    var plan = Json.readObject(HttpServer.body(ctx, 1 << 20)).path("plan").asString();
+    planByTenant.put(ctx.pathParam("id").substring(1), plan);
+    HttpServer.json(ctx, 200, Json.bytes(Json.object()));
+  }
 
   @AfterEach
   void stop() {
@@ -167,7 +193,7 @@ class ProvisionerTest {
     line.addAll(List.of("-state-url", "http://127.0.0.1:" + server.port()));
     line.addAll(List.of(more));
     var options = ProvisionMode.OPTIONS.parse(line.toArray(String[]::new));
-    var out = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    var out = new PrintStream(said, false, StandardCharsets.UTF_8);
     var environment = Map.of("QUEENCELL_HOME", home.toString());
     assertEquals(0, ProvisionMode.run(options, environment, out, () -> false));
     return options;
@@ -202,5 +228,39 @@ class ProvisionerTest {
     Files.writeString(file(), "{broken");
     assertThrows(IOException.class, () -> provision("t", 1));
     assertEquals("{broken", Files.readString(file()));
+  }
+
+  @Test
+  void aPlanThatIsAskedForMovesTenantsAndOtherwiseTheirPlansAreSaid() throws IOException {
+    var home = home("one");
+    runMode(home, "-tenants", "3");
+    runMode(home, "-tenants", "2", "-plan", "free");
+    assertEquals(Map.of("t0", "free", "t1", "free", "t2", "bench"), planByTenant);
+    runMode(home, "-tenants", "3");
+    assertEquals("free", planByTenant.get("t0"));
+    var text = said.toString(StandardCharsets.UTF_8);
+    assertTrue(text.contains("1 on the plan bench; 2 on the plan free; NOT all are on"), text);
+  }
+
+  @Test
+  void aRecordHasThePresentPlansOrElseThoseOfTheFile() throws IOException {
+    var home = home("one");
+    runMode(home, "-tenants", "2");
+    var held = TenantsFile.read(home.resolve("tenants.json"));
+    planByTenant.put("t1", "free");
+    assertEquals(Map.of("bench", 2), TenantPlans.count(new Home(home, Map.of()), held));
+    var settings =
+        Map.of(
+            "QUEENCELL_STATE_URL",
+            "http://127.0.0.1:" + server.port(),
+            "QUEENCELL_ADMIN_TOKEN_FILE",
+            Files.writeString(home.resolve("token"), "t").toString());
+    assertEquals(Map.of("bench", 1, "free", 1), TenantPlans.count(new Home(home, settings), held));
+  }
+
+  @Test
+  void aFileWithAByteOrderMarkAndWithoutPlansIsRead() throws IOException {
+    Files.writeString(file(), "\uFEFF[\r{\"index\":0,\"tenant\":\"t0\"}\r]");
+    assertEquals("t0", TenantsFile.read(file()).getFirst().tenant());
   }
 }

@@ -22,7 +22,7 @@ public final class JsonFile {
       throw new IOException("there is no " + file);
     }
     try {
-      if (Json.mapper().readTree(Files.readString(file)) instanceof ObjectNode node) {
+      if (Json.mapper().readTree(Files.readAllBytes(file)) instanceof ObjectNode node) {
         return node;
       }
       throw new IOException(file + " holds no JSON object");

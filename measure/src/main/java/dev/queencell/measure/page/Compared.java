@@ -29,10 +29,15 @@ record Compared(Comparison sides) {
     if (p99.min() < 0 && p99.max() > 0) {
       text.add("The rounds don’t agree on which side is later at p99.");
     }
-    if (sides.discarded() > 0) {
+    if (sides.unverified() > 0) {
       text.add(
           "Rounds that don’t count, since a verdict of theirs is no PASS: %d."
-              .formatted(sides.discarded()));
+              .formatted(sides.unverified()));
+    }
+    if (sides.overQuota() > 0) {
+      text.add(
+          "Rounds that don’t count, since a quota refused requests at the proxy: %d."
+              .formatted(sides.overQuota()));
     }
     return text.toString();
   }

@@ -130,7 +130,7 @@ public final class PointReader {
   }
 
   private static ObjectNode object(Path file) throws IOException {
-    if (Json.mapper().readTree(Files.readString(file)) instanceof ObjectNode node) {
+    if (Json.mapper().readTree(Files.readAllBytes(file)) instanceof ObjectNode node) {
       return node;
     }
     throw new IOException("it holds no JSON object");
@@ -140,7 +140,7 @@ public final class PointReader {
   private static ObjectNode shape(Path file) throws IOException {
     var sections = Json.object();
     var section = Json.object();
-    for (var line : Files.readAllLines(file)) {
+    for (var line : Files.readString(file).replace("\uFEFF", "").lines().toList()) {
       int colon = line.indexOf(": ");
       if (line.startsWith("# ")) {
         section = sections.putObject(line.substring(2));

@@ -107,6 +107,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       var rate = Rates.plain(one.ratePerSec());
       var result = results.addObject().put("ratePerSec", Numbers.exact(one.ratePerSec()));
       result.put("rounds", one.rounds().size()).put("discardedRounds", one.discarded());
+      result.put("quotaRounds", one.overQuota());
       var pairs = result.putArray("points");
       for (var round : one.rounds()) {
         pairs.addObject().put("a", round.a().runId()).put("b", round.b().runId());

@@ -17,9 +17,15 @@ final class CompareText {
       if (!one.rounds().isEmpty()) {
         text.append(table(one));
       }
-      if (one.discarded() > 0) {
+      if (one.unverified() > 0) {
         text.append(
-            "%d rounds don't count: a verdict of theirs is no PASS%n".formatted(one.discarded()));
+            "%d rounds don't count: a verdict of theirs is no PASS%n".formatted(one.unverified()));
+      }
+      if (one.overQuota() > 0) {
+        text.append(
+            ("%d rounds don't count: a quota refused requests at the proxy, and the broker knows no quota."
+                    + " `loader.sh -mode provision -plan bench` with -tenants lifts the tenants' quotas%n")
+                .formatted(one.overQuota()));
       }
       text.append('\n');
     }

@@ -11,9 +11,15 @@ import java.util.function.ToDoubleFunction;
  * @param nameB names the side that is subtracted
  * @param rounds those that count
  * @param discarded how many were measured and don't count
+ * @param overQuota how many of those are verified, and don't count because of a quota
  */
 public record Comparison(
-    double ratePerSec, String nameA, String nameB, List<Round> rounds, int discarded) {
+    double ratePerSec,
+    String nameA,
+    String nameB,
+    List<Round> rounds,
+    int discarded,
+    int overQuota) {
   static final String PROXY = "proxy";
   static final String BROKER = "broker";
 
@@ -27,6 +33,18 @@ public record Comparison(
       return a.text("target").equals(PROXY) && b.text("target").equals(BROKER);
     }
 
+    /** Only the proxy knows quotas, so their refusals would pass for the proxy's cost. */
+    boolean isSkewedByQuota() {
+      return !a.text("target").equals(b.text("target")) && (metQuota(a) || metQuota(b));
+    }
+
+    private static boolean metQuota(Point point) {
+      return point.text("limitedBy").equals("quota")
+          || point.text("verdict").equals("PASS (enforced)")
+          || point.record().path("errors").propertyNames().stream()
+              .anyMatch(kind -> kind.endsWith(".429"));
+    }
+
     /** a − b; NaN when one of them is not known. */
     public double difference(Metric metric) {
       return metric.of(a) - metric.of(b);
@@ -35,8 +53,30 @@ public record Comparison(
 
   /** All rounds that were measured at a rate. */
   static Comparison of(double ratePerSec, String nameA, String nameB, List<Round> measured) {
-    var counting = measured.stream().filter(Round::isVerified).toList();
-    return new Comparison(ratePerSec, nameA, nameB, counting, measured.size() - counting.size());
+    return withoutQuotas(
+        ratePerSec,
+        nameA,
+        nameB,
+        measured.stream().filter(Round::isVerified).toList(),
+        measured.size());
+  }
+
+  /** Those of the rounds that no quota has skewed, out of {@code measured} rounds in all. */
+  static Comparison withoutQuotas(
+      double ratePerSec, String nameA, String nameB, List<Round> rounds, int measured) {
+    var counting = rounds.stream().filter(round -> !round.isSkewedByQuota()).toList();
+    return new Comparison(
+        ratePerSec,
+        nameA,
+        nameB,
+        counting,
+        measured - counting.size(),
+        rounds.size() - counting.size());
+  }
+
+  /** How many rounds don't count because a verdict is no PASS. */
+  public int unverified() {
+    return discarded - overQuota;
   }
 
   /** Whether the difference is what the proxy costs. */

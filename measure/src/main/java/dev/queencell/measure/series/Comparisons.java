@@ -43,7 +43,10 @@ public final class Comparisons {
       }
       double rate = result.path("ratePerSec").asDouble(Double.NaN);
       int discarded = result.path("discardedRounds").asInt(0);
-      comparisons.add(new Comparison(rate, nameA, nameB, rounds, discarded));
+      var found = Comparison.withoutQuotas(rate, nameA, nameB, rounds, rounds.size() + discarded);
+      int overQuota = found.overQuota() + result.path("quotaRounds").asInt(0);
+      comparisons.add(
+          new Comparison(rate, nameA, nameB, found.rounds(), found.discarded(), overQuota));
     }
     return comparisons;
   }
@@ -65,7 +68,8 @@ public final class Comparisons {
     for (int i = 0; i < Math.min(through.size(), straight.size()); i++) {
       rounds.add(new Comparison.Round(through.get(i), straight.get(i)));
     }
-    return new Comparison(rate, Comparison.PROXY, Comparison.BROKER, rounds, 0);
+    return Comparison.withoutQuotas(
+        rate, Comparison.PROXY, Comparison.BROKER, rounds, rounds.size());
   }
 
   private static List<Point> targeting(String target, double rate, List<Point> points) {

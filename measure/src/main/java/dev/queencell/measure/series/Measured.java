@@ -70,7 +70,7 @@ public record Measured(
   private static void addDocument(
       Path folder, SeriesFolder.Kind kind, Map<String, JsonNode> found, List<String> problems) {
     try {
-      var document = Json.mapper().readTree(Files.readString(folder.resolve(kind.json())));
+      var document = Json.mapper().readTree(Files.readAllBytes(folder.resolve(kind.json())));
       if (document.path("kind").asString("").equals(kind.word())) {
         found.put(folder.toString(), document);
       } else {

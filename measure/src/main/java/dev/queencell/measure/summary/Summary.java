@@ -69,7 +69,7 @@ final class Summary {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
     copy(point.sampler(), "capped", "capCpus", "capMemoryBytes");
-    copy(point.record(), "target", "mode", "partial");
+    copy(point.record(), "target", "mode", "partial", "plans");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
     double steadySeconds = point.number("steadySeconds");

@@ -40,6 +40,23 @@ class ComparisonTest {
   }
 
   @Test
+  void aQuotaIsNotBilledToTheProxy() {
+    var broker = point(Points.passing(500).put("target", "broker"));
+    var limited = point(Points.passing(500).put("target", "proxy").put("limitedBy", "quota"));
+    var refused =
+        point(Points.passing(500).put("target", "proxy").put("verdict", "PASS (enforced)"));
+    var rounds =
+        List.of(new Comparison.Round(limited, broker), new Comparison.Round(refused, broker));
+    var comparison = Comparison.of(500, "proxy", "broker", rounds);
+    assertEquals(List.of(), comparison.rounds());
+    var text = CompareText.render(2, List.of(comparison));
+    assertTrue(text.contains("2 rounds don't count: a quota refused"), text);
+    assertTrue(!text.contains("the proxy at") && !text.contains("no PASS"), text);
+    var twoPlans = List.of(new Comparison.Round(limited, refused));
+    assertEquals(twoPlans, Comparison.of(500, "a", "b", twoPlans).rounds());
+  }
+
+  @Test
   void whatOneSideDoesNotKnowHasNoDifference() {
     var comparison = Comparison.of(500, "proxy", "broker", DRIFTING);
     assertEquals(0, comparison.difference(Metric.PROXY_REQUEST_CPU).rounds());

@@ -1,0 +1,47 @@
+package dev.queencell.loader.provision;
+
+import dev.queencell.cell.home.PasswordFile;
+import dev.queencell.client.QueenException;
+import dev.queencell.client.QueenTransport;
+import dev.queencell.loader.options.Home;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * The plans of a run's tenants, for its record. The home's tenant-state service knows the plans of
+ * this moment. A loader that can't ask that service takes the plans from the tenants file.
+ */
+public final class TenantPlans {
+  private static final QueenTransport.Options QUICK = new QueenTransport.Options(1, 1_000, 5_000);
+
+  private TenantPlans() {}
+
+  /** How many of the tenants are on each plan; a plan that isn't known is {@code unknown}. */
+  public static Map<String, Integer> count(Home home, List<BenchTenant> tenants) {
+    var present = ask(home);
+    var counts = new TreeMap<String, Integer>();
+    for (var tenant : tenants) {
+      var noted = Objects.requireNonNullElse(tenant.plan(), "unknown");
+      counts.merge(present.getOrDefault(tenant.cluster(), noted), 1, Integer::sum);
+    }
+    return counts;
+  }
+
+  private static Map<String, String> ask(Home home) {
+    var url = home.get("QUEENCELL_STATE_URL", null);
+    var tokenFile = home.get("QUEENCELL_ADMIN_TOKEN_FILE", null);
+    if (url == null || tokenFile == null) {
+      return Map.of();
+    }
+    try (var transport = new QueenTransport(URI.create(url), QUICK)) {
+      return transport.controlPlane(PasswordFile.read(Path.of(tokenFile))).plansOfClusters();
+    } catch (IOException | QueenException | IllegalArgumentException e) {
+      return Map.of();
+    }
+  }
+}
