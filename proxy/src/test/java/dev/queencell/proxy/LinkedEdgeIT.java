@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
@@ -31,6 +32,9 @@ import org.junit.jupiter.api.Test;
 class LinkedEdgeIT extends EdgeFixture {
   private static final String POP = "/api/v1/pop/queue/";
   private static final int LARGE_BYTES = 64 * 1024 * 1024;
+
+  private static final byte[] NO_MESSAGES =
+      Json.bytes(Json.object().set("messages", Json.mapper().createArrayNode()));
 
   private LinkedBroker broker;
 
@@ -123,6 +127,38 @@ class LinkedEdgeIT extends EdgeFixture {
     Await.until(
         "its slot is free",
         () -> EdgeBench.metric(proxy, "queencell_proxy_parked_pops") == 0 && inUse() == 0);
+  }
+
+  @Test
+  void whatAutoAckHasTakenReachesAClientThatHasOnlyEndedItsSendingSide() throws Exception {
+    try (var socket = call("GET", POP + "parked?wait=true&timeout=60000&autoAck=true").open()) {
+      var parked = broker.parked.take();
+      socket.shutdownOutput();
+      awaitHalfClose(parked).send(200, NO_MESSAGES, NO_MESSAGES.length, () -> {});
+
+      assertArrayEquals(NO_MESSAGES, EdgeClient.read(socket.getInputStream(), "GET").body());
+    }
+  }
+
+  @Test
+  void aLeaseWhoseAnswerCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait() throws Exception {
+    try (var socket = call("GET", POP + "parked").open()) {
+      var first = broker.parked.take();
+      socket.shutdownOutput();
+      awaitHalfClose(first).send(200, NO_MESSAGES, NO_MESSAGES.length, () -> {});
+
+      assertEquals(204, EdgeClient.read(socket.getInputStream(), "GET").status());
+      var again = awaitHalfClose(broker.parked.take());
+      assertEquals(first.header("x-queen-lease"), again.header("x-queen-lease"));
+      again.sendNothing();
+    }
+  }
+
+  private static AsyncExchange awaitHalfClose(AsyncExchange exchange) throws Exception {
+    var ended = new CompletableFuture<Void>();
+    exchange.watch(() -> ended.complete(null));
+    ended.get();
+    return exchange;
   }
 
   @Test

@@ -125,7 +125,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     var pop = new EphemeralPop(queues, tenant, request.query(), config.popDefaultTimeoutMs());
     var share = request.hold(pops.take(tenant, WAIT_BYTES, WAIT_BYTES));
     try (pop) {
-      if (!pop.start()) {
+      if (!ClientWatch.hasEnded(request.ctx) && !pop.start()) {
         await(request, pop, term);
       }
     }

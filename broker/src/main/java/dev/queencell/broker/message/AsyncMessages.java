@@ -149,11 +149,12 @@ public record AsyncMessages(
       return;
     }
     var pop = pops.start(query);
+    Runnable answerNothing = () -> exchange.execute(exchange::sendNothing);
     if (pop.waits()) {
-      pop.park(exchange::glance, exchange::watch, () -> exchange.execute(exchange::abandon));
-    } else if (leaseId == null) {
-      // A proxy, which names the lease, neither watches such a client nor has a permit to spare.
-      pop.poll(exchange::glance);
+      pop.park(exchange::glance, exchange::watch, answerNothing);
+    } else {
+      // A proxy, which names the lease, has no permit to spare for a pop that is held.
+      pop.poll(exchange::glance, leaseId == null, answerNothing);
     }
     var _ =
         pop.result()

@@ -56,13 +56,23 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
       paused.send(ctx);
       return;
     }
+    if (query.request().autoAck() && ClientWatch.hasEnded(ctx)) {
+      Answer.nothing(ctx);
+      return;
+    }
     var pop = pops.start(query);
     await(ctx, pop);
     if (!pop.claim()) {
       Answer.nothing(ctx);
       return;
     }
-    var reply = pop.reply(Answers.await(pop.result()));
+    var result = Answers.await(pop.result());
+    if (result.leaseId() != null && ClientWatch.hasEnded(ctx)) {
+      pop.abandon();
+      Answer.nothing(ctx);
+      return;
+    }
+    var reply = pop.reply(result);
     try {
       reply.send(ctx);
     } catch (IOException | RuntimeException e) {

@@ -26,6 +26,10 @@ import java.util.function.Function;
  * pauses pops, or the end of its client. Messages that do not get on the wire go back to the
  * engine.
  *
+ * <p>A client that has closed its connection looks the same as one that has only ended its sending
+ * side. Both get an answer: an empty one, and leased messages go back; or the messages that {@code
+ * autoAck} has already completed.
+ *
  * <p>A parked pop without a thread costs its ticket and its connection. One thread looks after
  * those that wait for long: it watches their connections, and ends those that the engine left
  * alone.
@@ -151,7 +155,7 @@ public final class Pops implements AutoCloseable {
      *
      * @param watch opens a watch on the client now
      * @param longWatch opens a dearer one when the wait gets long
-     * @param onGone runs when the client has left
+     * @param onGone answers in place of the result, when the client has left
      */
     void park(
         Function<Runnable, ClientWatch> watch,
@@ -163,17 +167,25 @@ public final class Pops implements AutoCloseable {
       parked.add(this::look);
     }
 
-    /** Lets the engine hold a pop without a wait for as long as its client is seen to be there. */
-    void poll(Function<Runnable, ClientWatch> watch) {
-      ticket.allowHold(true);
-      first = watch.apply(() -> ticket.allowHold(false));
+    /**
+     * Watches the client of a pop that does not wait.
+     *
+     * @param mayHold the engine may hold the pop briefly for the next messages
+     * @param onGone as in {@link #park}
+     */
+    void poll(Function<Runnable, ClientWatch> watch, boolean mayHold, Runnable onGone) {
+      this.onGone = onGone;
+      ticket.allowHold(mayHold);
+      first = watch.apply(this::gone);
     }
 
     /** Waits on the request's own thread until there is a result, or the client has left. */
     void await(Function<Runnable, ClientWatch> watch) throws InterruptedException {
       var ended = new CountDownLatch(1);
       var _ = result().whenComplete((result, failure) -> ended.countDown());
-      if (waits() && !ended.await(WATCH_AFTER_MS, TimeUnit.MILLISECONDS)) {
+      // What autoAck takes can't be given back later.
+      long unwatchedMs = query.request().autoAck() ? 0 : WATCH_AFTER_MS;
+      if (waits() && !ended.await(unwatchedMs, TimeUnit.MILLISECONDS)) {
         onGone = ended::countDown;
         first = watch.apply(this::gone);
         if (!ended.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
@@ -243,7 +255,10 @@ public final class Pops implements AutoCloseable {
     }
 
     private void gone() {
-      if (over.compareAndSet(false, true)) {
+      if (query.request().autoAck()) {
+        counters.popsAbandoned.increment();
+        ticket.endWait();
+      } else if (over.compareAndSet(false, true)) {
         maintenance.forget(endWait);
         abandon();
         onGone.run();

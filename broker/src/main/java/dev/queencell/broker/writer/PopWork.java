@@ -60,6 +60,7 @@ public final class PopWork extends Work implements PopTicket {
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
   private volatile boolean cancelled;
+  private volatile boolean waitEnded;
   private volatile boolean mayHold;
   private volatile boolean held;
 
@@ -184,6 +185,9 @@ public final class PopWork extends Work implements PopTicket {
     if (state.updateAndGet(now -> now == State.DONE ? now : State.WAITING) == State.DONE) {
       return false;
     }
+    if (waitEnded && endEmpty()) {
+      return false;
+    }
     return !cancelled || !state.compareAndSet(State.WAITING, State.DONE);
   }
 
@@ -248,6 +252,7 @@ public final class PopWork extends Work implements PopTicket {
 
   @Override
   public void endWait() {
+    waitEnded = true;
     if (endEmpty()) {
       calls.forget(this);
     } else if (inDoubt && endsInDoubt()) {

@@ -5,6 +5,30 @@ import org.eclipse.jetty.http.HttpFields;
 
 /** The caller of an {@link AsyncClient}, told by one thread at a time; it must not block. */
 public interface AnswerReceiver {
+  /** Discards the answer, and ignores a failure. */
+  AnswerReceiver NOBODY =
+      new AnswerReceiver() {
+        @Override
+        public void begins(int status, HttpFields headers, long lengthBytes) {}
+
+        @Override
+        public void body(ByteBuffer bytes) {}
+
+        @Override
+        public boolean more() {
+          return true;
+        }
+
+        @Override
+        public void ends() {}
+
+        @Override
+        public void fails(Failure failure) {}
+
+        @Override
+        public void lasts() {}
+      };
+
   /**
    * The answer has begun.
    *

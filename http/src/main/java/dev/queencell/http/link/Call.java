@@ -18,6 +18,7 @@ public final class Call {
   private volatile Outlet outlet;
   boolean overHttp;
   boolean isHead;
+  volatile boolean halfClosed;
 
   // On a link: the call's number, and the bytes of the answer that are missing.
   int number;
@@ -101,6 +102,20 @@ public final class Call {
   /** Ends it as {@link AnswerReceiver.Failure#CANCELLED} soon, unless it has ended before. */
   public void cancel() {
     failSoon(AnswerReceiver.Failure.CANCELLED);
+  }
+
+  /**
+   * Tells the server that the request is to wait no more, as the end of a sending side does. The
+   * answer still comes, and the call is not repeated. Before it is sent, or on its selector's
+   * thread.
+   */
+  public Call halfClose() {
+    var used = connection.get();
+    halfClosed = true;
+    if (used != null && !over) {
+      used.halfClose(this);
+    }
+    return this;
   }
 
   void closeIdleOfItsServer() {
@@ -193,7 +208,7 @@ public final class Call {
     if (!answered) {
       closeIdleOfItsServer();
     }
-    if (!answered && repeatable && !repeated && broken.hasRested()) {
+    if (!answered && repeatable && !repeated && !halfClosed && broken.hasRested()) {
       repeated = true;
       client.repeats.incrementAndGet();
       receiver.repeats();

@@ -90,10 +90,23 @@ final class ClientConnection extends AbstractConnection
     sending = true;
     getEndPoint()
         .write(
-            Callback.from(
-                InvocationType.NON_BLOCKING, () -> sending = false, ignored -> notSent(call)),
+            Callback.from(InvocationType.NON_BLOCKING, () -> sent(call), ignored -> notSent(call)),
             call.request());
     return true;
+  }
+
+  private void sent(Call call) {
+    sending = false;
+    if (call.halfClosed) {
+      halfClose(call);
+    }
+  }
+
+  @Override
+  public void halfClose(Call call) {
+    if (!sending && current.get() == call) {
+      getEndPoint().shutdownOutput();
+    }
   }
 
   /** Sends a call whose body is yet to come, on a thread of its own. */
@@ -222,7 +235,7 @@ final class ClientConnection extends AbstractConnection
       return false;
     }
     if (complete) {
-      completed(call, persistent && !buffer.hasRemaining() && !sending);
+      completed(call, persistent && !buffer.hasRemaining() && !sending && !call.halfClosed);
       return false;
     }
     return call.more();

@@ -65,7 +65,17 @@ final class LinkClient extends LinkEnd implements Transport {
     call.sentOver(this, number);
     calls.put(number, call);
     say(Kind.REQUEST, number, request.remaining()).put(request);
+    if (call.halfClosed) {
+      halfClose(call);
+    }
     return true;
+  }
+
+  @Override
+  public void halfClose(Call call) {
+    if (calls.containsKey(call.number)) {
+      say(Kind.CANCEL, call.number, 1).put((byte) 1);
+    }
   }
 
   @Override

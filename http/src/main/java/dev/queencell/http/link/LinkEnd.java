@@ -45,7 +45,10 @@ abstract class LinkEnd extends AbstractConnection {
   enum Kind {
     /** Head and body of a request, as in HTTP. */
     REQUEST(1),
-    /** Nobody waits for the answer any more. One comes nevertheless, {@link #BROKEN} at least. */
+    /**
+     * Nobody waits for the answer any more. One comes nevertheless, {@link #BROKEN} at least. With
+     * a byte of content it is a half-close: the request is to wait no more, and its answer is read.
+     */
     CANCEL(2),
     /** The next piece may come. */
     MORE(3),

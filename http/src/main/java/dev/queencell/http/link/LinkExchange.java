@@ -38,6 +38,9 @@ final class LinkExchange implements AsyncExchange {
   private boolean over;
 
   /** Guarded by this: a watch begins on another thread. */
+  private boolean ended;
+
+  /** Nobody reads the answer. Of the selector's thread alone. */
   private boolean gone;
 
   /** Guarded by this; null while nobody watches. */
@@ -176,7 +179,7 @@ final class LinkExchange implements AsyncExchange {
   @Override
   public ClientWatch watch(Runnable told) {
     synchronized (this) {
-      if (!gone) {
+      if (!ended) {
         onGone = told;
         return this::unwatch;
       }
@@ -194,8 +197,15 @@ final class LinkExchange implements AsyncExchange {
     onGone = null;
   }
 
-  private synchronized boolean isGone() {
-    return gone;
+  /**
+   * Tells the watch that the client has ended its side; under the lock, so never after the watch.
+   */
+  synchronized void clientEnded() {
+    ended = true;
+    if (onGone != null) {
+      onGone.run();
+      onGone = null;
+    }
   }
 
   /** Nobody waits for the answer any more. */
@@ -203,14 +213,8 @@ final class LinkExchange implements AsyncExchange {
     if (over) {
       return;
     }
-    // Told under the lock, so that nothing is told after a watch has ended.
-    synchronized (this) {
-      gone = true;
-      if (onGone != null) {
-        onGone.run();
-        onGone = null;
-      }
-    }
+    gone = true;
+    clientEnded();
     if (answer != null) {
       answer = null;
       fail(onFailed);
@@ -218,7 +222,7 @@ final class LinkExchange implements AsyncExchange {
   }
 
   private void begin(int status, byte[] json, int length, Runnable failed) {
-    if (isGone() || link.isClosed()) {
+    if (gone || link.isClosed()) {
       fail(failed);
       return;
     }

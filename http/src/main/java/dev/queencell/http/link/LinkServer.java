@@ -104,7 +104,9 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
         begin(number, content);
       }
       case CANCEL -> {
-        if (exchange != null) {
+        if (exchange != null && content.hasRemaining()) {
+          exchange.clientEnded();
+        } else if (exchange != null) {
           exchange.gone();
         }
       }

@@ -8,6 +8,9 @@ sealed interface Transport permits ClientConnection, LinkClient {
   /** Nobody waits for a call's answer any more. */
   void drop(Call call);
 
+  /** Ends the sending side behind a call's request; the answer is still read. */
+  void halfClose(Call call);
+
   /** True when it was there before its call, so that it may have ended meanwhile. */
   boolean hasRested();
 }

@@ -65,8 +65,8 @@ public interface AsyncExchange extends Executor {
   ClientWatch watch(Runnable onGone);
 
   /**
-   * The same at next to no cost, for a wait that most often is short: the end of a client that
-   * sends more before it leaves may go unnoticed. On the thread that began the request.
+   * The same at next to no cost, for a wait that most often is short. On the thread that began the
+   * request.
    */
   ClientWatch glance(Runnable onGone);
 }

@@ -8,6 +8,9 @@ import org.eclipse.jetty.server.Request;
  * Tells a blocked handler that its client went away (FIN or RST), which the server by itself would
  * notice only when it writes the answer. Open one around a long wait, close it before answering.
  *
+ * <p>A FIN may also come from a client that has only ended its sending side and still reads. The
+ * request is therefore still answered.
+ *
  * <p>A client that sends its next request early loses nothing: bytes that the watch meets are kept
  * for the connection. While watched, a connection is exempt from the idle timeout.
  */
@@ -27,6 +30,12 @@ public interface ClientWatch extends AutoCloseable {
     var endPoint = WatchedEndPoint.of(request);
     endPoint.watch(onGone);
     return endPoint::unwatch;
+  }
+
+  /** Whether the client has ended its side by now. Costs a read; not while a watch is open. */
+  static boolean hasEnded(Context ctx) {
+    return WatchedEndPoint.of(ServletContextRequest.getServletContextRequest(ctx.req()))
+        .hasClientEnded();
   }
 
   /** Gives the connection back to the server. Idempotent. */

@@ -57,6 +57,9 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   /** Null for none. Of the selector's thread alone. */
   private Runnable glance;
 
+  /** The glance has become a {@link Look}. Of the selector's thread alone. */
+  private boolean glanceLooks;
+
   /** The interest stays as it is, see above. Of the selector's thread alone. */
   private boolean kept;
 
@@ -102,8 +105,24 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
    */
   public void glance(Runnable onGone) {
     glance = onGone;
-    if (onGone != null && !drained) {
+    if (onGone == null && glanceLooks) {
+      glanceLooks = false;
+      unwatch();
+    } else if (onGone != null && !(drained && kept)) {
       lookAside();
+    }
+  }
+
+  /** Reads the socket once, between watches; true when the client has ended its side. */
+  boolean hasClientEnded() {
+    synchronized (lock) {
+      try {
+        drained = false;
+        return readOnce();
+      } catch (IOException e) {
+        LOG.debug("a client has reset its connection: {}", e.toString());
+        return true;
+      }
     }
   }
 
@@ -111,7 +130,16 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   private void lookAside() {
     synchronized (lock) {
       try {
-        if (look != null || !readOnce()) {
+        if (look != null) {
+          return;
+        }
+        if (!readOnce()) {
+          if (!kept) {
+            // The selector has lost its interest, and the end may yet come: under TLS it follows an
+            // alert.
+            glanceLooks = true;
+            beginLook(glance);
+          }
           return;
         }
       } catch (IOException e) {
@@ -126,9 +154,17 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   void watch(Runnable onGone) {
     setIdleTimeout(0);
     synchronized (lock) {
-      look = new Look(onGone);
-      fillInterested(look);
+      if (look == null) {
+        beginLook(onGone);
+      } else {
+        look.onGone = onGone;
+      }
     }
+  }
+
+  private void beginLook(Runnable onGone) {
+    look = new Look(onGone);
+    fillInterested(look);
   }
 
   void unwatch() {
@@ -249,7 +285,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
   /** A watch's callback for a readable socket. */
   private final class Look implements Callback {
-    private final Runnable onGone;
+    private Runnable onGone;
 
     Look(Runnable onGone) {
       this.onGone = onGone;
@@ -286,6 +322,9 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
     private void gone() {
       look = null;
+      // An answer may follow, which a client that does not read must not hold for ever.
+      notIdle();
+      setIdleTimeout(idleTimeoutMs);
       onGone.run();
     }
   }

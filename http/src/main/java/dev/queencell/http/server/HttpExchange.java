@@ -281,6 +281,8 @@ public final class HttpExchange implements AsyncExchange {
 
   @Override
   public void abandon() {
+    // Closed first: to a client that still reads, the server would answer the failure with 500.
+    request.getConnectionMetaData().getConnection().getEndPoint().close();
     callback.failed(new EofException("the client has gone"));
   }
 

@@ -7,6 +7,8 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -57,6 +59,20 @@ class AsyncRoutesTest {
     client.close();
     assertTrue(gone.await(30, TimeUnit.SECONDS));
     exchange.abandon();
+  }
+
+  @Test
+  void theEndOfAClientIsNoticedBehindItsLastBytesAndItsRequestGetsNoErrorPage() throws Exception {
+    try (var client = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      client.getOutputStream().write(ascii("GET /glance HTTP/1.1\r\nHost: x\r\n\r\n"));
+      var exchange = begun.take();
+      // As the alert with which a client of TLS closes.
+      client.getOutputStream().write('\n');
+      client.shutdownOutput();
+      assertTrue(gone.await(30, TimeUnit.SECONDS));
+      exchange.abandon();
+      assertEquals(-1, client.getInputStream().read());
+    }
   }
 
   @AfterEach

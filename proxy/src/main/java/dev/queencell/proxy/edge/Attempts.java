@@ -14,6 +14,7 @@ import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * How often and how long one request is sent to its broker: until it is answered, as long as its
@@ -150,6 +151,23 @@ final class Attempts {
   void repeat(Call call) {
     again = true;
     call.replace(request(), timeoutMs());
+  }
+
+  /** Whether an answer with this status brings messages under a lease. */
+  boolean hasLeased(int status) {
+    return leaseId != null
+        && status == HttpStatus.OK_200
+        && !PopQuery.autoAcks(exchange.uri.getQuery());
+  }
+
+  /**
+   * Gives back the lease of an answer that no client will get. The pop is sent once more, and
+   * half-closed: the broker releases the lease that a pop names again, and takes nothing new.
+   */
+  void returnLease() {
+    call(policy.brokerTimeoutMs(), AnswerReceiver.NOBODY)
+        .halfClose()
+        .send(exchange.http.selector());
   }
 
   /** How long the broker may take for the next try. */

@@ -12,8 +12,9 @@ import org.eclipse.jetty.http.HttpFields;
 /**
  * Gets a broker's answer for one admitted request: decides when the next of its {@link Attempts}
  * goes out, and hands the end to its {@link Reply}. While the broker is away the request waits in
- * the {@link WaitingRoom}. A client that leaves takes its call with it: at once while its pop is
- * parked, at the next write otherwise.
+ * the {@link WaitingRoom}. A client that leaves takes its call with it, at the next write. The end
+ * of a pop's client is passed on to the broker at once, as a half-close: the broker then takes no
+ * message for the pop, and still sends those that it has acknowledged itself.
  *
  * <p>Serves one request, one step at a time, on the selector's thread.
  */
@@ -28,10 +29,14 @@ final class Forwarding implements AnswerReceiver {
   private boolean parked;
   private boolean gated;
   private ClientWatch watch;
+  private ClientWatch glance;
 
   private WaitingRoom.Ticket ticket;
   private Call call;
   private boolean cut;
+
+  /** The client has ended its sending side, and may or may not read. Set by any thread. */
+  private volatile boolean clientEnded;
 
   /** Why a parked pop was cut; null when its client or this process wanted so. */
   private HttpProblem cutReason;
@@ -91,6 +96,13 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void send() {
+    if (glance == null && (parked || exchange.route.is(Operation.POP))) {
+      glance = exchange.http.glance(this::noteClientEnd);
+    }
+    if (clientEnded) {
+      cancelled();
+      return;
+    }
     call = attempts.call(attempts.timeoutMs(), this);
     call.send(exchange.http.selector());
   }
@@ -107,7 +119,7 @@ final class Forwarding implements AnswerReceiver {
   private void failed(Trouble trouble, HttpProblem problem) {
     leaveGate();
     call = null;
-    if (cut) {
+    if (cut || clientEnded) {
       cancelled();
       return;
     }
@@ -158,6 +170,9 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void cancelled() {
+    if (!parked) {
+      Bill.unanswered(edge, exchange);
+    }
     leave();
     if (cutReason != null) {
       reply.refuse(cutReason);
@@ -168,7 +183,7 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  /** Only a client that waits for long is worth being watched. */
+  /** A client that waits for long is exempt from the idle timeout. */
   @Override
   public void lasts() {
     if (parked) {
@@ -200,7 +215,16 @@ final class Forwarding implements AnswerReceiver {
   public void ends() {
     if (answer.isInOnePiece() && BrokerRefusal.isOne(answer.status())) {
       guarded(this::refused);
+    } else if (clientEnded && answer.isInOnePiece() && attempts.hasLeased(answer.status())) {
+      // The answer has crossed the half-close.
+      attempts.returnLease();
+      leave();
+      edge.metrics.clientGone();
+      reply.nothing();
     } else {
+      if (clientEnded) {
+        edge.metrics.clientGone();
+      }
       leave();
       reply.complete(answer);
     }
@@ -254,11 +278,27 @@ final class Forwarding implements AnswerReceiver {
 
   private void watchClient() {
     if (watch == null) {
-      watch = exchange.http.watch(() -> soon(() -> cut(null)));
+      watch = exchange.http.watch(this::noteClientEnd);
     }
   }
 
+  private void noteClientEnd() {
+    clientEnded = true;
+    soon(
+        () -> {
+          if (call == null) {
+            cut(null);
+          } else {
+            call.halfClose();
+          }
+        });
+  }
+
   private void unwatch() {
+    if (glance != null) {
+      glance.close();
+      glance = null;
+    }
     if (watch != null) {
       watch.close();
       watch = null;

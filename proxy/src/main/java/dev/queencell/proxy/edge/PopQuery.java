@@ -52,6 +52,13 @@ record PopQuery(boolean waits, long timeoutMs) {
     return Math.min(timeoutMs, policy.longPollMaxMs());
   }
 
+  /** Whether a pop with this query acknowledges its messages itself; null is no query. */
+  static boolean autoAcks(String query) {
+    return query != null
+        && Stream.of(query.split("&", -1))
+            .anyMatch(pair -> name(pair).equals("autoAck") && isTrue(value(pair)));
+  }
+
   /** The same query with another timeout. */
   static String withTimeout(String query, long timeoutMs) {
     var others = Stream.of(query.split("&", -1)).filter(pair -> !name(pair).equals("timeout"));
