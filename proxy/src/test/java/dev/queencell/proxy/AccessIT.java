@@ -30,11 +30,15 @@ class AccessIT extends EdgeFixture {
   @ParameterizedTest
   @ValueSource(
       strings = {"nobody.queen.test", "queen", "127.0.0.1:80", "[::1]:80", "a_b.x", "NOBODY.x."})
-  void anUnknownHostIsMisdirected(String host) {
-    var tenant = state.tenant("bench");
-    assertRefused(
-        421, "cluster_unknown", client.get("/health").host(host).key(tenant.key()).send());
+  void atAHostThatNamesNoClusterTheKeyNamesIt(String host) {
+    assertRefused(421, "cluster_unknown", client.get("/health").host(host).send());
+    int wrongKey = client.get("/health").host(host).key("qk_x_unknown").send().status();
+    assertEquals(host.endsWith(":80") ? 401 : 421, wrongKey);
     assertEquals(List.of(), broker.seen());
+    for (var tenant : List.of(state.tenant("bench"), state.tenant("bench"))) {
+      assertEquals(200, client.get("/health").host(host).key(tenant.key()).send().status());
+      assertEquals(List.of(tenant.brokerTenantUuid()), broker.last().header("x-queen-tenant"));
+    }
   }
 
   @Test
@@ -77,8 +81,7 @@ class AccessIT extends EdgeFixture {
             .send());
     // Every host of such a listener keeps its secrets from those without a key.
     assertRefused(401, "unauthorized", client.get("/health").host("nobody.x").send());
-    assertRefused(
-        421, "cluster_unknown", client.get("/health").host("nobody.x").key(a.key()).send());
+    assertEquals(200, client.get("/health").host("nobody.x").key(a.key()).send().status());
     assertEquals(200, client.get("/health").host(a.host()).key(a.key()).send().status());
     state.tenantStatus(a, "suspended");
     Await.until(

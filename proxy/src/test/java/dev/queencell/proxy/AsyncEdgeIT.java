@@ -97,7 +97,7 @@ class AsyncEdgeIT extends EdgeFixture {
     assertEquals(200, taken(false, call("POST", "/api/v1/ack").body(beyond)).status());
     assertEquals(200, taken(false, call("GET", "/x")).status());
     assertEquals(401, taken(false, client.get(POP).host(tenant.host()).key("qk_x")).status());
-    assertEquals(421, taken(false, client.get(POP).host("nobody").key(tenant.key())).status());
+    assertEquals(421, taken(false, client.get(POP).host("nobody").key("qk_x")).status());
     var session = client.get(POP).host(tenant.host()).header("Cookie", "queen_session=x");
     assertEquals(401, taken(false, session).status());
   }

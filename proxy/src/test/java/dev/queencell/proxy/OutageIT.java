@@ -150,7 +150,7 @@ class OutageIT extends ForwardingFixture {
     } finally {
       state.process().resume();
     }
-    assertEquals(421, client.get("/x").host("somebody.else").key(tenant.key()).send().status());
+    assertEquals(200, client.get("/x").host("somebody.else").key(tenant.key()).send().status());
   }
 
   @Test

@@ -91,18 +91,25 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     var host = HostName.whole(exchange.headers.get(HttpHeader.HOST));
     Principal principal = null;
     ClusterView named;
-    if (isShared(host, exchange.headers, mayAsk)) {
+    if (isShared(host, exchange.headers, mayAsk) || isKeyAtAddress(exchange, host)) {
       principal = authenticate(exchange, mayAsk, null, true);
       named = clusterOf(principal, mayAsk);
     } else {
       named = clusterAt(host, mayAsk);
+    }
+    if (named == null && hasKnownKey(exchange, mayAsk)) {
+      principal = authenticate(exchange, mayAsk, null, true);
+      named = clusterOf(principal, mayAsk);
     }
     if (named == null) {
       if (sharing) {
         // Who holds no credential is not told which names exist.
         authenticateAnywhere(exchange, mayAsk);
       }
-      throw new HttpProblem(421, "no cluster answers to this host name", "cluster_unknown");
+      throw new HttpProblem(
+          421,
+          "no cluster answers to this host name, and no valid key names one",
+          "cluster_unknown");
     }
     if (!sharing) {
       refuseByStatus(named, exchange.route);
@@ -129,6 +136,18 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
       return named;
     }
     return cluster;
+  }
+
+  /** The address is not looked up: a cluster called {@code 127} must not catch others' keys. */
+  private boolean isKeyAtAddress(Exchange exchange, String host) {
+    return exchange.credential.keyHash() != null
+        && policy.defaultCluster() == null
+        && HostName.isAddress(host);
+  }
+
+  private boolean hasKnownKey(Exchange exchange, boolean mayAsk) {
+    var hash = exchange.credential.keyHash();
+    return hash != null && directory.keyByHash(hash, mayAsk).isPresent();
   }
 
   private ClusterView clusterOf(Principal principal, boolean mayAsk) {

@@ -21,6 +21,17 @@ final class HostName {
     return header.substring(0, end).toLowerCase(Locale.ROOT);
   }
 
+  /** Whether a whole name is an IP address or {@code localhost}, which anybody may connect to. */
+  static boolean isAddress(String wholeName) {
+    for (int i = 0; i < wholeName.length(); i++) {
+      char c = wholeName.charAt(i);
+      if (c != '.' && (c < '0' || c > '9')) {
+        return wholeName.equals("localhost");
+      }
+    }
+    return wholeName.isEmpty() || wholeName.indexOf('.') >= 0;
+  }
+
   /** The first label, if a slug can look like that; null otherwise. */
   static String label(String wholeName) {
     int dot = wholeName.indexOf('.');
