@@ -100,7 +100,7 @@ class BrokerArchitectureTest {
               Map.entry("move", List.of("http", "writer", "engine", "crypto", "store")),
               Map.entry("journal", List.of("store")),
               Map.entry("store", List.of()),
-              Map.entry("crypto", List.of()),
+              Map.entry("crypto", List.of("store")),
               Map.entry("auth", List.of())));
 
   private static final JavaClasses CLASSES =

@@ -63,6 +63,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
         .put("createdAt", Times.instant(segment.createdAtMicros()))
         .put("leaseExpiresAt", lease.map(Position::leaseExpiresAt))
         .put("isEncrypted", opened != null)
+        .putUnlessNull("headers", cipher.opened(frame.headers()))
         .put("data", payload)
         .put("payload", payload);
   }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.crypto;
 
+import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -122,6 +123,12 @@ public final class PayloadCipher {
     var sealed = Arrays.copyOf(parts.body(), parts.body().length + TAG_BYTES);
     System.arraycopy(parts.tag(), 0, sealed, parts.body().length, TAG_BYTES);
     return openWithAnyKey(parts.iv(), sealed, 0, sealed.length);
+  }
+
+  /** What an envelope holds; anything else, also null, is returned as it is. */
+  public Slice opened(Slice stored) {
+    var plain = stored == null ? null : open(stored.array(), stored.offset(), stored.length());
+    return plain == null ? stored : Slice.of(plain);
   }
 
   private record Parts(byte[] body, byte[] iv, byte[] tag) {}

@@ -74,6 +74,7 @@ public record DeadLetterRoutes(
     if (opened != null) {
       row.put("data", Slice.of(opened)).put("isEncrypted", true);
     }
+    row.putUnlessNull("headers", cipher.opened(letter.headers()));
     var failedAt = Times.instant(letter.failedAtMicros());
     return row.put("producerSub", null).put("createdAt", failedAt).put("failedAt", failedAt);
   }

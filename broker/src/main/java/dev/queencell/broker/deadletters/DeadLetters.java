@@ -45,6 +45,7 @@ public record DeadLetters(WriterCalls calls) {
    * @param payload as it is stored: perhaps sealed
    * @param traceId null for none
    * @param producer null for nobody
+   * @param headers as they are stored: perhaps sealed; null for none
    */
   public record DeadLetter(
       UUID id,
@@ -59,7 +60,8 @@ public record DeadLetters(WriterCalls calls) {
       Slice payload,
       long failedAtMicros,
       UUID traceId,
-      Slice producer) {
+      Slice producer,
+      Slice headers) {
     private static DeadLetter of(ResultSet row) throws SQLException {
       var producer = row.getBytes("producer");
       return new DeadLetter(
@@ -75,8 +77,15 @@ public record DeadLetters(WriterCalls calls) {
           Slice.of(row.getBytes("payload")),
           row.getLong("failed_at_micros"),
           row.getObject("trace_id", UUID.class),
-          producer == null ? null : Slice.of(producer));
+          producer == null ? null : Slice.of(producer),
+          headersOf(row));
     }
+  }
+
+  /** The column {@code headers} of a dead letter's row; null for none. */
+  static Slice headersOf(ResultSet row) throws SQLException {
+    var headers = row.getBytes("headers");
+    return headers == null ? null : Slice.of(headers);
   }
 
   /** Payloads of one page; it ends behind the one that passes this. */
@@ -181,7 +190,9 @@ public record DeadLetters(WriterCalls calls) {
     }
     var transactionId = replayedId(row.id);
     var payload = term.writer.commit.sealing.opened(row.payload);
-    var item = new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload);
+    var item =
+        new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload)
+            .withHeaders(term.writer.commit.sealing.openedHeaders(row.headers));
     var request = new Request(tenant, List.of(new Push(item, row.traceId)), List.of());
     var removal =
         new DeadLetterRemoval(row.partitionId.queue(), row.partitionId.partition(), row.id);

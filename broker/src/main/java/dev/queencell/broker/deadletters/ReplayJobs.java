@@ -162,11 +162,13 @@ record ReplayJobs(WriterCalls calls) {
     var producer = row.getBytes("producer");
     var item =
         new PushItem(
-            queue,
-            Objects.requireNonNullElse(row.getString("partition_name"), Names.DEFAULT_PARTITION),
-            Slice.utf8(DeadLetters.replayedId(mark.id())),
-            producer == null ? null : Slice.of(producer),
-            term.writer.commit.sealing.opened(Slice.of(row.getBytes("payload"))));
+                queue,
+                Objects.requireNonNullElse(
+                    row.getString("partition_name"), Names.DEFAULT_PARTITION),
+                Slice.utf8(DeadLetters.replayedId(mark.id())),
+                producer == null ? null : Slice.of(producer),
+                term.writer.commit.sealing.opened(Slice.of(row.getBytes("payload"))))
+            .withHeaders(term.writer.commit.sealing.openedHeaders(DeadLetters.headersOf(row)));
     return new Letter(
         mark, row.getLong("partition_id"), item, row.getObject("trace_id", UUID.class));
   }

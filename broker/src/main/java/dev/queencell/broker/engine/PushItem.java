@@ -12,6 +12,7 @@ import java.util.UUID;
  * @param id the message id that was promised before; null has the writer mint one
  * @param delaySeconds how long after it was written it may be delivered; 0 for at once. A partition
  *     waits for its head: what stands behind a delayed message waits with it.
+ * @param headers the text of a JSON object of strings; null for none
  */
 public record PushItem(
     String queue,
@@ -20,7 +21,19 @@ public record PushItem(
     Slice producer,
     Slice payload,
     UUID id,
-    int delaySeconds) {
+    int delaySeconds,
+    Slice headers) {
+
+  public PushItem(
+      String queue,
+      String partition,
+      Slice transactionId,
+      Slice producer,
+      Slice payload,
+      UUID id,
+      int delaySeconds) {
+    this(queue, partition, transactionId, producer, payload, id, delaySeconds, null);
+  }
 
   public PushItem(
       String queue, String partition, Slice transactionId, Slice producer, Slice payload, UUID id) {
@@ -30,5 +43,15 @@ public record PushItem(
   public PushItem(
       String queue, String partition, Slice transactionId, Slice producer, Slice payload) {
     this(queue, partition, transactionId, producer, payload, null);
+  }
+
+  /** The same message with these headers, which may be null. */
+  public PushItem withHeaders(Slice json) {
+    return new PushItem(queue, partition, transactionId, producer, payload, id, delaySeconds, json);
+  }
+
+  /** The bytes of payload and headers. */
+  public int contentBytes() {
+    return payload.length() + (headers == null ? 0 : headers.length());
   }
 }

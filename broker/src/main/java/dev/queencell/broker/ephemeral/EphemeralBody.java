@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.json.JsonOut;
 import dev.queencell.http.HttpProblem;
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,6 +12,7 @@ import java.util.stream.Stream;
 /** The body of any POST of this family. Payloads are copied out byte for byte. Refusals are 400. */
 final class EphemeralBody {
   private static final int NAME_BYTES_MAX = 512;
+  private static final byte[] HEADERS = JsonOut.ascii(",\"headers\":");
 
   record Ack(String id, boolean completed) {}
 
@@ -68,13 +70,25 @@ final class EphemeralBody {
     return fields.require(name).objects(name, Limits.BATCH_MAX).stream();
   }
 
+  /**
+   * The text that a pop writes after {@code "payload":}. A message's headers follow its payload
+   * there, so that they count towards every bound on bytes.
+   */
   private static byte[] payload(Fields message) {
     var payload = message.raw("payload");
     if (payload == null || payload.length() > Limits.MESSAGE_BYTES_MAX) {
       throw message.wrong(
           "payload", "must be a value of at most " + Limits.MESSAGE_BYTES_MAX + " bytes");
     }
-    return payload.toBytes();
+    var headers = message.headers();
+    if (headers == null) {
+      return payload.toBytes();
+    }
+    return new JsonOut(payload.length() + HEADERS.length + headers.length())
+        .raw(payload.array(), payload.offset(), payload.length())
+        .raw(HEADERS)
+        .raw(headers.array(), headers.offset(), headers.length())
+        .toBytes();
   }
 
   private static Ack ack(Fields ack) {

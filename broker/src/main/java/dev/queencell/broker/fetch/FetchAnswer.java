@@ -22,6 +22,7 @@ final class FetchAnswer {
   private static final byte[] OFFSET = ascii("{\"offset\":");
   private static final byte[] TRANSACTION_ID = ascii(",\"transactionId\":");
   private static final byte[] PAYLOAD = ascii(",\"payload\":");
+  private static final byte[] HEADERS = ascii(",\"headers\":");
   private static final byte[] TS = ascii(",\"ts\":");
 
   private final JsonOut out = new JsonOut(4_096);
@@ -103,6 +104,10 @@ final class FetchAnswer {
       separate();
       out.raw(OFFSET).number(next++).raw(TRANSACTION_ID).string(frame.transactionId()).raw(PAYLOAD);
       writePayload(frame);
+      var headers = cipher.opened(frame.headers());
+      if (headers != null) {
+        out.raw(HEADERS).raw(headers.array(), headers.offset(), headers.length());
+      }
       out.raw(TS).time(segment.createdAtMicros()).raw('}');
       bytesLeft -= out.size() - before;
       records++;

@@ -51,6 +51,11 @@ public final class Document {
     return this;
   }
 
+  /** Adds a field that is left out when it has no value. */
+  public Document putUnlessNull(String name, Object value) {
+    return value == null ? this : put(name, value);
+  }
+
   public Document putAll(Document more) {
     fields.putAll(more.fields);
     return this;

@@ -3,6 +3,7 @@ package dev.queencell.broker.http;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
@@ -105,6 +106,11 @@ public final class Fields {
   /** The JSON text of a field; null when there is no such field. */
   public Slice raw(String name) {
     return values.get(name);
+  }
+
+  /** The headers of the message that these fields describe, as they are stored; null for none. */
+  public Slice headers() {
+    return MessageHeaders.of(raw("headers"), raw(MessageHeaders.TRACEPARENT));
   }
 
   /** A text that must be there and not be empty. */

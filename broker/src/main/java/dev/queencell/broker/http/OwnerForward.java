@@ -2,6 +2,7 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.BodyBudget.Body;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.Interrupts;
@@ -52,7 +53,8 @@ public record OwnerForward(
   private static final String FORWARDED = "x-queen-forwarded";
 
   private static final List<String> ASKED =
-      List.of("Authorization", "Content-Type", "Accept", Tenancy.HEADER);
+      List.of(
+          "Authorization", "Content-Type", "Accept", Tenancy.HEADER, MessageHeaders.TRACEPARENT);
   private static final List<String> ANSWERED =
       List.of(
           "Content-Type",

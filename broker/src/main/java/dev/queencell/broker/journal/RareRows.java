@@ -91,7 +91,8 @@ final class RareRows {
         row.retryCount(),
         row.createdAtMicros(),
         row.traceId(),
-        row.producer());
+        row.producer(),
+        row.headers());
   }
 
   private static void write(Tx tx, ReplayJob job) throws SQLException {

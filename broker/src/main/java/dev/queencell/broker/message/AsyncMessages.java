@@ -9,6 +9,7 @@ import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.message.Messages.Call;
 import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.http.selector.AsyncExchange;
@@ -49,7 +50,14 @@ public record AsyncMessages(
             case "/api/v1/push" ->
                 exchange.query() == null
                     && withBody(
-                        exchange, body -> messages.push(tenancy.of(exchange), body, null, false));
+                        exchange,
+                        body ->
+                            messages.push(
+                                tenancy.of(exchange),
+                                body,
+                                null,
+                                exchange.header(MessageHeaders.TRACEPARENT),
+                                false));
             case "/api/v1/ack" ->
                 withBody(exchange, body -> messages.ack(tenancy.of(exchange), body, false));
             case "/api/v1/ack/batch" ->

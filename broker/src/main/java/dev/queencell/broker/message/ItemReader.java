@@ -11,6 +11,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.BodyScan.Kind;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
@@ -25,10 +26,10 @@ import java.util.function.Supplier;
  */
 final class ItemReader {
   private static final String[] PUSH_FIELDS = {
-    "queue", "partition", "payload", "transactionId", "delaySeconds"
+    "queue", "partition", "payload", "transactionId", "delaySeconds", "headers", "traceparent"
   };
   private static final String[] TRANSACTION_PUSH_FIELDS = {
-    "queue", "partition", "payload", "transactionId", "data", "traceId"
+    "queue", "partition", "payload", "transactionId", "data", "traceId", "headers", "traceparent"
   };
   private static final String[] ACK_FIELDS = {
     "transactionId", "partitionId", "leaseId", "status", "error", "consumerGroup"
@@ -39,6 +40,9 @@ final class ItemReader {
 
   final BodyScan scan;
   private final Slice producer;
+
+  /** For the pushed items that bring none of their own, as JSON text; null for none. */
+  private Slice requestTraceparent;
 
   /** The list that is being read, and the place in it; null outside of lists. */
   private String list;
@@ -69,6 +73,12 @@ final class ItemReader {
     if (scan.kind() != Kind.OBJECT) {
       throw BodyScan.bad("expected an object with the field " + mainField);
     }
+  }
+
+  /** Gives pushed items the trace context of the request's header, which may be null. */
+  ItemReader tracedBy(String traceparent) {
+    requestTraceparent = MessageHeaders.traceparentOfRequest(traceparent);
+    return this;
   }
 
   /** Reads a field that is an array of objects. */
@@ -114,6 +124,8 @@ final class ItemReader {
     Slice data = inTransaction ? NO_PAYLOAD : null;
     UUID traceId = null;
     int delaySeconds = 0;
+    Slice headers = null;
+    var traceparent = requestTraceparent;
     scan.open();
     for (var field = scan.nextField(fields); field != null; field = scan.nextField(fields)) {
       switch (field) {
@@ -125,6 +137,8 @@ final class ItemReader {
         case "data" -> data = scan.raw();
         case "traceId" -> traceId = uuid(field);
         case "delaySeconds" -> delaySeconds = delaySeconds(field);
+        case "headers" -> headers = scan.raw();
+        case "traceparent" -> traceparent = scan.raw();
         default -> scan.skip();
       }
     }
@@ -135,7 +149,15 @@ final class ItemReader {
     lastPartition = partition;
     payload = checkedPayload(payload == null ? data : payload);
     return new Push(
-        new PushItem(queue, partition, transactionId, producer, payload, null, delaySeconds),
+        new PushItem(
+            queue,
+            partition,
+            transactionId,
+            producer,
+            payload,
+            null,
+            delaySeconds,
+            MessageHeaders.of(headers, traceparent)),
         traceId);
   }
 

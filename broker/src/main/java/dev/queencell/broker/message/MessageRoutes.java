@@ -11,6 +11,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.http.Json;
 import io.javalin.config.RoutesConfig;
@@ -34,7 +35,11 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx)) {
       boolean again = Query.of(ctx).flag("again");
-      messages.push(tenant, body.bytes(), AccessGate.subject(ctx), again).await().send(ctx);
+      var traceparent = ctx.header(MessageHeaders.TRACEPARENT);
+      messages
+          .push(tenant, body.bytes(), AccessGate.subject(ctx), traceparent, again)
+          .await()
+          .send(ctx);
     }
   }
 

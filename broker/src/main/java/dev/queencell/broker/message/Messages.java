@@ -39,10 +39,11 @@ public record Messages(Engine engine, Pushes pushes) {
    * Starts a push.
    *
    * @param producer whose token it came with; null for nobody
+   * @param traceparent the request's header; null for none
    * @param again the push may have been stored before; only then this method blocks
    */
-  Call<?> push(UUID tenant, byte[] body, Slice producer, boolean again) {
-    var items = PushBody.parse(body, producer);
+  Call<?> push(UUID tenant, byte[] body, Slice producer, String traceparent, boolean again) {
+    var items = PushBody.parse(body, producer, traceparent);
     if (again) {
       refuseUntold(tenant, items);
     }

@@ -28,6 +28,8 @@ final class PopAnswer {
   private static final byte[] TRANSACTION_ID = JsonOut.ascii("\",\"transactionId\":");
   private static final byte[] TRACE_ID = JsonOut.ascii(",\"traceId\":");
   private static final byte[] DATA = JsonOut.ascii(",\"data\":");
+  private static final byte[] HEADERS = JsonOut.ascii(",\"headers\":");
+  private static final byte[] QUEUE = JsonOut.ascii(",\"queue\":");
   private static final byte[] PRODUCER = JsonOut.ascii(",\"producerSub\":");
   private static final byte[] CREATED_AT = JsonOut.ascii(",\"createdAt\":");
   private static final byte[] ATTEMPT = JsonOut.ascii(",\"deliveryAttempt\":");
@@ -108,6 +110,10 @@ final class PopAnswer {
     var shared = new JsonOut(256);
     for (var claim : result.claims()) {
       shared.clear();
+      if (queue.isEmpty()) {
+        // The messages of a discovery pop come from several queues.
+        shared.raw(QUEUE).string(claim.queue());
+      }
       shared.raw(PARTITION_ID).uuid(claim.partitionId());
       shared.raw(PARTITION).string(claim.partition());
       lease(shared);
@@ -177,6 +183,10 @@ final class PopAnswer {
       out.raw(frame.array(), frame.payloadOffset(), frame.payloadLength());
     } else {
       out.raw(opened);
+    }
+    var headers = cipher.opened(frame.headers());
+    if (headers != null) {
+      out.raw(HEADERS).raw(headers.array(), headers.offset(), headers.length());
     }
     out.raw(PRODUCER).string(frame.producer());
   }

@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.json.MessageHeaders;
 import java.util.List;
 
 /**
@@ -21,6 +22,10 @@ public final class PushAnswer {
   private static final byte[] BUFFERED = JsonOut.ascii(",\"status\":\"buffered\"}");
   private static final byte[] FAILED = JsonOut.ascii(",\"status\":\"failed\"}");
   private static final byte[] FAILED_WITH = JsonOut.ascii(",\"status\":\"failed\",\"error\":");
+  private static final byte[] HEADERS_DROPPED =
+      JsonOut.ascii(
+          ",\"warning\":\"headers were dropped: a message takes an object of at most %d headers and %d bytes\""
+              .formatted(MessageHeaders.COUNT_MAX, MessageHeaders.BYTES_MAX));
   private static final int ITEM_BYTES = 320;
 
   private PushAnswer() {}
@@ -41,6 +46,9 @@ public final class PushAnswer {
         queue.raw(QUEUE).string(lastQueue);
       }
       out.raw(queue);
+      if (MessageHeaders.areIncomplete(item.headers())) {
+        out.raw(HEADERS_DROPPED);
+      }
       status(out, outcome);
     }
     return out.raw(']');

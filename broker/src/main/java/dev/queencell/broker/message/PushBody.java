@@ -12,14 +12,19 @@ final class PushBody {
 
   private PushBody() {}
 
+  static List<PushItem> parse(byte[] body, Slice producer) {
+    return parse(body, producer, null);
+  }
+
   /**
    * Returns the items, their payloads and ids as slices of {@code body}.
    *
    * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
+   * @param traceparent the request's header; null for none
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static List<PushItem> parse(byte[] body, Slice producer) {
-    var reader = new ItemReader(body, ITEMS, producer);
+  static List<PushItem> parse(byte[] body, Slice producer, String traceparent) {
+    var reader = new ItemReader(body, ITEMS, producer).tracedBy(traceparent);
     var scan = reader.scan;
     List<PushItem> items = null;
     scan.open();

@@ -27,7 +27,12 @@ record TransactionBody(
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
   static TransactionBody parse(byte[] body, Slice producer) {
-    return new Parser(new ItemReader(body, "operations", producer)).read();
+    return parse(body, producer, null);
+  }
+
+  /** The same for a request with the header {@code traceparent}, which may be null. */
+  static TransactionBody parse(byte[] body, Slice producer, String traceparent) {
+    return new Parser(new ItemReader(body, "operations", producer).tracedBy(traceparent)).read();
   }
 
   private static final class Parser {

@@ -14,6 +14,7 @@ import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
@@ -62,7 +63,8 @@ public final class TransactionRoutes {
     var tenant = tenancy.of(ctx);
     var producer = AccessGate.subject(ctx);
     try (var body = bodies.read(ctx)) {
-      var parsed = TransactionBody.parse(body.bytes(), producer);
+      var parsed =
+          TransactionBody.parse(body.bytes(), producer, ctx.header(MessageHeaders.TRACEPARENT));
 
       var request = new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases());
       try (var riders = new Riders(store, maintenance, tenant, producer, parsed)) {

@@ -268,7 +268,8 @@ public final class Pushes implements AutoCloseable {
         item.producer(),
         item.payload(),
         id,
-        item.delaySeconds());
+        item.delaySeconds(),
+        item.headers());
   }
 
   /** The contents of the spool; empty without a spool. */

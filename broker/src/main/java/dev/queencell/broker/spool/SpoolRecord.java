@@ -16,11 +16,13 @@ import java.util.zip.CRC32C;
  * u32  length of the body
  * u32  CRC-32C of the body
  * body:
- *   u8   flags: 1 = there is a producer, 2 = the payload is sealed, 4 = there is a delay
+ *   u8   flags: 1 = there is a producer, 2 = the payload is sealed, 4 = there is a delay,
+ *               8 = there are headers
  *   16   tenant
  *   16   message id, as it was answered
  *   [u16 length, bytes]  queue, partition, transaction id, producer (with flag 1)
  *   [u32]                delay in seconds, with flag 4
+ *   [u16 length, bytes]  headers, with flag 8; sealed if the payload is
  *   rest payload
  * </pre>
  *
@@ -35,6 +37,7 @@ record SpoolRecord(UUID tenant, PushItem item) {
   private static final int FLAG_PRODUCER = 1;
   private static final int FLAG_SEALED = 2;
   private static final int FLAG_DELAY = 4;
+  private static final int FLAG_HEADERS = 8;
   private static final int FIXED_BYTES = 1 + 16 + 16 + 3 * 2;
 
   /** The bytes of this record, header included. */
@@ -45,7 +48,12 @@ record SpoolRecord(UUID tenant, PushItem item) {
     var payload = item.payload();
     int flags = producer == null ? 0 : FLAG_PRODUCER;
     flags |= item.delaySeconds() == 0 ? 0 : FLAG_DELAY;
+    var headers = item.headers();
+    flags |= headers == null ? 0 : FLAG_HEADERS;
     if (cipher.loaded()) {
+      if (headers != null) {
+        headers = Slice.of(cipher.sealRaw(headers.array(), headers.offset(), headers.length()));
+      }
       payload = Slice.of(cipher.sealRaw(payload.array(), payload.offset(), payload.length()));
       flags |= FLAG_SEALED;
     }
@@ -56,6 +64,7 @@ record SpoolRecord(UUID tenant, PushItem item) {
             + item.transactionId().length()
             + (producer == null ? 0 : 2 + producer.length())
             + (item.delaySeconds() == 0 ? 0 : Integer.BYTES)
+            + (headers == null ? 0 : 2 + headers.length())
             + payload.length();
     var bytes = ByteBuffer.allocate(HEADER_BYTES + length).position(HEADER_BYTES);
     bytes.put((byte) flags);
@@ -69,6 +78,9 @@ record SpoolRecord(UUID tenant, PushItem item) {
     }
     if (item.delaySeconds() != 0) {
       bytes.putInt(item.delaySeconds());
+    }
+    if (headers != null) {
+      put(bytes, headers);
     }
     bytes.put(payload.array(), payload.offset(), payload.length());
     bytes.putInt(0, length).putInt(4, checksum(bytes.array(), HEADER_BYTES, length));
@@ -91,6 +103,7 @@ record SpoolRecord(UUID tenant, PushItem item) {
       var transactionId = slice(bytes);
       var producer = (flags & FLAG_PRODUCER) == 0 ? null : slice(bytes);
       int delaySeconds = (flags & FLAG_DELAY) == 0 ? 0 : bytes.getInt();
+      var headers = (flags & FLAG_HEADERS) == 0 ? null : slice(bytes);
       var payload = new Slice(body, bytes.position(), bytes.remaining());
       if ((flags & FLAG_SEALED) != 0) {
         var opened = cipher.openRaw(payload.toBytes());
@@ -98,10 +111,13 @@ record SpoolRecord(UUID tenant, PushItem item) {
           return null;
         }
         payload = Slice.of(opened);
+        // The key that opens the payload has sealed the headers too.
+        headers = headers == null ? null : Slice.of(cipher.openRaw(headers.toBytes()));
       }
       return new SpoolRecord(
           tenant,
-          new PushItem(queue, partition, transactionId, producer, payload, id, delaySeconds));
+          new PushItem(
+              queue, partition, transactionId, producer, payload, id, delaySeconds, headers));
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       return null;
     }

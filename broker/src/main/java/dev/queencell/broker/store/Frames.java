@@ -14,12 +14,13 @@ import java.util.UUID;
  * <pre>
  * u32  length of the rest of the frame
  * u8   flags: 1 = the transaction id is the message id's text, 2 = trace id, 4 = producer,
- *             8 = delay, 16 = in the segment's first frame: some frame has a delay
+ *             8 = delay, 16 = in the segment's first frame: some frame has a delay, 32 = headers
  * 16   message id
  * [u16 length, bytes]  transaction id, unless flag 1
  * [16]                 trace id, with flag 2
  * [u16 length, bytes]  producer, with flag 4
  * [u32]                delay in seconds after the segment's time, with flag 8
+ * [u16 length, bytes]  headers as the text of a JSON object, with flag 32
  * rest payload: the JSON text as the client sent it
  * </pre>
  *
@@ -42,6 +43,7 @@ public final class Frames {
   private static final int FLAG_PRODUCER = 4;
   private static final int FLAG_DELAY = 8;
   private static final int FLAG_SOME_DELAY = 16;
+  private static final int FLAG_HEADERS = 32;
   private static final int FLAGS_AT = 4;
   private static final int FIXED_BYTES = 4 + 1 + 16;
 
@@ -67,14 +69,21 @@ public final class Frames {
    * @param traceId null for none
    * @param producer null for none
    * @param delaySeconds 0 for none
+   * @param headers null for none
    */
   public static int sizeBytes(
-      Slice transactionId, UUID traceId, Slice producer, Slice payload, int delaySeconds) {
+      Slice transactionId,
+      UUID traceId,
+      Slice producer,
+      Slice payload,
+      int delaySeconds,
+      Slice headers) {
     return FIXED_BYTES
         + (transactionId == null ? 0 : 2 + transactionId.length())
         + (traceId == null ? 0 : 16)
         + (producer == null ? 0 : 2 + producer.length())
         + (delaySeconds > 0 ? 4 : 0)
+        + (headers == null ? 0 : 2 + headers.length())
         + payload.length();
   }
 
@@ -86,7 +95,7 @@ public final class Frames {
       out = ByteBuffer.allocate(capacityBytes);
     }
 
-    /** Adds a frame; {@link Frames#sizeBytes} says which parts may be missing. */
+    /** Adds a frame without headers. */
     public void add(
         UUID id,
         Slice transactionId,
@@ -94,7 +103,20 @@ public final class Frames {
         Slice producer,
         Slice payload,
         int delaySeconds) {
-      int length = Frames.sizeBytes(transactionId, traceId, producer, payload, delaySeconds);
+      add(id, transactionId, traceId, producer, payload, delaySeconds, null);
+    }
+
+    /** Adds a frame; {@link Frames#sizeBytes} says which parts may be missing. */
+    public void add(
+        UUID id,
+        Slice transactionId,
+        UUID traceId,
+        Slice producer,
+        Slice payload,
+        int delaySeconds,
+        Slice headers) {
+      int length =
+          Frames.sizeBytes(transactionId, traceId, producer, payload, delaySeconds, headers);
       if (length > out.remaining()) {
         out = ByteBuffer.allocate(2 * out.capacity() + length).put(out.flip());
       }
@@ -102,7 +124,8 @@ public final class Frames {
           (transactionId == null ? FLAG_TRANSACTION_IS_ID : 0)
               | (traceId == null ? 0 : FLAG_TRACE)
               | (producer == null ? 0 : FLAG_PRODUCER)
-              | (delaySeconds > 0 ? FLAG_DELAY : 0);
+              | (delaySeconds > 0 ? FLAG_DELAY : 0)
+              | (headers == null ? 0 : FLAG_HEADERS);
       out.putInt(length - 4).put((byte) flags);
       putId(id);
       putText(transactionId);
@@ -112,6 +135,7 @@ public final class Frames {
         out.putInt(delaySeconds);
         out.array()[FLAGS_AT] |= FLAG_SOME_DELAY;
       }
+      putText(headers);
       out.put(payload.array(), payload.offset(), payload.length());
     }
 
@@ -146,6 +170,7 @@ public final class Frames {
     private int transactionAt;
     private int traceAt;
     private int producerAt;
+    private int headersAt;
     private int delaySeconds;
 
     public Reader(byte[] frames) {
@@ -177,6 +202,10 @@ public final class Frames {
       if ((flags & FLAG_DELAY) != 0) {
         delaySeconds = (int) INT.get(frames, cursor);
         cursor += 4;
+      }
+      if ((flags & FLAG_HEADERS) != 0) {
+        headersAt = cursor;
+        cursor += 2 + shortAt(cursor);
       }
       payloadAt = cursor;
       return true;
@@ -230,6 +259,13 @@ public final class Frames {
     /** How long after the segment's time it may be delivered; 0 for at once. */
     public int delaySeconds() {
       return delaySeconds;
+    }
+
+    /** The headers as they are stored, sealed if the payload is; null for none. */
+    public Slice headers() {
+      return (flags & FLAG_HEADERS) == 0
+          ? null
+          : new Slice(frames, headersAt + 2, shortAt(headersAt));
     }
 
     public Slice payload() {

@@ -149,6 +149,7 @@ public final class Rows {
    * @param createdAtMicros of the message
    * @param traceId of the message; null for none
    * @param producer of the message, UTF-8; null for nobody
+   * @param headers of the message, as they are stored; null for none
    */
   public record DeadLetterRow(
       UUID id,
@@ -163,5 +164,6 @@ public final class Rows {
       int retryCount,
       long createdAtMicros,
       UUID traceId,
-      byte[] producer) {}
+      byte[] producer,
+      byte[] headers) {}
 }

@@ -1,5 +1,7 @@
 package dev.queencell.broker.timers;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
@@ -19,6 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param producerSub null for nobody
  * @param attempts tries to fire that have failed
  * @param lastError null for none
+ * @param headers the text of a JSON object, sealed if the payload is; null for none
  */
 record PendingTimer(
     String partition,
@@ -30,7 +33,8 @@ record PendingTimer(
     boolean sealed,
     String producerSub,
     int attempts,
-    String lastError) {
+    String lastError,
+    @JsonInclude(JsonInclude.Include.NON_NULL) String headers) {
   static final int PAYLOAD_BYTES_MAX = 1024 * 1024;
 
   static PendingTimer of(Entry entry) {
@@ -52,18 +56,20 @@ record PendingTimer(
         sealed,
         producerSub,
         attempts + 1,
-        error);
+        error,
+        headers);
   }
 
   /** The message that was promised. */
-  PushItem message(String queue, Slice payload) {
+  PushItem message(String queue, Slice payload, PayloadCipher cipher) {
     return new PushItem(
-        queue,
-        partition,
-        Slice.utf8(txn),
-        producerSub == null ? null : Slice.utf8(producerSub),
-        payload,
-        messageId);
+            queue,
+            partition,
+            Slice.utf8(txn),
+            producerSub == null ? null : Slice.utf8(producerSub),
+            payload,
+            messageId)
+        .withHeaders(headers == null ? null : cipher.opened(Slice.utf8(headers)));
   }
 
   /**
@@ -87,6 +93,9 @@ record PendingTimer(
             .put("claimed", false)
             .put("createdAt", Times.text(entry.createdAtMicros()))
             .put("updatedAt", Times.text(entry.updatedAtMicros()));
+    if (timer.headers != null) {
+      document.set("headers", Json.mapper().readTree(timer.headers));
+    }
     return entry.value() == null
         ? document
         : document.put("payload", Base64.getEncoder().encodeToString(entry.value()));

@@ -68,7 +68,7 @@ public final class TimerBatch implements Rider {
   @Override
   public long bytes() {
     return operations.stream()
-        .mapToLong(one -> one instanceof Schedule schedule ? schedule.payload().length : 0)
+        .mapToLong(one -> one instanceof Schedule schedule ? schedule.contentBytes() : 0)
         .sum();
   }
 
@@ -114,6 +114,10 @@ public final class TimerBatch implements Rider {
 
   private PendingTimer put(Writer writer, Schedule schedule, long nowMicros) {
     boolean seals = isEncrypted(writer, schedule);
+    var headers = schedule.headers();
+    if (seals && headers != null) {
+      headers = Slice.of(writer.commit.sealing.sealedIfPossible(headers));
+    }
     var timer =
         new PendingTimer(
             schedule.partition(),
@@ -125,7 +129,8 @@ public final class TimerBatch implements Rider {
             seals,
             producer,
             0,
-            null);
+            null,
+            headers == null ? null : headers.text());
     var payload =
         seals
             ? writer.commit.sealing.sealedIfPossible(Slice.of(schedule.payload()))

@@ -82,7 +82,7 @@ public final class TimerFiring implements AutoCloseable {
     return new Shot(
         entry,
         timer,
-        timer.message(entry.key().space(), asJson(plain == null ? stored : plain)),
+        timer.message(entry.key().space(), asJson(plain == null ? stored : plain), cipher),
         problem);
   }
 
@@ -115,7 +115,7 @@ public final class TimerFiring implements AutoCloseable {
       tenant = entries.getFirst().key().tenant();
       for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
         shots.add(prepare(entries.get(i)));
-        bytes += shots.getLast().message().payload().length();
+        bytes += shots.getLast().message().contentBytes();
       }
     }
 

@@ -6,6 +6,7 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
 import java.util.Base64;
 import java.util.Set;
 import java.util.UUID;
@@ -48,8 +49,13 @@ sealed interface TimerOperation {
       String txn,
       byte[] payload,
       boolean payloadZstd,
-      boolean encrypted)
-      implements TimerOperation {}
+      boolean encrypted,
+      Slice headers)
+      implements TimerOperation {
+    int contentBytes() {
+      return payload.length + (headers == null ? 0 : headers.length());
+    }
+  }
 
   /** Reads and checks an operation. */
   static TimerOperation read(UUID tenant, Fields fields) {
@@ -65,7 +71,8 @@ sealed interface TimerOperation {
               fields.transactionId("txn", TXN_BYTES_MAX).text(),
               payload(fields),
               fields.flagOr(false, "payloadZstd"),
-              fields.flagOr(false, "encrypted"));
+              fields.flagOr(false, "encrypted"),
+              fields.headers());
       default ->
           throw fields.wrong("op", "is '%s'; it is schedule, reschedule or cancel".formatted(op));
     };

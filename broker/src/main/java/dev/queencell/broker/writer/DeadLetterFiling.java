@@ -62,7 +62,8 @@ final class DeadLetterFiling {
                 failures,
                 segment.createdAtMicros(),
                 frame.traceId(),
-                producer == null ? null : producer.toBytes()));
+                producer == null ? null : producer.toBytes(),
+                commit.sealing.movedHeaders(frame.headers(), partition.queue.options)));
     partition.addDeadLetters(1);
     delivery.history.deadLettered(partition.queue);
   }

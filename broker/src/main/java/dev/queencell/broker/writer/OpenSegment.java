@@ -39,7 +39,12 @@ final class OpenSegment {
   void add(UUID id, PushItem item, UUID traceId, TransactionKey key) {
     framesBytes +=
         Frames.sizeBytes(
-            item.transactionId(), traceId, item.producer(), item.payload(), item.delaySeconds());
+            item.transactionId(),
+            traceId,
+            item.producer(),
+            item.payload(),
+            item.delaySeconds(),
+            item.headers());
     messages.add(new Message(id, item, traceId, key));
     keyed = key == null ? keyed : messages.size();
   }
@@ -59,7 +64,8 @@ final class OpenSegment {
           message.traceId(),
           item.producer(),
           item.payload(),
-          item.delaySeconds());
+          item.delaySeconds(),
+          item.headers());
     }
     return new Segment(base, messages.size(), createdAtMicros, writer.toBytes());
   }

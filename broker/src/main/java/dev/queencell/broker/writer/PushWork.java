@@ -60,7 +60,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     long sum = 0;
     for (int i = 0; i < keys.length; i++) {
       var item = items.get(i);
-      sum += item.payload().length() + ITEM_OVERHEAD_BYTES;
+      sum += item.contentBytes() + ITEM_OVERHEAD_BYTES;
       keys[i] = key(item);
     }
     this.bytes = sum;

@@ -54,7 +54,7 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
 
   @Override
   long bytes() {
-    return letters.stream().mapToLong(letter -> letter.item().payload().length()).sum();
+    return letters.stream().mapToLong(letter -> letter.item().contentBytes()).sum();
   }
 
   @Override

@@ -81,7 +81,8 @@ public record RiderMessages(Writer writer, UUID tenant) {
                 failures,
                 commit.createdAtMicros(),
                 null,
-                item.producer() == null ? null : item.producer().toBytes()));
+                item.producer() == null ? null : item.producer().toBytes(),
+                commit.sealing.movedHeaders(item.headers(), partition.queue.options)));
     partition.addDeadLetters(1);
     writer.history.deadLettered(partition.queue);
   }

@@ -54,7 +54,8 @@ public final class Sealing {
         item.producer(),
         sealed(item.payload()),
         item.id(),
-        item.delaySeconds());
+        item.delaySeconds(),
+        item.headers() == null ? null : sealed(item.headers()));
   }
 
   /**
@@ -65,6 +66,16 @@ public final class Sealing {
     boolean wanted = options.encryptionEnabled() && cipher.loaded();
     boolean sealed = cipher.open(payload.array(), payload.offset(), payload.length()) != null;
     return wanted && !sealed ? sealed(payload) : payload;
+  }
+
+  /** Stored headers that move with their payload, as {@link #moved}; null stays null. */
+  byte[] movedHeaders(Slice headers, QueueOptions options) {
+    return headers == null ? null : moved(headers, options).toBytes();
+  }
+
+  /** Stored headers as their producer sent them; null stays null. */
+  public Slice openedHeaders(Slice headers) {
+    return cipher.opened(headers);
   }
 
   /** A stored payload as its producer sent it, before it is appended anew. */

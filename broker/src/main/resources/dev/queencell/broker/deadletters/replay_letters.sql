@@ -1,10 +1,11 @@
 -- The next dead letters of a replay job, oldest first (dead_letters_queue). Stops behind the row that passes a
 -- number of bytes; sizes are known without reading.
-SELECT d.id, d.failed_at, d.partition_id, p.name AS partition_name, d.payload, d.trace_id, d.producer
+SELECT d.id, d.failed_at, d.partition_id, p.name AS partition_name, d.payload, d.trace_id, d.producer, d.headers
 FROM (
-  SELECT *, sum(octet_length(payload)::bigint) OVER (ORDER BY failed_at, id) - octet_length(payload) AS bytes_before
+  SELECT *, sum(bytes) OVER (ORDER BY failed_at, id) - bytes AS bytes_before
   FROM (
-    SELECT id, failed_at, partition_id, payload, trace_id, producer
+    SELECT id, failed_at, partition_id, payload, trace_id, producer, headers,
+      octet_length(payload)::bigint + coalesce(octet_length(headers), 0) AS bytes
     FROM queen.dead_letters
     WHERE queue_id = ?1 AND (?2::text IS NULL OR group_name = ?2) AND (?3::text IS NULL OR signature = ?3)
       AND group_name <> '__timer__'

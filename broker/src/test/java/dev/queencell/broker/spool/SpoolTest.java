@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -275,6 +276,20 @@ class SpoolTest {
     }
     try (var spool = open(CIPHER, 1000)) {
       assertEquals(List.of("legible-payload"), drain(spool));
+    }
+  }
+
+  @Test
+  void aRecordKeepsItsHeadersAndSealsThemWithItsPayload() {
+    var record = new SpoolRecord(TENANT, item("a").withHeaders(Slice.utf8("{\"k\":\"legible\"}")));
+    for (var cipher : List.of(PayloadCipher.NONE, CIPHER)) {
+      var bytes = record.encode(cipher);
+      assertEquals(
+          !cipher.loaded(), new String(bytes, StandardCharsets.ISO_8859_1).contains("legible"));
+      var body = Arrays.copyOfRange(bytes, SpoolRecord.HEADER_BYTES, bytes.length);
+      var read = SpoolRecord.decode(body, cipher).item();
+      assertEquals(
+          "{\"k\":\"legible\"} \"a\"", read.headers().text() + " " + read.payload().text());
     }
   }
 

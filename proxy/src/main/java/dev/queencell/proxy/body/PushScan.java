@@ -55,7 +55,7 @@ public final class PushScan {
    * @param items pushed messages
    * @param largestIndex index of the message with the largest payload; -1 without messages
    * @param largestBytes size of that payload
-   * @param payloadBytes of all payloads together
+   * @param payloadBytes of all payloads and their headers together
    * @param pairs the partitions, each once per run of equal ones; empty when they were not asked
    *     for
    */
@@ -84,6 +84,9 @@ public final class PushScan {
 
   /** Deeper nesting is refused: a parser remembers every level. */
   public static final int DEPTH_MAX = 10_000;
+
+  /** The broker keeps no more of a message's headers. */
+  private static final int HEADERS_BYTES_MAX = 4_096;
 
   private static final String PARTITION_DEFAULT = "Default";
 
@@ -200,6 +203,8 @@ public final class PushScan {
       parser.nextToken();
       if (name.equals("payload") || (orData && name.equals("data"))) {
         bytes = Math.max(bytes, measure(parser));
+      } else if (name.equals("headers") || name.equals("traceparent")) {
+        countHeaders(parser);
       } else if (wantsPairs && name.equals("queue")) {
         queue = text(parser);
       } else if (wantsPairs && name.equals("partition")) {
@@ -236,6 +241,7 @@ public final class PushScan {
             parser.skipChildren();
           }
         }
+        case "headers", "traceparent" -> countHeaders(parser);
         case "payload", "data" -> bytes = Math.max(bytes, measure(parser));
         case "queue" -> queue = text(parser);
         case "partition" -> partition = text(parser);
@@ -303,6 +309,11 @@ public final class PushScan {
     }
     parser.skipChildren();
     return null;
+  }
+
+  /** Headers take room, but the limit on a payload's size leaves them out. */
+  private void countHeaders(JsonParser parser) {
+    payloadBytes += Math.min(measure(parser), HEADERS_BYTES_MAX);
   }
 
   private void count(long bytes, String queue, String partition) {

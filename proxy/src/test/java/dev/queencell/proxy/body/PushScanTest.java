@@ -20,6 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PushScanTest {
   @Test
+  void headersTakeRoomButDoNotMakeAPayloadLarger() {
+    var found = push("{\"items\":[{\"payload\":1,\"headers\":{\"a\":\"b\"}}]}");
+    assertEquals(1, found.largestBytes());
+    assertEquals(10, found.payloadBytes());
+  }
+
+  @Test
   void itCountsItemsAndMeasuresPayloadsAsTheyStand() {
     var found =
         push(

@@ -13,7 +13,7 @@ import {
   session,
 } from "../kit.js";
 import { QueueField } from "./cluster.js";
-import { Payload } from "./payload.js";
+import { MessageHeaders, Payload } from "./payload.js";
 import { AS_NEW } from "./replay.js";
 import { groupName } from "./standing.js";
 
@@ -59,6 +59,7 @@ export function DeadLetter({ letter }) {
     <${Dialog} title="Dead letter" drawer>
       <${Strip} tone="bad" role=${null}><pre>${letter.errorMessage || "No error text"}</pre><//>
       <${Facts} of=${facts} />
+      <${MessageHeaders} of=${letter.headers} />
       <${Payload} value=${letter.data} />
       ${
         session.may("admin") &&

@@ -56,3 +56,9 @@ export const Payload = ({ title = "Payload", value = null, actions }) => html`
   <${Section} title=${title} actions=${html`<${Copy} text=${JSON.stringify(value)} />${actions}`}>
     <div class="json"><${Node} value=${value} depth=${0} /></div>
   <//>`;
+
+/**
+ * A message's headers; nothing for a message without any.
+ * @param {{of?: Record<string, string>}} props
+ */
+export const MessageHeaders = ({ of }) => of && html`<${Payload} title="Headers" value=${of} />`;

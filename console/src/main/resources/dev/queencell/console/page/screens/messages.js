@@ -21,7 +21,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { QueueField, QueueLink } from "../parts/cluster.js";
-import { Payload, preview } from "../parts/payload.js";
+import { MessageHeaders, Payload, preview } from "../parts/payload.js";
 import { PushButton, pushCurl } from "../parts/push.js";
 import { groupName } from "../parts/standing.js";
 import { Steps } from "./traces.js";
@@ -74,6 +74,7 @@ export function Message({ partitionId, transactionId }) {
     return html`
       ${message.status === "dead_letter" && html`<${Strip} tone="bad" title="A dead letter">${message.errorMessage}<//>`}
       <${Facts} of=${facts} />
+      <${MessageHeaders} of=${message.headers} />
       <${Payload} value=${message.data} actions=${actions} />
       <${Section} title="Groups">
         <${Table} columns=${GROUP_COLUMNS} rows=${message.consumerGroups} id=${(group) => group.name}

@@ -17,7 +17,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
-import { Payload, preview } from "../parts/payload.js";
+import { MessageHeaders, Payload, preview } from "../parts/payload.js";
 
 const PAGE = 100;
 const PAGE_BYTES = 128 * 1024;
@@ -32,9 +32,10 @@ async function read({ queue, partition, offset }) {
   return startIsGone ? read({ queue, partition, offset: entry.logStartOffset }) : entry;
 }
 
-const Record = ({ offset, transactionId, ts, payload }) => html`
+const Record = ({ offset, transactionId, ts, headers, payload }) => html`
   <${Dialog} title="Offset ${offset}" drawer>
     <${Facts} of=${{ Pushed: dateTime(ts), "Transaction id": transactionId }} />
+    <${MessageHeaders} of=${headers} />
     <${Payload} value=${payload} />
   <//>`;
 

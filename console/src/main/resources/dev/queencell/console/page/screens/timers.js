@@ -21,7 +21,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
-import { Payload } from "../parts/payload.js";
+import { MessageHeaders, Payload } from "../parts/payload.js";
 
 const pathOf = ({ queue, timerKey }) => route`/api/v1/timers/${queue}/${timerKey}`;
 
@@ -45,7 +45,7 @@ function Timer(listed) {
       Attempts: timer.attempts,
       "Last error": timer.lastError ?? "none",
     };
-    return html`<${Facts} of=${facts} /><${Payload} ...${payloadOf(timer.payload)} />`;
+    return html`<${Facts} of=${facts} /><${MessageHeaders} of=${timer.headers} /><${Payload} ...${payloadOf(timer.payload)} />`;
   }
   return html`
     <${Dialog} title=${listed.timerKey} drawer>

@@ -1,0 +1,145 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.StateFixture.schedule;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.TestDatabase;
+import java.net.http.HttpRequest.BodyPublishers;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** A message's headers on every way into a queue and out of it. */
+@Timeout(180)
+class HeadersIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String SENT = ",'headers':{'type':'paid-ü'}";
+  private static final String SHOWN = "{\"type\":\"paid-ü\"}";
+  private static final String TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+  private static StateFixture cell;
+
+  private final DocumentedClient client = cell.tenant();
+  private final WireClient wire = new WireClient(cell.api, client.tenant());
+
+  @BeforeAll
+  static void open() {
+    cell = new StateFixture(DATABASE);
+  }
+
+  @AfterAll
+  static void close() {
+    cell.close();
+  }
+
+  private JsonNode push(String more) {
+    return client.post("push", "{'items':[{'queue':'q','payload':1" + more + "}]}").get(0);
+  }
+
+  private WireClient.Message take() {
+    return wire.pop("q", "batch=1&wait=true&timeout=150000").getFirst();
+  }
+
+  private static void assertShown(JsonNode message) {
+    assertEquals(SHOWN, message.path("headers").toString(), message::toString);
+  }
+
+  /** The rows of this tenant's queues in which a column holds the header in plain text. */
+  private long legible(String rows, String column) {
+    return cell.count(
+        "%s JOIN queen.queues q ON q.id = queue_id WHERE q.tenant = '%s' AND position('paid-' IN %s) > 0"
+            .formatted(rows, client.tenant(), column));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void headersReachEveryReaderAndSurviveBothKindsOfReplay(boolean encrypted) {
+    wire.configure("q", "{\"encryptionEnabled\":" + encrypted + "}");
+    push(SENT);
+    long legible = encrypted ? 0 : 1;
+    assertEquals(
+        legible,
+        legible("queen.segments JOIN queen.partitions p ON p.id = partition_id", "frames"));
+    assertShown(wire.get("/api/v1/messages?queue=q").json().at("/messages/0"));
+    var place = "{'entries':[{'queue':'q','partition':'Default','offset':0}]}";
+    assertShown(client.post("fetch", place).at("/entries/0/records/0"));
+    var message = take();
+    assertShown(message.json());
+    wire.ack(message, "dlq");
+    assertEquals(legible, legible("queen.dead_letters", "headers"));
+    var letter = client.get("dlq?queue=q").at("/messages/0");
+    assertShown(letter);
+    wire.post("/api/v1/dlq/" + letter.get("id").asString() + "/replay", Json.object());
+    message = take();
+    assertShown(message.json());
+    wire.ack(message, "dlq");
+    var job = wire.post("/api/v1/dlq/replay", Json.object().put("queue", "q"));
+    assertEquals(2, job.status() / 100, job.body());
+    assertShown(take().json());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTimerKeepsItsHeadersUntilItFires(boolean encrypted) {
+    wire.configure("q", "{\"encryptionEnabled\":" + encrypted + "}");
+    client.post("timers", "[" + schedule("t", 600_000, "a", Json.bytes("a"), SENT) + "]");
+    assertEquals(encrypted ? 0 : 1, cell.rows(client, "attributes::text LIKE '%paid-%'"));
+    assertTrue(client.get("timers/q/t").get("headers").has(encrypted ? "authTag" : "type"));
+    client.post("timers", "[" + schedule("t", 0, "b", Json.bytes("b"), SENT) + "]");
+    assertShown(take().json());
+  }
+
+  @Test
+  void transactionsAndEphemeralQueuesCarryHeaders() {
+    client.post(
+        "transaction", "{'operations':[{'type':'push','queue':'q','payload':1" + SENT + "}]}");
+    assertShown(take().json());
+    client.post("ephemeral/push", "{'queue':'q','messages':[{'payload':1" + SENT + "}]}");
+    assertShown(client.get("ephemeral/pop?queue=q").at("/messages/0"));
+  }
+
+  @Test
+  void theRequestsTraceContextGoesToItemsWithoutTheirOwn() {
+    var body =
+        "{'items':[{'queue':'q','payload':1},{'queue':'q','payload':2,'traceparent':'own'}]}";
+    cell.api.send(
+        cell.api
+            .request("/api/v1/push")
+            .header("x-queen-tenant", client.tenant().toString())
+            .header("traceparent", TRACE)
+            .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+    push("");
+    var messages = wire.pop("q", "batch=3");
+    assertEquals(TRACE, messages.get(0).json().at("/headers/traceparent").asString());
+    assertEquals("own", messages.get(1).json().at("/headers/traceparent").asString());
+    assertFalse(messages.get(2).json().has("headers"));
+  }
+
+  @Test
+  void headersBeyondTheBoundsRefuseNothingAndBothEndsAreTold() {
+    var answer = push(",'headers':{'big':'" + "x".repeat(5_000) + "','n':1,'o':{'a':2},'no':null}");
+    assertEquals("queued", answer.get("status").asString());
+    assertTrue(answer.has("warning"));
+    assertEquals(
+        "{\"queen-headers-dropped\":\"1\",\"n\":\"1\",\"o\":\"{\\\"a\\\":2}\"}",
+        take().json().get("headers").toString());
+    assertTrue(push(",'headers':[1]").has("warning"));
+    assertFalse(push(SENT).has("warning"));
+    var many = new StringBuilder(",'headers':{");
+    for (int i = 0; i < 32; i++) {
+      many.append("'h").append(i).append("':'',");
+    }
+    assertTrue(push(many + "'traceparent':'t'}").has("warning"));
+    var newest = wire.get("/api/v1/messages?queue=q").json().at("/messages/0/headers");
+    assertEquals("t", newest.path("traceparent").asString());
+    assertEquals(33, newest.size());
+  }
+}
