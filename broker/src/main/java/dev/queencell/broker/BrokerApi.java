@@ -41,6 +41,7 @@ import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.move.MoveRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
+import dev.queencell.broker.retention.TraceRemoval;
 import dev.queencell.broker.streams.StreamRoutes;
 import dev.queencell.broker.system.ApiDocument;
 import dev.queencell.broker.system.MetricsPages;
@@ -164,7 +165,9 @@ public final class BrokerApi implements AutoCloseable {
     new KvRoutes(store, gates.maintenance(), meters).register(api);
     new TimerRoutes(store, gates.maintenance()).register(api);
     new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
-    new EntryRoutes(store, gates.maintenance()).register(api);
+    new EntryRoutes(
+            store, gates.maintenance(), tenant -> TraceRemoval.ofTenant(calls.term(), tenant))
+        .register(api);
     new FetchRoutes(calls, gates.maintenance(), gates.cipher(), meters).register(api);
   }
 
@@ -176,7 +179,8 @@ public final class BrokerApi implements AutoCloseable {
       ReplayRunner replays,
       Analytics analytics) {
     new ConfigureRoute(api.engine()).register(api);
-    new QueueRoutes(api.engine(), new QueuePurge(calls), store::bytesOf).register(api);
+    new QueueRoutes(api.engine(), new QueuePurge(calls), store::bytesOf, calls::sumsOf)
+        .register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
     new ReplayRoutes(replays).register(api);
     new BrowseRoutes(calls, gates.cipher()).register(api);

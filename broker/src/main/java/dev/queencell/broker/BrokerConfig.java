@@ -213,7 +213,8 @@ record BrokerConfig(
             "RETENTION_INTERVAL", (int) usual.intervalMs(), INTERVAL_MS_MIN, INTERVAL_MS_MAX),
         settings.integer("RETENTION_BATCH_SIZE", usual.batchSize(), 1, RETENTION_BATCH_MAX),
         settings.integer(
-            "PARTITION_CLEANUP_DAYS", usual.partitionCleanupDays(), 1, CLEANUP_DAYS_MAX));
+            "PARTITION_CLEANUP_DAYS", usual.partitionCleanupDays(), 1, CLEANUP_DAYS_MAX),
+        settings.integer("QUEENCELL_TRACE_RETENTION_DAYS", usual.traceDays(), 0, CLEANUP_DAYS_MAX));
   }
 
   /** Whether an address is {@code host:port}; an IPv6 address has more colons, or brackets. */

@@ -80,7 +80,8 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
         routes -> {
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
           new ConfigureRoute(engine).register(api);
-          new QueueRoutes(engine, new QueuePurge(engine.calls()), _ -> 0).register(api);
+          new QueueRoutes(engine, new QueuePurge(engine.calls()), _ -> 0, engine.calls()::sumsOf)
+              .register(api);
         };
     try (pops;
         var server =

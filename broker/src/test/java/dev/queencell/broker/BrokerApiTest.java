@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.http.Tenancy;
@@ -144,7 +145,8 @@ class BrokerApiTest {
             null,
             PopRequest.Width.DEFAULT,
             false,
-            null),
+            null,
+            GroupLimit.NONE),
         plain);
     var full =
         popped(
@@ -166,6 +168,10 @@ class BrokerApiTest {
             false,
             Instant.parse("2026-01-02T03:04:05Z")),
         full);
+  }
+
+  @Test
+  void popParametersOutsideTheirRangeAreReadAsTheContractSays() throws Exception {
     var discovery = popped("/api/v1/pop?namespace=n&task=t&consumerGroup=g&batch=99999999999");
     assertEquals(
         new PopRequest(
@@ -184,7 +190,8 @@ class BrokerApiTest {
             null,
             PopRequest.Width.DEFAULT,
             false,
-            null),
+            null,
+            GroupLimit.NONE),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")

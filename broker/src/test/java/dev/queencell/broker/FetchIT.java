@@ -46,7 +46,7 @@ class FetchIT {
         OwnerEngine.open(
             new EngineConfig(database, ApiFixture.OWN_URL, 400, 1 << 20)
                 .with(cipher)
-                .with(new RetentionConfig(100, 1_000, 30)));
+                .with(new RetentionConfig(100, 1_000, 30, 30)));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(

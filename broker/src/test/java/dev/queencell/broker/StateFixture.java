@@ -45,7 +45,7 @@ final class StateFixture implements AutoCloseable {
                     1 << 20)
                 .with(CIPHER)
                 .with(lostSession)
-                .with(new RetentionConfig(100, 1_000, 30)));
+                .with(new RetentionConfig(100, 1_000, 30, 30)));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(

@@ -61,7 +61,8 @@ public record DeadLetters(WriterCalls calls) {
       long failedAtMicros,
       UUID traceId,
       Slice producer,
-      Slice headers) {
+      Slice headers,
+      long storedBytes) {
     private static DeadLetter of(ResultSet row) throws SQLException {
       var producer = row.getBytes("producer");
       return new DeadLetter(
@@ -78,7 +79,8 @@ public record DeadLetters(WriterCalls calls) {
           row.getLong("failed_at_micros"),
           row.getObject("trace_id", UUID.class),
           producer == null ? null : Slice.of(producer),
-          headersOf(row));
+          headersOf(row),
+          row.getLong("stored_bytes"));
     }
   }
 
@@ -195,7 +197,8 @@ public record DeadLetters(WriterCalls calls) {
             .withHeaders(term.writer.commit.sealing.openedHeaders(row.headers));
     var request = new Request(tenant, List.of(new Push(item, row.traceId)), List.of());
     var removal =
-        new DeadLetterRemoval(row.partitionId.queue(), row.partitionId.partition(), row.id);
+        new DeadLetterRemoval(
+            row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
     var outcome = TransactionCalls.execute(request, List.of(removal), term);
     if (outcome.reason() == Reason.RIDER) {
       return null;

@@ -170,7 +170,11 @@ record ReplayJobs(WriterCalls calls) {
                 term.writer.commit.sealing.opened(Slice.of(row.getBytes("payload"))))
             .withHeaders(term.writer.commit.sealing.openedHeaders(DeadLetters.headersOf(row)));
     return new Letter(
-        mark, row.getLong("partition_id"), item, row.getObject("trace_id", UUID.class));
+        mark,
+        row.getLong("partition_id"),
+        item,
+        row.getObject("trace_id", UUID.class),
+        row.getLong("stored_bytes"));
   }
 
   private <T> T inTurn(UUID tenant, Function<Term, T> change) {

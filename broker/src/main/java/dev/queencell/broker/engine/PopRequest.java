@@ -21,6 +21,7 @@ import java.util.UUID;
  * @param conflation whether a group that is new here takes only the newest message of a partition
  * @param leaseId what its lease is to be called; null: the writer mints an id. Asking again by the
  *     same id gives back what was leased for an answer that got lost
+ * @param groupsMax the pop makes no group beyond so many of its tenant, see {@link GroupLimit}
  */
 public record PopRequest(
     UUID tenant,
@@ -38,7 +39,8 @@ public record PopRequest(
     Instant from,
     Width width,
     boolean conflation,
-    UUID leaseId) {
+    UUID leaseId,
+    int groupsMax) {
 
   /** The group of consumers that name none. */
   public static final String QUEUE_MODE = "__QUEUE_MODE__";

@@ -13,13 +13,17 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The operator's calls for key-value state, timers and streams: switches, and the deletion of a
- * tenant's entries.
+ * tenant's entries and traces.
+ *
+ * @param deleteTraces deletes some of a tenant's traces; true when none is left
  */
-public record EntryRoutes(EntryStore store, Maintenance maintenance) {
+public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<UUID> deleteTraces) {
 
   /** Entries that one call deletes, so that it is answered within seconds. */
   private static final int DELETED_MAX = 5_000;
@@ -74,7 +78,8 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance) {
     for (var kind : DELETION_ORDER) {
       deleted += store.removeAll(tenant, kind, "", Long.MAX_VALUE, DELETED_MAX - deleted);
     }
+    boolean tracesGone = deleteTraces.test(tenant);
     return Document.of("deleted", deleted)
-        .put("complete", deleted < DELETED_MAX && store.bytesOf(tenant) == 0);
+        .put("complete", tracesGone && deleted < DELETED_MAX && store.bytesOf(tenant) == 0);
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -82,7 +83,8 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
       throw HttpProblem.badRequest("Must specify toEnd=true or a timestamp");
     }
     var from = toEnd || time.isEmpty() ? null : Times.checked(time, "timestamp");
-    int moved = groups.seek(tenant, group, queue, partition, from);
+    int groupsMax = GroupLimit.parse(request.ctx.header(GroupLimit.HEADER));
+    int moved = groups.seek(tenant, group, queue, partition, from, groupsMax);
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);
     var target =

@@ -1,6 +1,7 @@
 package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -136,6 +138,11 @@ public record Groups(WriterCalls calls) {
    * @return the number of partitions; 0 when the queue or the partition is missing
    */
   public int seek(UUID tenant, String group, String queue, String partition, Instant from) {
+    return seek(tenant, group, queue, partition, from, GroupLimit.NONE);
+  }
+
+  /** The same under a limit of groups, which refuses a seek that would make one more. */
+  int seek(UUID tenant, String group, String queue, String partition, Instant from, int groupsMax) {
     var ends =
         calls.onWriter(tenant, writer -> ends(writer.directory.find(tenant, queue), partition));
     var starts = new HashMap<Long, Long>();
@@ -155,7 +162,16 @@ public record Groups(WriterCalls calls) {
     // Some partitions at a time, so that others are served between.
     for (var some :
         starts.entrySet().stream().gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE)).toList()) {
-      moved += calls.onWriter(tenant, writer -> move(writer, tenant, queue, group, some));
+      moved +=
+          calls
+              .<OptionalInt>onWriter(
+                  tenant,
+                  writer ->
+                      writer.directory.admitsGroup(
+                              tenant, writer.directory.find(tenant, queue), group, groupsMax)
+                          ? OptionalInt.of(move(writer, tenant, queue, group, some))
+                          : OptionalInt.empty())
+              .orElseThrow(() -> GroupLimit.refusal(groupsMax));
     }
     return moved;
   }
@@ -237,7 +253,7 @@ public record Groups(WriterCalls calls) {
     }
     group.ready.clear();
     group.seeding = false;
-    group.queue.groups.remove(group.name);
+    writer.directory.remove(group);
     writer.commit.rows().deletedGroups.add(group.id);
     if (!deleteMetadata && group.registered) {
       writer.directory.resubscribe(group);

@@ -1,6 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.http.HttpProblem;
@@ -54,7 +55,12 @@ public record OwnerForward(
 
   private static final List<String> ASKED =
       List.of(
-          "Authorization", "Content-Type", "Accept", Tenancy.HEADER, MessageHeaders.TRACEPARENT);
+          "Authorization",
+          "Content-Type",
+          "Accept",
+          Tenancy.HEADER,
+          MessageHeaders.TRACEPARENT,
+          GroupLimit.HEADER);
   private static final List<String> ANSWERED =
       List.of(
           "Content-Type",

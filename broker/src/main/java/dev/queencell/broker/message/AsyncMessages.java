@@ -4,7 +4,6 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Names;
-import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
@@ -148,9 +147,14 @@ public record AsyncMessages(
   }
 
   private void pop(AsyncExchange exchange, String queue, String partition) {
-    var leaseId = exchange.header(OwnerForward.LEASE_HEADER);
+
     var query =
-        pops.query(tenancy.of(exchange), queue, partition, Query.parse(exchange.query()), leaseId);
+        pops.query(
+            tenancy.of(exchange),
+            queue,
+            partition,
+            Query.parse(exchange.query()),
+            exchange::header);
     var paused = pops.paused(query);
     if (paused != null) {
       paused.send(exchange, () -> {});
@@ -162,7 +166,7 @@ public record AsyncMessages(
       pop.park(exchange::glance, exchange::watch, answerNothing);
     } else {
       // A proxy, which names the lease, has no permit to spare for a pop that is held.
-      pop.poll(exchange::glance, leaseId == null, answerNothing);
+      pop.poll(exchange::glance, query.request().leaseId() == null, answerNothing);
     }
     var _ =
         pop.result()

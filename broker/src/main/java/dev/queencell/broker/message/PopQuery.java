@@ -26,7 +26,13 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
    * @throws HttpProblem 400 when one can't be read, or when they contradict each other
    */
   static PopQuery of(
-      UUID tenant, String queue, String partition, Query query, UUID leaseId, ApiConfig config) {
+      UUID tenant,
+      String queue,
+      String partition,
+      Query query,
+      UUID leaseId,
+      int groupsMax,
+      ApiConfig config) {
     var group = query.text("consumerGroup");
     boolean autoAck = query.flag("autoAck");
     boolean queueMode = group == null || group.equals(PopRequest.QUEUE_MODE);
@@ -73,7 +79,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
             fromInstant,
             query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT,
             conflation,
-            leaseId);
+            leaseId,
+            groupsMax);
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.QueueInPath;
 import dev.queencell.broker.http.Tenancy;
@@ -45,8 +44,8 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
 
   private void pop(Context ctx, String queue, String partition) throws IOException {
     ctx.res().setHeader(Pops.CACHE_CONTROL, Pops.NO_STORE);
-    var leaseId = ctx.header(OwnerForward.LEASE_HEADER);
-    var query = pops.query(tenancy.of(ctx), queue, partition, Query.of(ctx), leaseId);
+
+    var query = pops.query(tenancy.of(ctx), queue, partition, Query.of(ctx), ctx::header);
     if (queue == null && query.request().namespace() == null && query.request().task() == null) {
       refuseDiscovery(ctx);
       return;

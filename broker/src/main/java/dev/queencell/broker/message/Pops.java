@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.http.ApiConfig;
@@ -19,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Pops from their query to their {@link Reply}, whether {@link AsyncMessages} or {@link PopRoutes}
@@ -78,10 +80,13 @@ public final class Pops implements AutoCloseable {
     this.counters = counters;
   }
 
-  /** Reads a pop; {@code leaseId} comes from {@link OwnerForward#LEASE_HEADER}, null for none. */
-  PopQuery query(UUID tenant, String queue, String partition, Query query, String leaseId) {
+  /** Reads a pop; {@code header} gives a header field of the request, or null. */
+  PopQuery query(
+      UUID tenant, String queue, String partition, Query query, UnaryOperator<String> header) {
+    var leaseId = header.apply(OwnerForward.LEASE_HEADER);
     var lease = leaseId == null ? null : Uuids.parse(leaseId);
-    return PopQuery.of(tenant, queue, partition, query, lease, config);
+    int groupsMax = GroupLimit.parse(header.apply(GroupLimit.HEADER));
+    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, config);
   }
 
   /** The reply while an operator has paused pops; else null. Only conflating consumers are told. */

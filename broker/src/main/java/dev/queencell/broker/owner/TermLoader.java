@@ -58,6 +58,7 @@ final class TermLoader {
       tx.visit("load/partitions", this::addPartition, tx.number("load/checkpoint"));
       tx.visit("load/cursors", this::addCursor, Limits.LEASE_SECONDS_MAX * 1_000L);
       tx.visit("load/dead_letters", this::addDeadLetters);
+      tx.visit("load/trace_sums", this::addTraces);
       term.writer.entries.load(connection);
       term.moving.load(connection);
       connection.rollback();
@@ -81,7 +82,7 @@ final class TermLoader {
     }
     for (var row : tx.list("load/groups", GroupRow.class)) {
       if (queues.containsKey(row.queueId())) {
-        groups.put(row.id(), queues.get(row.queueId()).add(row));
+        groups.put(row.id(), term.writer.directory.add(queues.get(row.queueId()), row));
       }
     }
   }
@@ -112,7 +113,15 @@ final class TermLoader {
     }
   }
 
+  private void addTraces(ResultSet row) throws SQLException {
+    term.queues.sums.addTraceBytes(row.getObject("tenant", UUID.class), row.getLong("bytes"));
+  }
+
   private void addDeadLetters(ResultSet row) throws SQLException {
+    var queue = term.queues.find(row.getLong("queue_id"));
+    if (queue != null) {
+      term.writer.directory.addDeadLetterBytes(queue, row.getLong("bytes"));
+    }
     var partition = partitions.get(row.getLong("partition_id"));
     if (partition != null) {
       partition.addDeadLetters(row.getLong("count"));

@@ -11,8 +11,10 @@ import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.QueuePurge;
+import dev.queencell.broker.writer.TenantSums;
 import dev.queencell.http.HttpProblem;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
@@ -21,7 +23,11 @@ import java.util.function.ToLongFunction;
  *
  * @param stateBytes the stored bytes of a tenant's keys, timers and streams
  */
-public record QueueRoutes(Engine engine, QueuePurge purges, ToLongFunction<UUID> stateBytes) {
+public record QueueRoutes(
+    Engine engine,
+    QueuePurge purges,
+    ToLongFunction<UUID> stateBytes,
+    Function<UUID, TenantSums.Sum> sums) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
   private static final String STATUS = "/api/v1/status/queues";
   private static final int LIMIT_DEFAULT = 100;
@@ -39,9 +45,14 @@ public record QueueRoutes(Engine engine, QueuePurge purges, ToLongFunction<UUID>
   }
 
   private Document list(UUID tenant) {
+    var queues = engine.queues(tenant);
+    var sum = sums.apply(tenant);
     return new Document()
-        .rows("queues", engine.queues(tenant), queue -> new QueueDocuments(queue).listRow())
-        .put("stateBytes", stateBytes.applyAsLong(tenant));
+        .rows("queues", queues, queue -> new QueueDocuments(queue).listRow())
+        .put("stateBytes", stateBytes.applyAsLong(tenant))
+        .put("deadLetterBytes", sum.deadLetterBytes())
+        .put("traceBytes", sum.traceBytes())
+        .put("groups", sum.groups());
   }
 
   private Document statuses(UUID tenant, Query query) {

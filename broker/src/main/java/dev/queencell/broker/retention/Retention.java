@@ -61,6 +61,9 @@ public final class Retention implements Runnable {
 
   private long nextCleanupNanos = System.nanoTime();
 
+  /** Some traces may have outlived their retention. */
+  private boolean tracesDue;
+
   private Retention(Term term, EngineConfig engine, MessageClock clock) {
     this.term = term;
     this.config = engine.retention();
@@ -76,7 +79,7 @@ public final class Retention implements Runnable {
   public static Retention open(Term term, EngineConfig engine, MessageClock clock)
       throws SQLException {
     var retention = new Retention(term, engine, clock);
-    retention.connection = retention.enter();
+    retention.connection = enter(term);
     try {
       retention.slots.load(retention.connection);
       return retention;
@@ -86,7 +89,7 @@ public final class Retention implements Runnable {
     }
   }
 
-  private Connection enter() throws SQLException {
+  static Connection enter(Term term) throws SQLException {
     return Database.withSettings(term.openFenced("retention"), SESSION_SETTINGS);
   }
 
@@ -102,10 +105,10 @@ public final class Retention implements Runnable {
         waitMs = config.intervalMs();
         try {
           if (connection.isClosed()) {
-            connection = enter();
+            connection = enter(term);
           }
           cycle(connection);
-          waitMs = term.queues.rowsLeft.get() ? 0 : waitMs;
+          waitMs = term.queues.rowsLeft.get() || tracesDue ? 0 : waitMs;
         } catch (SQLException | EngineUnavailableException e) {
           if (!term.isOver()) {
             LOG.warn("retention is held up: {}", e.getMessage());
@@ -128,13 +131,18 @@ public final class Retention implements Runnable {
     if (System.nanoTime() - nextCleanupNanos >= 0) {
       nextCleanupNanos = System.nanoTime() + CLEANUP_INTERVAL_NANOS;
       cleanUp(store);
+      tracesDue = config.traceDays() > 0 && term.queues.sums.total().traceBytes() > 0;
+    }
+    if (tracesDue) {
+      var traces = new TraceRemoval(term, session);
+      tracesDue = inSteps(() -> traces.expire(config.traceDays()));
     }
     slots.tend(session);
     pruner.tick(term.sampler.minute());
     if (term.queues.rowsLeft.getAndSet(false)) {
       boolean left = true;
       try {
-        left = reclaim(session);
+        left = inSteps(() -> reclaimer.step(session));
       } finally {
         // Somebody may have said meanwhile that there is more.
         if (left) {
@@ -185,14 +193,19 @@ public final class Retention implements Runnable {
    * Works on what is gone and rests for as long, so that those who are served come first; false
    * when nothing is left.
    */
-  private boolean reclaim(Connection session) throws SQLException, InterruptedException {
+  private boolean inSteps(Step step) throws SQLException, InterruptedException {
     long begin = System.nanoTime();
     for (long start = begin; start - begin < RECLAIM_NANOS; start = System.nanoTime()) {
-      if (!reclaimer.step(session) || term.awaitEnd((System.nanoTime() - start) / 1_000_000)) {
+      if (!step.take() || term.awaitEnd((System.nanoTime() - start) / 1_000_000)) {
         return false;
       }
     }
     return true;
+  }
+
+  private interface Step {
+    /** False when nothing was left to do. */
+    boolean take() throws SQLException;
   }
 
   /** Gives partitions back that could not be looked at. */

@@ -5,6 +5,9 @@ import java.util.UUID;
 
 /** The rows of the schema as values, for loading and for writing. */
 public final class Rows {
+  /** What a row and its index entries take beside their texts. */
+  private static final long ROW_BYTES = 256;
+
   private Rows() {}
 
   /**
@@ -141,7 +144,15 @@ public final class Rows {
       String eventType,
       String data,
       List<String> names,
-      long createdAtMicros) {}
+      long createdAtMicros) {
+    /** What it counts towards its tenant's storage; {@code trace_bytes} in SQL. */
+    public long storedBytes() {
+      return ROW_BYTES * (1 + names.size())
+          + transactionId.length
+          + Slice.utf8(data).length()
+          + Slice.utf8(eventType).length();
+    }
+  }
 
   /**
    * A dead letter: the message as it was, and why.
@@ -165,5 +176,14 @@ public final class Rows {
       long createdAtMicros,
       UUID traceId,
       byte[] producer,
-      byte[] headers) {}
+      byte[] headers) {
+    /** What it counts towards its tenant's storage; {@code dead_letter_bytes} in SQL. */
+    public long storedBytes() {
+      return ROW_BYTES
+          + payload.length
+          + transactionId.length
+          + Slice.utf8(error).length()
+          + (headers == null ? 0 : headers.length);
+    }
+  }
 }

@@ -20,7 +20,8 @@ import java.util.UUID;
 /**
  * Notes that clients keep on their messages. They are found by message and by name, outlive both
  * the message and its queue, and are read by the tenant that wrote them only; when their queue is
- * deleted, they can be found by message only. Thread-safe.
+ * deleted, they can be found by message only. They go when their retention ends, or with their
+ * tenant. Thread-safe.
  *
  * <p>Writes traces with the shared commit and reads them beside the writer.
  */
@@ -75,6 +76,7 @@ public record Traces(WriterCalls calls) {
             trace.names(),
             writer.commit.createdAtMicros());
     writer.commit.rows().traces.add(row);
+    writer.queues.sums.addTraceBytes(tenant, row.storedBytes());
     return row.id();
   }
 

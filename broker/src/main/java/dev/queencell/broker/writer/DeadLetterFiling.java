@@ -45,26 +45,23 @@ final class DeadLetterFiling {
     var partition = cursor.partition;
     var frame = segment.frameAt(offset);
     var producer = frame.producer();
-    commit
-        .rows()
-        .deadLetters
-        .add(
-            new DeadLetterRow(
-                commit.mint(),
-                partition.queue.id,
-                partition.id,
-                cursor.group.name,
-                offset,
-                frame.id(),
-                frame.transactionId().toBytes(),
-                commit.sealing.moved(frame.payload(), partition.queue.options).toBytes(),
-                storable(cause),
-                failures,
-                segment.createdAtMicros(),
-                frame.traceId(),
-                producer == null ? null : producer.toBytes(),
-                commit.sealing.movedHeaders(frame.headers(), partition.queue.options)));
-    partition.addDeadLetters(1);
+    delivery.directory.file(
+        partition,
+        new DeadLetterRow(
+            commit.mint(),
+            partition.queue.id,
+            partition.id,
+            cursor.group.name,
+            offset,
+            frame.id(),
+            frame.transactionId().toBytes(),
+            commit.sealing.moved(frame.payload(), partition.queue.options).toBytes(),
+            storable(cause),
+            failures,
+            segment.createdAtMicros(),
+            frame.traceId(),
+            producer == null ? null : producer.toBytes(),
+            commit.sealing.movedHeaders(frame.headers(), partition.queue.options)));
     delivery.history.deadLettered(partition.queue);
   }
 

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.UUID;
 
 /** A dead letter's row that goes, by itself or with the transaction that moves its message. */
-public record DeadLetterRemoval(long queueId, long partitionId, UUID id) implements Rider {
+public record DeadLetterRemoval(long queueId, long partitionId, UUID id, long storedBytes)
+    implements Rider {
   @Override
   public List<EntryKey> keys() {
     return List.of();
@@ -19,7 +20,9 @@ public record DeadLetterRemoval(long queueId, long partitionId, UUID id) impleme
   @Override
   public void apply(Writer writer) {
     writer.commit.rows().deadLettersGone.add(id);
-    var partition = writer.queues.find(queueId).partitionsById.get(partitionId);
+    var queue = writer.queues.find(queueId);
+    writer.directory.addDeadLetterBytes(queue, -storedBytes);
+    var partition = queue.partitionsById.get(partitionId);
     if (partition != null) {
       partition.addDeadLetters(-1);
     }

@@ -160,20 +160,32 @@ public final class Partition {
 
   /** The cursor of a group, or null. */
   public GroupCursor cursor(Group group) {
-    for (var cursor : cursors) {
-      if (cursor.group == group) {
-        return cursor;
-      }
-    }
-    return null;
+    int at = cursorsBefore(group);
+    return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
   }
 
   public GroupCursor addCursor(Group group, long committed) {
-    var cursor = new GroupCursor(group, this, committed);
+    int at = cursorsBefore(group);
     var grown = Arrays.copyOf(cursors, cursors.length + 1);
-    grown[cursors.length] = cursor;
+    System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
+    grown[at] = new GroupCursor(group, this, committed);
     cursors = grown;
-    return cursor;
+    return grown[at];
+  }
+
+  /** Cursors stand in the order of their groups' ids, so that a search among thousands is short. */
+  private int cursorsBefore(Group group) {
+    int low = 0;
+    int high = cursors.length;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (cursors[middle].group.id < group.id) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 
   public void removeCursor(GroupCursor cursor) {

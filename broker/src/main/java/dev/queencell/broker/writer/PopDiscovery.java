@@ -170,7 +170,9 @@ public final class PopDiscovery {
     boolean fetching = false;
     var candidates = new ArrayList<Group>();
     for (var queue : List.copyOf(delivery.directory.queuesOf(pop.tenant))) {
-      if (queue.matches(pop.request)) {
+      if (queue.matches(pop.request)
+          && delivery.directory.admitsGroup(
+              pop.tenant, queue, pop.request.group(), pop.request.groupsMax())) {
         var group = delivery.directory.group(queue, pop.request.group());
         GroupStart.register(delivery, group, pop.request);
         group.lastPopMicros = delivery.commit.createdAtMicros();

@@ -1,8 +1,11 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.QueueCount;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Begins and ends the waits of pops. Used by the writer's thread. */
 public final class PopWaits {
@@ -24,6 +27,10 @@ public final class PopWaits {
       return;
     }
     var request = pop.request;
+    if (request.groupsMax() != GroupLimit.NONE && !findsGroup(request)) {
+      pop.turnAway(GroupLimit.refusal(request.groupsMax()));
+      return;
+    }
     if (request.queue() == null) {
       delivery.discovery.arrive(pop);
     } else {
@@ -47,6 +54,22 @@ public final class PopWaits {
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
     }
     delivery.counters.parked.increment();
+  }
+
+  /** Whether the pop's group exists or may be made; for a discovery pop, on some of its queues. */
+  private boolean findsGroup(PopRequest request) {
+    var directory = delivery.directory;
+    Predicate<Queue> admits =
+        queue ->
+            directory.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax());
+    if (request.queue() != null) {
+      return admits.test(directory.findPopped(request.tenant(), request.queue()));
+    }
+    var queues =
+        directory.queuesOf(request.tenant()).stream()
+            .filter(queue -> queue.matches(request))
+            .toList();
+    return queues.isEmpty() || queues.stream().anyMatch(admits);
   }
 
   void endAt(PopWork pop, long nanoTime) {

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.http.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -196,6 +197,13 @@ public final class PopWork extends Work implements PopTicket {
     messages = count;
     served = result;
     state.set(State.SERVED);
+  }
+
+  /** Ends a waiting pop with a refusal for its client. */
+  void turnAway(HttpProblem refusal) {
+    if (state.compareAndSet(State.WAITING, State.DONE)) {
+      future.completeExceptionally(refusal);
+    }
   }
 
   /** Ends it without messages; false when it is being served or over. */

@@ -59,6 +59,9 @@ public final class Queue {
   /** Dead letters of all its partitions; counted with every change, read by the metrics. */
   public final AtomicLong deadLetters = new AtomicLong();
 
+  /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
+  long deadLetterBytes;
+
   /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
   QueueCounts minuteCounts;
 
@@ -105,7 +108,7 @@ public final class Queue {
         awaited);
   }
 
-  public Group add(GroupRow row) {
+  Group add(GroupRow row) {
     var group = new Group(this, row);
     groups.put(row.name(), group);
     return group;

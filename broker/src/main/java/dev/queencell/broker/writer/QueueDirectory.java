@@ -2,11 +2,13 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
@@ -94,10 +96,15 @@ public final class QueueDirectory {
     return queue != null ? queue : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT);
   }
 
+  /** A queue that exists or is awaited; else null. */
+  Queue findPopped(UUID tenant, String name) {
+    var queue = find(tenant, name);
+    return queue != null ? queue : awaited.find(tenant, name);
+  }
+
   /** A queue to pop from; one that there isn't is awaited from here on. */
   Queue popped(UUID tenant, String name) {
-    var queue = find(tenant, name);
-    queue = queue != null ? queue : awaited.find(tenant, name);
+    var queue = findPopped(tenant, name);
     if (queue == null) {
       // The oldest at which nobody waits make room.
       awaited.of(tenant).stream()
@@ -115,6 +122,7 @@ public final class QueueDirectory {
 
   /** Nobody awaits a queue any more. */
   public void forget(Queue queue) {
+    uncount(queue);
     awaited.remove(queue);
     history.drop(queue);
     queue.groups.values().forEach(group -> group.seeding = false);
@@ -175,6 +183,7 @@ public final class QueueDirectory {
   }
 
   void remove(Queue queue) {
+    uncount(queue);
     queues.remove(queue);
     queue.groups.values().forEach(group -> group.seeding = false);
 
@@ -230,10 +239,50 @@ public final class QueueDirectory {
     if (group == null) {
       long now = commit.createdAtMicros();
       var row = new GroupRow(all.nextGroupId(), queue.id, name, false, "all", 0, false, true, now);
-      group = queue.add(row);
+      group = add(queue, row);
       commit.rows().groups.add(row);
     }
     return group;
+  }
+
+  /** Whether a queue has a group of this name, or its tenant may have one more. */
+  public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
+    return name.equals(PopRequest.QUEUE_MODE)
+        || (queue != null && queue.groups.containsKey(name))
+        || all.sums.of(tenant).groups() < groupsMax;
+  }
+
+  /** Takes a new or a stored group into memory. */
+  public Group add(Queue queue, GroupRow row) {
+    var group = queue.add(row);
+    all.sums.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
+    return group;
+  }
+
+  /** Takes a group out of memory. */
+  public void remove(Group group) {
+    group.queue.groups.remove(group.name);
+    all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
+  }
+
+  /** Puts a dead letter into the open commit, and counts it. */
+  void file(Partition partition, DeadLetterRow letter) {
+    commit.rows().deadLetters.add(letter);
+    partition.addDeadLetters(1);
+    addDeadLetterBytes(partition.queue, letter.storedBytes());
+  }
+
+  /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
+  public void addDeadLetterBytes(Queue queue, long more) {
+    queue.deadLetterBytes += more;
+    all.sums.addDeadLetterBytes(queue.key.tenant(), more);
+  }
+
+  /** Takes a queue that goes out of its tenant's sums. */
+  private void uncount(Queue queue) {
+    long named = queue.groups.values().stream().filter(group -> !group.isQueueMode()).count();
+    all.sums.addGroups(queue.key.tenant(), -named);
+    addDeadLetterBytes(queue, -queue.deadLetterBytes);
   }
 
   /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
@@ -249,7 +298,7 @@ public final class QueueDirectory {
             gone.conflation,
             false,
             gone.createdAtMicros);
-    gone.queue.add(row);
+    add(gone.queue, row);
     commit.rows().groups.add(row);
   }
 

@@ -18,7 +18,8 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
    * @param partitionId of the partition that the letter came from
    * @param traceId null for none
    */
-  public record Letter(ReplayJob.Mark mark, long partitionId, PushItem item, UUID traceId) {}
+  public record Letter(
+      ReplayJob.Mark mark, long partitionId, PushItem item, UUID traceId, long storedBytes) {}
 
   /**
    * The outcome of a step.
@@ -93,7 +94,8 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
         var item = letter.item();
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys[passed]);
-        new DeadLetterRemoval(job.queueId(), letter.partitionId(), letter.mark().id())
+        new DeadLetterRemoval(
+                job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes())
             .apply(writer);
         moved++;
       }

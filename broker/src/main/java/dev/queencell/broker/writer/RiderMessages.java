@@ -64,26 +64,23 @@ public record RiderMessages(Writer writer, UUID tenant) {
     var partition = partition(item);
     var commit = writer.commit;
     var payload = commit.sealing.moved(item.payload(), partition.queue.options);
-    commit
-        .rows()
-        .deadLetters
-        .add(
-            new DeadLetterRow(
-                commit.mint(),
-                partition.queue.id,
-                partition.id,
-                TIMER_GROUP,
-                -1,
-                item.id(),
-                item.transactionId().toBytes(),
-                payload.toBytes(),
-                cause,
-                failures,
-                commit.createdAtMicros(),
-                null,
-                item.producer() == null ? null : item.producer().toBytes(),
-                commit.sealing.movedHeaders(item.headers(), partition.queue.options)));
-    partition.addDeadLetters(1);
+    writer.directory.file(
+        partition,
+        new DeadLetterRow(
+            commit.mint(),
+            partition.queue.id,
+            partition.id,
+            TIMER_GROUP,
+            -1,
+            item.id(),
+            item.transactionId().toBytes(),
+            payload.toBytes(),
+            cause,
+            failures,
+            commit.createdAtMicros(),
+            null,
+            item.producer() == null ? null : item.producer().toBytes(),
+            commit.sealing.movedHeaders(item.headers(), partition.queue.options)));
     writer.history.deadLettered(partition.queue);
   }
 

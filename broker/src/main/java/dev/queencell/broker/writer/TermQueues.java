@@ -15,6 +15,8 @@ public final class TermQueues {
   /** A queue, a group or a partition is gone, and its rows are left. */
   public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
+  public final TenantSums sums = new TenantSums();
+
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private long queueId;
   private long partitionId;

@@ -81,6 +81,12 @@ public final class WriterCalls {
     return present.equals(id) ? named : present.toUuid();
   }
 
+  /** The groups, dead letters and traces of a tenant; none between terms. Does not wait. */
+  public TenantSums.Sum sumsOf(UUID tenant) {
+    var term = terms.now();
+    return term == null ? TenantSums.Sum.NONE : term.queues.sums.of(tenant);
+  }
+
   /** When a request that comes now is to be answered at the latest. */
   static long deadlineNanos() {
     return System.nanoTime() + ANSWER_NANOS_MAX;

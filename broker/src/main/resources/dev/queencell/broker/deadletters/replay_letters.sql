@@ -1,11 +1,12 @@
 -- The next dead letters of a replay job, oldest first (dead_letters_queue). Stops behind the row that passes a
 -- number of bytes; sizes are known without reading.
-SELECT d.id, d.failed_at, d.partition_id, p.name AS partition_name, d.payload, d.trace_id, d.producer, d.headers
+SELECT d.id, d.failed_at, d.partition_id, p.name AS partition_name, d.payload, d.trace_id, d.producer, d.headers,
+  d.bytes AS stored_bytes
 FROM (
   SELECT *, sum(bytes) OVER (ORDER BY failed_at, id) - bytes AS bytes_before
   FROM (
     SELECT id, failed_at, partition_id, payload, trace_id, producer, headers,
-      octet_length(payload)::bigint + coalesce(octet_length(headers), 0) AS bytes
+      queen.dead_letter_bytes(payload, headers, transaction_id, error) AS bytes
     FROM queen.dead_letters
     WHERE queue_id = ?1 AND (?2::text IS NULL OR group_name = ?2) AND (?3::text IS NULL OR signature = ?3)
       AND group_name <> '__timer__'

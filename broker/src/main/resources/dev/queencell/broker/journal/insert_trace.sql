@@ -4,6 +4,10 @@ WITH t AS (
      created_at_micros)
   VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
   RETURNING *
+), counted AS (
+  INSERT INTO queen.trace_sums AS s (tenant, bytes)
+  SELECT tenant, queen.trace_bytes(data, transaction_id, event_type, names) FROM t
+  ON CONFLICT (tenant) DO UPDATE SET bytes = s.bytes + excluded.bytes
 )
 INSERT INTO queen.trace_names
   (tenant, name, created_at_micros, trace_id, queue_id, partition_id, transaction_key)

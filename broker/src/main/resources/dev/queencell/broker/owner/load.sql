@@ -59,5 +59,10 @@ SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease
 FROM queen.cursors;
 
 -- name: dead_letters
--- How many dead letters each partition has; there are few of them.
-SELECT partition_id, count(*) FROM queen.dead_letters GROUP BY partition_id;
+-- How many dead letters each partition has, and their size; there are few of them.
+SELECT queue_id, partition_id, count(*), sum(queen.dead_letter_bytes(payload, headers, transaction_id, error))::bigint AS bytes
+FROM queen.dead_letters
+GROUP BY queue_id, partition_id;
+
+-- name: trace_sums
+SELECT tenant, bytes FROM queen.trace_sums;

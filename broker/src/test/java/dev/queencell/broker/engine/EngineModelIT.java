@@ -38,7 +38,7 @@ import net.jqwik.api.lifecycle.BeforeContainer;
 class EngineModelIT {
   private static final int STEPS_MAX = 150;
   private static final long CACHE_BYTES = 1_000;
-  private static final RetentionConfig RETENTION = new RetentionConfig(50, 10, 30);
+  private static final RetentionConfig RETENTION = new RetentionConfig(50, 10, 30, 30);
   private static final String[] PARTITIONS = {"p", "q", "r"};
   private static final String[] GROUPS = {PopRequest.QUEUE_MODE, "readers"};
 

@@ -67,7 +67,8 @@ class EnginePopIT {
         null,
         Width.DEFAULT,
         true,
-        null);
+        null,
+        GroupLimit.NONE);
   }
 
   private List<Got> pop(long waitMs) throws Exception {

@@ -38,7 +38,8 @@ public final class PopRequests {
         from,
         PopRequest.Width.SENT,
         false,
-        null);
+        null,
+        GroupLimit.NONE);
   }
 
   /** A pop for one message that brings a new lease id. */
@@ -59,6 +60,7 @@ public final class PopRequests {
         null,
         PopRequest.Width.SENT,
         false,
-        UUID.randomUUID());
+        UUID.randomUUID(),
+        GroupLimit.NONE);
   }
 }

@@ -31,7 +31,7 @@ class RetentionIT {
 
   @BeforeAll
   static void open() {
-    cell = new EngineFixture(DATABASE, 1 << 20, new RetentionConfig(20, 7, 30));
+    cell = new EngineFixture(DATABASE, 1 << 20, new RetentionConfig(20, 7, 30, 30));
   }
 
   @AfterAll

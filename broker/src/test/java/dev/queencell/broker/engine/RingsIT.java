@@ -33,7 +33,7 @@ class RingsIT {
   @BeforeEach
   void open() throws Exception {
     DATABASE.reset();
-    cell = new EngineFixture(DATABASE, 1, new RetentionConfig(20, 7, 30));
+    cell = new EngineFixture(DATABASE, 1, new RetentionConfig(20, 7, 30, 30));
     configure("retentionSeconds", 3600);
     configure("retentionEnabled", 1);
   }

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Segment;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +18,7 @@ class TailCacheTest {
   private static final int SEGMENTS = 200;
   private final AtomicLong partitions = new AtomicLong();
   private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get);
-  private final Partition partition = new Partition(null, 1, "p", 0, Contents.NONE);
+  private final Partition partition = ofNewTenant();
   private int added;
 
   private void addSome() {
@@ -24,6 +26,16 @@ class TailCacheTest {
       cache.add(partition, segment(added));
       added++;
     }
+  }
+
+  private static Partition ofNewTenant() {
+    var queue = new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null);
+    return new Partition(queue, 1, "p", 0, Contents.NONE);
+  }
+
+  private Group group(long id) {
+    return new Group(
+        partition.queue, new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0));
   }
 
   private static Segment segment(int base) {
@@ -70,8 +82,8 @@ class TailCacheTest {
 
   @Test
   void onlySegmentsThatEveryGroupHasCompletedLeaveEarly() {
-    partition.addCursor(null, 19);
-    var slower = partition.addCursor(null, 9);
+    partition.addCursor(group(1), 19);
+    var slower = partition.addCursor(group(2), 9);
     for (int i = 0; i < 20; i++) {
       cache.add(partition, segment(i));
     }

@@ -54,6 +54,7 @@ public record BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHead
     var partitions = new HashMap<String, Long>();
     // Key-value state, timers and the state of streams.
     long retained = document.path("stateBytes").asLong(0);
+    retained += document.path("deadLetterBytes").asLong(0) + document.path("traceBytes").asLong(0);
     boolean known = true;
     for (var queue : list) {
       partitions.put(queue.path("name").asString(""), queue.path("partitions").asLong(0));

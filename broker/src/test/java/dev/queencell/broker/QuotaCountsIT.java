@@ -1,0 +1,160 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.StateFixture.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.WireClient.Message;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * What the broker counts for a tenant's quotas beside messages: dead letters, traces and groups.
+ */
+@Timeout(120)
+class QuotaCountsIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  private static final String TEXT = "é".repeat(5_000);
+
+  private static StateFixture cell;
+  private final WireClient client = new WireClient(cell.api, UUID.randomUUID());
+  private final WireClient other = new WireClient(cell.api, UUID.randomUUID());
+
+  @BeforeAll
+  static void open() {
+    cell = new StateFixture(DATABASE);
+  }
+
+  @AfterAll
+  static void close() {
+    cell.close();
+  }
+
+  private static long counted(WireClient tenant, String field) {
+    return tenant.get("/api/v1/resources/queues").json().get(field).asLong();
+  }
+
+  private Message bury(String queue) {
+    client.push(queue, "p", "x".repeat(500) + UUID.randomUUID());
+    var message = client.pop(queue, "batch=1").getFirst();
+    client.ack(message, "dlq");
+    return message;
+  }
+
+  private static void trace(WireClient tenant) {
+    tenant.push("traced", "p", UUID.randomUUID().toString());
+    var message = tenant.pop("traced", "autoAck=true").getFirst();
+    var body =
+        Json.object()
+            .put("transactionId", message.transactionId())
+            .put("partitionId", message.partitionId());
+    body.putObject("data").put("text", TEXT);
+    body.putArray("traceNames").add("one").add("two");
+    assertEquals(201, tenant.post("/api/v1/traces", body).status());
+  }
+
+  private static long rows(String table, WireClient tenant) {
+    return cell.count("queen.%s WHERE tenant = '%s'".formatted(table, tenant.tenant()));
+  }
+
+  @Test
+  void deadLettersCountUntilTheyGoInWhicheverWay() {
+    var deleted = bury("q");
+    long one = counted(client, "deadLetterBytes");
+    // The text is both payload and transaction id.
+    assertTrue(one > 1_300 && one < 1_400, "bytes of one letter: " + one);
+    var retried = bury("q");
+    for (var queue : new String[] {"purged", "replayed", "gone"}) {
+      bury(queue);
+    }
+    cell.reload();
+    assertEquals(5 * one, counted(client, "deadLetterBytes"));
+    assertEquals(0, counted(other, "deadLetterBytes"));
+
+    client.delete(
+        "/api/v1/messages/%s/%s".formatted(deleted.partitionId(), deleted.transactionId()));
+    client.post(
+        "/api/v1/messages/%s/%s/retry".formatted(retried.partitionId(), retried.transactionId()),
+        Json.object());
+    client.delete("/api/v1/dlq?queue=purged");
+    client.delete("/api/v1/resources/queues/gone");
+    assertEquals(one, counted(client, "deadLetterBytes"));
+    client.post("/api/v1/dlq/replay", Json.object().put("queue", "replayed"));
+    Await.until("the job has moved the last letter", () -> counted(client, "deadLetterBytes") == 0);
+  }
+
+  @Test
+  void tracesCountUntilTheirRetentionEndsOrTheirTenantGoes() throws Exception {
+    trace(client);
+    long one = counted(client, "traceBytes");
+    assertTrue(one > 10_000 && one < 12_000, "bytes of one trace: " + one);
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      statement.execute("UPDATE queen.traces SET kept_since = now() - interval '31 days'");
+    }
+    trace(client);
+    trace(other);
+
+    cell.reload();
+    Await.until("the old trace has gone", () -> counted(client, "traceBytes") == one);
+    assertEquals(1, rows("traces", client));
+    assertEquals(2, rows("trace_names", client));
+
+    assertEquals("true", fields(client.delete("/api/v1/system/state").json(), "complete"));
+    assertEquals(0, counted(client, "traceBytes"));
+    assertEquals(
+        0, rows("traces", client) + rows("trace_names", client) + rows("trace_sums", client));
+    assertEquals(one, counted(other, "traceBytes"));
+    assertEquals(1, rows("traces", other));
+  }
+
+  /** Status and code of a request under a limit of two groups; a GET without a body. */
+  private static String limited(WireClient tenant, String path, String body) {
+    var request =
+        cell.api
+            .request("/api/v1/" + path)
+            .header("x-queen-tenant", tenant.tenant().toString())
+            .header("x-queen-max-groups", "2");
+    var answer =
+        cell.api.send(body == null ? request : request.POST(BodyPublishers.ofString(body)));
+    return answer.status() < 300 ? "ok" : answer.status() + " " + fields(answer.json(), "code");
+  }
+
+  @Test
+  void noGroupIsMadeBeyondTheLimitAndThoseThatExistGoOn() {
+    client.push("shop.orders", "p", "m");
+    client.push("shop.mails", "p", "m");
+    client.pop("shop.orders", "consumerGroup=a");
+    client.pop("shop.orders", "consumerGroup=b");
+    client.pop("awaited", "consumerGroup=a");
+    cell.reload();
+    assertEquals(3, counted(client, "groups"));
+
+    var refused = "403 quota_exceeded";
+    assertEquals(refused, limited(client, "pop/queue/shop.orders?consumerGroup=c", null));
+    assertEquals(
+        refused, limited(client, "pop/queue/shop.mails/partition/p?consumerGroup=a", null));
+    assertEquals(refused, limited(client, "pop/queue/new?consumerGroup=a&wait=true", null));
+    assertEquals(refused, limited(client, "pop?namespace=shop&consumerGroup=c", null));
+    assertEquals(
+        refused, limited(client, "consumer-groups/c/queues/shop.orders/seek", "{\"toEnd\":true}"));
+    assertEquals("ok", limited(client, "pop/queue/shop.orders?consumerGroup=a", null));
+    assertEquals("ok", limited(client, "pop?namespace=shop&consumerGroup=a", null));
+    assertEquals("ok", limited(client, "pop/queue/shop.mails", null));
+    assertEquals("ok", limited(other, "pop/queue/shop.orders?consumerGroup=c", null));
+    assertEquals(3, counted(client, "groups"));
+
+    client.delete("/api/v1/consumer-groups/a");
+    assertEquals("ok", limited(client, "pop/queue/shop.orders?consumerGroup=c", null));
+    client.delete("/api/v1/resources/queues/shop.orders");
+    assertEquals(0, counted(client, "groups"));
+  }
+}
