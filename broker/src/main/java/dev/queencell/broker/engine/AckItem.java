@@ -8,6 +8,18 @@ import dev.queencell.broker.store.Slice;
  * @param partitionId as the client sent it, any text
  * @param leaseId as the client sent it; null or empty: without a lease
  * @param error the reason of a failure, or null
+ * @param retriesPerMessage the failures of the messages that the same call completes do not count
+ *     against this one
  */
 public record AckItem(
-    Slice transactionId, String partitionId, AckStatus status, String leaseId, String error) {}
+    Slice transactionId,
+    String partitionId,
+    AckStatus status,
+    String leaseId,
+    String error,
+    boolean retriesPerMessage) {
+  public AckItem(
+      Slice transactionId, String partitionId, AckStatus status, String leaseId, String error) {
+    this(transactionId, partitionId, status, leaseId, error, false);
+  }
+}

@@ -32,7 +32,13 @@ final class ItemReader {
     "queue", "partition", "payload", "transactionId", "data", "traceId", "headers", "traceparent"
   };
   private static final String[] ACK_FIELDS = {
-    "transactionId", "partitionId", "leaseId", "status", "error", "consumerGroup"
+    "transactionId",
+    "partitionId",
+    "leaseId",
+    "status",
+    "error",
+    "consumerGroup",
+    "retriesPerMessage"
   };
   private static final int REASON_CHARS_MAX = 4096;
   private static final Slice NO_PAYLOAD = Slice.utf8("{}");
@@ -181,6 +187,7 @@ final class ItemReader {
     String partitionId = null;
     String leaseId = null;
     String error = null;
+    boolean perMessage = false;
     scan.open();
     var field = scan.nextField(ACK_FIELDS);
     boolean idFirst = "transactionId".equals(field);
@@ -204,13 +211,16 @@ final class ItemReader {
         case "leaseId" -> leaseId = textOrNull(field, lastLeaseId);
         case "status" -> status = AckStatus.of(textOrNull(field, "completed"));
         case "error" -> error = reason();
+        case "retriesPerMessage" -> perMessage = scan.raw().text().equals("true");
         case "consumerGroup" -> group = group(field);
         default -> scan.skip();
       }
     }
     lastPartitionId = partitionId == null ? "" : partitionId;
     lastLeaseId = leaseId;
-    var ack = new Ack(group, new AckItem(transactionId, lastPartitionId, status, leaseId, error));
+    var ack =
+        new Ack(
+            group, new AckItem(transactionId, lastPartitionId, status, leaseId, error, perMessage));
     lastAck = idFirst ? ack : null;
     lastAckRestFrom = restFrom;
     lastAckRestTo = scan.mark();
@@ -222,7 +232,12 @@ final class ItemReader {
     return new Ack(
         lastAck.group(),
         new AckItem(
-            transactionId, last.partitionId(), last.status(), last.leaseId(), last.error()));
+            transactionId,
+            last.partitionId(),
+            last.status(),
+            last.leaseId(),
+            last.error(),
+            last.retriesPerMessage()));
   }
 
   /**

@@ -146,6 +146,18 @@ final class AckGroup {
     return writer.queues.find(tenant, partitionId.queue());
   }
 
+  /** Whether the failures so far were those of a message that this call completes. */
+  private boolean countsAnew() {
+    boolean completes = false;
+    for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
+      if (statuses[i] != AckStatus.COMPLETED) {
+        return completes && items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
+      }
+      completes |= i == 0 && offsets[i] > cursor.committed;
+    }
+    return false;
+  }
+
   /** Finds the offsets of the items; false when one is unknown. */
   private boolean resolve() {
     boolean all = true;
@@ -239,7 +251,7 @@ final class AckGroup {
                 cursor.committed,
                 lease != null,
                 lease == null ? -1 : lease.end,
-                cursor.retries,
+                countsAnew() ? 0 : cursor.retries,
                 options.retryLimit(),
                 options.deadLetters(),
                 options.countsDeliveries()),
