@@ -67,6 +67,8 @@
     <htm.version>3.1.1</htm.version>
     <httpclient5.version>5.6.5</httpclient5.version>
     <jackson.version>3.3.0</jackson.version>
+    <!-- For the client library alone, which has to run under Spring Boot 3. -->
+    <jackson2.version>2.23.0</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
     <jctools.version>4.0.7</jctools.version>
     <jmustache.version>1.16</jmustache.version>
@@ -173,6 +175,16 @@
         <version>${testcontainers.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.datatype</groupId>
+        <artifactId>jackson-datatype-jsr310</artifactId>
+        <version>${jackson2.version}</version>
       </dependency>
       <dependency>
         <groupId>com.microsoft.playwright</groupId>

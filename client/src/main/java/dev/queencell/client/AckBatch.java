@@ -9,6 +9,7 @@ public final class AckBatch extends Batch {
   private static final byte[] PARTITION_ID = JsonBytes.ascii(",\"partitionId\":");
   private static final byte[] LEASE_ID = JsonBytes.ascii(",\"leaseId\":");
   private static final byte[] STATUS = JsonBytes.ascii(",\"status\":\"");
+  private static final byte[] PER_MESSAGE = JsonBytes.ascii(",\"retriesPerMessage\":true");
   private static final byte[] ERROR = JsonBytes.ascii(",\"error\":");
 
   /**
@@ -42,6 +43,16 @@ public final class AckBatch extends Batch {
     writeItem(json, message, status, error);
     json.raw('}');
     return this;
+  }
+
+  /**
+   * Adds a verdict that is this message's alone: the failures of the messages that the same batch
+   * completes before it do not count against it.
+   */
+  void addAlone(PoppedMessage message, AckStatus status, String error) {
+    var json = next();
+    writeItem(json, message, status, error);
+    json.raw(PER_MESSAGE).raw('}');
   }
 
   /** Writes an item up to, without, its closing brace. */

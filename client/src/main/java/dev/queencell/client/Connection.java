@@ -9,6 +9,8 @@ import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.apache.hc.client5.http.ConnectTimeoutException;
@@ -38,17 +40,22 @@ final class Connection {
   /** An idle connection ends before the server's own idle timeout can cut it under a request. */
   static final long IDLE_MAX_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** The check costs a read with a 1 ms timeout, so busy connections must not pay for it. */
-  private static final long CHECK_AFTER_IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /** A connection that is this close to its end is not used again. */
+  private static final long IDLE_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final int ANSWER_MAX_BYTES = 64 * 1024 * 1024;
   private static final int BUFFER_BYTES = 4096;
-  private static final int WRITE_BYTES = 128 * 1024;
+
+  /** The channel copies each read and write through a native buffer of this size at most. */
+  private static final int TRANSFER_BYTES = 128 * 1024;
+
   private static final Http1Config HEAD =
       Http1Config.custom().setMaxLineLength(64 * 1024).setMaxHeaderCount(256).build();
   private static final byte[] EMPTY = new byte[0];
 
-  private final Socket tcp = new Socket();
+  private final SocketChannel channel;
+  private final Socket tcp;
+  private final ByteBuffer probe = ByteBuffer.allocate(1);
   private final SessionInputBufferImpl buffer =
       new SessionInputBufferImpl(BUFFER_BYTES, HEAD.getMaxLineLength());
   private final DefaultHttpResponseParser parser = new DefaultHttpResponseParser(HEAD);
@@ -64,6 +71,11 @@ final class Connection {
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Answer(int status, byte[] body, int retryAfterSeconds) {}
+
+  Connection() throws IOException {
+    channel = SocketChannel.open();
+    tcp = channel.socket();
+  }
 
   /** Connects, with TLS to the named host unless {@code tls} is null. */
   void open(
@@ -88,7 +100,7 @@ final class Connection {
         new FilterInputStream(socket.getInputStream()) {
           @Override
           public int read(byte[] bytes, int offset, int length) throws IOException {
-            int count = super.read(bytes, offset, length);
+            int count = super.read(bytes, offset, Math.min(length, TRANSFER_BYTES));
             heardNanos = System.nanoTime();
             return count;
           }
@@ -129,8 +141,8 @@ final class Connection {
   /** False when the server stopped reading: its refusal of a large body may still be there. */
   private boolean write(byte[] bytes, int length) {
     try {
-      for (int at = 0; at < length; at += WRITE_BYTES) {
-        out.write(bytes, at, Math.min(WRITE_BYTES, length - at));
+      for (int at = 0; at < length; at += TRANSFER_BYTES) {
+        out.write(bytes, at, Math.min(TRANSFER_BYTES, length - at));
         heardNanos = System.nanoTime();
       }
       return true;
@@ -187,27 +199,22 @@ final class Connection {
     return reusable;
   }
 
-  /** Whether an idle connection is still open at both ends, and not about to expire. */
+  /**
+   * Whether an idle connection is still open at both ends, and not about to expire. A server may
+   * close it at any time, so every reuse asks, by one read that does not wait. Any byte there, such
+   * as the closing record of TLS, also spoils the connection.
+   */
   boolean alive() {
-    long idleNanos = System.nanoTime() - heardNanos;
-    if (idleNanos < CHECK_AFTER_IDLE_NANOS) {
-      return !expired;
+    if (expired || System.nanoTime() - heardNanos >= IDLE_MAX_NANOS - IDLE_MARGIN_NANOS) {
+      return false;
     }
     try {
-      return idleNanos < IDLE_MAX_NANOS - CHECK_AFTER_IDLE_NANOS && isSilent();
+      channel.configureBlocking(false);
+      boolean silent = channel.read(probe) == 0;
+      channel.configureBlocking(true);
+      return silent;
     } catch (IOException e) {
       return false;
-    }
-  }
-
-  private boolean isSilent() throws IOException {
-    tcp.setSoTimeout(1);
-    try {
-      buffer.fillBuffer(in);
-      return false;
-    } catch (SocketTimeoutException e) {
-      tcp.setSoTimeout(0);
-      return true;
     }
   }
 

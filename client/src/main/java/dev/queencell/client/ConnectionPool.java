@@ -122,6 +122,7 @@ final class ConnectionPool {
 
   private synchronized Connection watched(Connection connection) {
     if (closed) {
+      connection.close();
       throw new ClosedException();
     }
     open.add(connection);

@@ -1,29 +1,38 @@
 package dev.queencell.client;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running consume loop: each of its virtual threads pops with a long poll, hands the batch to the
- * handler, and acks it whole: completed when the handler returns, failed with the exception's text
- * when it throws. While the handler works, the batch's lease is renewed every third of its length,
- * so that slow work keeps its messages and a dead process loses them.
+ * A running consume loop: each of its threads pops with a long poll, gives the messages to the
+ * handler as a {@link Delivery} decides, and acks them. Meanwhile their lease is renewed every
+ * third of its length, so that slow work keeps its messages and a dead process loses them.
+ *
+ * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so handlers
+ * that compute would starve the renewals, and each other.
  *
  * <p>Failed requests are reported to the listener and tried again after a wait that doubles from
  * {@link #FIRST_BACKOFF_MS} to {@link #BACKOFF_MAX_MS}; acks for as long as the lease may last, so
- * that a broker that restarts delivers nothing again that was done. No exception ends the loop.
- * {@link #close()} lets running handlers finish and ack, cuts parked polls, and returns when all
- * threads have ended.
+ * that a broker that restarts delivers nothing again that was done. No exception or error ends the
+ * loop; only {@link #close()} does.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
   private static final long FIRST_BACKOFF_MS = 100;
   private static final long BACKOFF_MAX_MS = 5_000;
+  private static final long WAIT_MS = 20_000;
+  private static final int LEASE_SECONDS = 60;
 
   /**
    * How to consume.
@@ -44,8 +53,28 @@ public final class Consumption implements AutoCloseable {
 
     /** One thread, failures logged. */
     public static Settings of(PopRequest request, int leaseSeconds) {
-      return new Settings(
-          request, 1, leaseSeconds, e -> LOG.warn("consuming failed: {}", e.getMessage()));
+      return new Settings(request, 1, leaseSeconds, Settings::log);
+    }
+
+    /**
+     * A group on a queue, with long polls and leases of a minute. A new group starts at the oldest
+     * message.
+     */
+    public static Settings of(String queue, String group) {
+      var pop = PopRequest.fromQueue(queue).group(group).subscriptionMode("all");
+      return of(pop.waitUpTo(WAIT_MS), LEASE_SECONDS);
+    }
+
+    /** What a handler threw comes with its stack trace; a failed request needs none. */
+    private static void log(RuntimeException e) {
+      LOG.warn(
+          "consuming failed: {}",
+          e.getMessage(),
+          e instanceof QueenException ? null : e.getCause());
+    }
+
+    public Settings withOnFailure(Consumer<RuntimeException> listener) {
+      return new Settings(request, threads, leaseSeconds, listener);
     }
 
     public Settings withThreads(int count) {
@@ -53,7 +82,10 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
-  /** Works on one batch; an exception makes the broker deliver it again, up to its retry limit. */
+  /**
+   * Works on one batch. After an exception it gets the same messages again, one by one, and the
+   * broker delivers only those again that fail alone, up to the retry limit.
+   */
   @FunctionalInterface
   public interface Handler {
     void handle(List<PoppedMessage> batch) throws Exception;
@@ -63,44 +95,130 @@ public final class Consumption implements AutoCloseable {
   private final Settings settings;
   private final PopRequest request;
   private final Handler handler;
+  private final boolean oneByOne;
   private final List<Worker> workers;
+  private final ScheduledThreadPoolExecutor renewals;
+  private final CountDownLatch working;
+  private final AtomicBoolean keptAlive = new AtomicBoolean();
   private volatile boolean closed;
+  private volatile RuntimeException pollFailure;
 
   /** Starts the loop. */
-  Consumption(QueenClient client, Settings settings, Handler handler) {
+  Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
     this.client = client;
     this.settings = settings;
     this.request = settings.request().leaseSeconds(settings.leaseSeconds());
     this.handler = handler;
-    workers = Stream.generate(Worker::new).limit(settings.threads()).toList();
+    this.oneByOne = oneByOne;
+    renewals =
+        new ScheduledThreadPoolExecutor(
+            settings.threads(), task -> new LoopThread(task, "queen-lease-renewal"));
+    renewals.setRemoveOnCancelPolicy(true);
+    working = new CountDownLatch(settings.threads());
+    workers = IntStream.range(0, settings.threads()).mapToObj(Worker::new).toList();
     workers.forEach(worker -> worker.thread.start());
   }
 
-  @Override
-  public void close() {
+  /** True until the loop has been closed and its last handler has ended. */
+  public boolean isRunning() {
+    return working.getCount() > 0;
+  }
+
+  /** Why the last pop failed; empty again once a pop is answered. */
+  public Optional<RuntimeException> pollFailure() {
+    return Optional.ofNullable(pollFailure);
+  }
+
+  /** Waits until the loop has been closed and has ended. */
+  public void await() throws InterruptedException {
+    working.await();
+  }
+
+  /** The same for at most this long; false when the loop still runs. */
+  public boolean await(Duration timeout) throws InterruptedException {
+    return working.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Keeps the program alive until the loop has ended. On Ctrl-C or SIGTERM the loop stops, and its
+   * handlers get one lease's time to finish.
+   */
+  public Consumption keepAlive() {
+    if (!keptAlive.getAndSet(true)) {
+      var hook = new Thread(this::finishBeforeExit, "queen-consumer-exit");
+      Runtime.getRuntime().addShutdownHook(hook);
+      Thread.ofPlatform().daemon(false).name("queen-keep-alive").start(() -> holdProgram(hook));
+    }
+    return this;
+  }
+
+  private void finishBeforeExit() {
+    stop();
+    try {
+      if (!await(Duration.ofSeconds(settings.leaseSeconds()))) {
+        LOG.warn("the program ends while a handler works; its messages will come again");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void holdProgram(Thread hook) {
+    try {
+      await();
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (InterruptedException | IllegalStateException e) {
+      LOG.debug("the program is ending already");
+    }
+  }
+
+  /**
+   * Begins to close, and returns at once. Polls are cut, running handlers finish, and the messages
+   * that no handler has begun go back to the broker.
+   */
+  public void stop() {
     closed = true;
     workers.forEach(Worker::cutPoll);
-    for (var worker : workers) {
-      boolean interrupted = false;
-      while (worker.thread.isAlive()) {
-        try {
-          worker.thread.join();
-        } catch (InterruptedException e) {
-          interrupted = true;
-          worker.thread.interrupt();
-        }
+  }
+
+  /**
+   * Stops, and waits until all handlers have finished and acked. An interrupt is passed on to the
+   * handlers. A handler or a listener that calls this does not wait, since it might wait for
+   * itself.
+   */
+  @Override
+  public void close() {
+    stop();
+    boolean interrupted = false;
+    while (isRunning() && !(Thread.currentThread() instanceof LoopThread)) {
+      try {
+        await();
+      } catch (InterruptedException e) {
+        interrupted = true;
+        workers.forEach(worker -> worker.thread.interrupt());
       }
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** A thread that runs handlers or listeners of any consume loop. */
+  private static final class LoopThread extends Thread {
+    LoopThread(Runnable task, String name) {
+      super(task, name);
+      setDaemon(true);
     }
   }
 
   /** One thread of the loop. Only a thread that is inside a poll or a backoff gets interrupted. */
   private final class Worker {
-    private final Thread thread =
-        Thread.ofVirtual().name("queen-consumer-", 0).unstarted(this::run);
+    private final Thread thread;
     private boolean interruptible;
+
+    Worker(int number) {
+      thread = new LoopThread(this::run, "queen-consumer-" + number);
+    }
 
     private synchronized void cutPoll() {
       if (interruptible) {
@@ -121,6 +239,17 @@ public final class Consumption implements AutoCloseable {
     }
 
     private void run() {
+      try {
+        loop();
+      } finally {
+        working.countDown();
+        if (!isRunning()) {
+          renewals.shutdown();
+        }
+      }
+    }
+
+    private void loop() {
       long backoffMs = FIRST_BACKOFF_MS;
       while (!closed) {
         try {
@@ -129,7 +258,7 @@ public final class Consumption implements AutoCloseable {
           if (!batch.isEmpty()) {
             work(batch);
           }
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
           if (!closed) {
             report(e);
             backOff(backoffMs);
@@ -144,7 +273,12 @@ public final class Consumption implements AutoCloseable {
         return PopResult.EMPTY;
       }
       try {
-        return client.pop(request);
+        var popped = client.pop(request);
+        pollFailure = null;
+        return popped;
+      } catch (RuntimeException e) {
+        pollFailure = closed ? pollFailure : e;
+        throw e;
       } finally {
         leaveInterruptible();
       }
@@ -164,34 +298,17 @@ public final class Consumption implements AutoCloseable {
     }
 
     private void work(PopResult batch) {
-      var status = AckStatus.COMPLETED;
-      String error = null;
-      try {
-        handleUnderLease(batch);
-      } catch (Exception e) {
-        status = AckStatus.FAILED;
-        error = e.toString();
-        report(new IllegalStateException("handler failed: " + error, e));
+      var delivery = new Delivery(batch, request.groupName(), handler, Consumption.this::report);
+      AckBatch acks;
+      try (var lease = new Renewal(batch.leaseId())) {
+        BooleanSupplier stopped = () -> closed || lease.lost;
+        acks = oneByOne ? delivery.oneByOne(stopped) : delivery.together(stopped);
       }
       if (!batch.leaseId().isEmpty()) {
-        ack(batch, status, error);
-      }
-    }
-
-    private void ack(PopResult batch, AckStatus status, String error) {
-      var acks = new AckBatch(request.groupName());
-      for (int i = 0; i < batch.size(); i++) {
-        var message = batch.message(i);
-        // A failure is charged once per partition, to the first message: its span comes again.
-        if (status == AckStatus.COMPLETED
-            || i == 0
-            || !message.samePartition(batch.message(i - 1))) {
-          acks.add(message, status, error);
+        var result = send(acks);
+        if (!result.allSucceeded()) {
+          report(new IllegalStateException("ack refused: " + result.refused().getFirst()));
         }
-      }
-      var result = send(acks);
-      if (!result.allSucceeded()) {
-        report(new IllegalStateException("ack refused: " + result.refused().getFirst()));
       }
     }
 
@@ -219,39 +336,42 @@ public final class Consumption implements AutoCloseable {
   }
 
   /** A listener that fails ends nothing. */
-  private void report(RuntimeException failure) {
+  private void report(Throwable failure) {
     try {
-      settings.onFailure().accept(failure);
-    } catch (RuntimeException e) {
+      settings
+          .onFailure()
+          .accept(failure instanceof RuntimeException e ? e : new IllegalStateException(failure));
+    } catch (Throwable e) {
       LOG.warn("the listener failed on: {}", failure.getMessage(), e);
     }
   }
 
-  /** Runs the handler, and renews the batch's lease meanwhile. */
-  private void handleUnderLease(PopResult batch) throws Exception {
-    var done = new CountDownLatch(1);
-    if (!batch.leaseId().isEmpty()) {
-      Thread.ofVirtual().name("queen-lease-renewal").start(() -> renew(batch.leaseId(), done));
-    }
-    try {
-      handler.handle(batch.messages());
-    } finally {
-      done.countDown();
-    }
-  }
+  /** Renews a lease until it is closed; a pop that acked itself has no lease. */
+  private final class Renewal implements AutoCloseable {
+    private final Future<?> schedule;
+    private volatile boolean lost;
 
-  private void renew(String leaseId, CountDownLatch done) {
-    int seconds = settings.leaseSeconds();
-    boolean alive = true;
-    while (alive) {
+    Renewal(String leaseId) {
+      long everyMs = settings.leaseSeconds() * 1000L / 3;
+      schedule =
+          leaseId.isEmpty()
+              ? null
+              : renewals.scheduleWithFixedDelay(
+                  () -> renew(leaseId), everyMs, everyMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void renew(String leaseId) {
       try {
-        alive =
-            !done.await(seconds * 1000L / 3, TimeUnit.MILLISECONDS)
-                && client.extendLease(leaseId, seconds).alive();
-      } catch (QueenException e) {
+        lost = lost || !client.extendLease(leaseId, settings.leaseSeconds()).alive();
+      } catch (RuntimeException | Error e) {
         report(e);
-      } catch (InterruptedException e) {
-        return;
+      }
+    }
+
+    @Override
+    public void close() {
+      if (schedule != null) {
+        schedule.cancel(false);
       }
     }
   }

@@ -1,9 +1,9 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import tools.jackson.databind.JsonNode;
 
 /** The tenant-state service's admin calls that make tenants usable. Thread-safe; blocks. */
 public final class ControlPlane {
@@ -39,11 +39,11 @@ public final class ControlPlane {
     request.put("tenant_slug", slug).put("plan", plan).put("key_name", keyName);
     var answer = post("/api/cp/bootstrap", cell.isEmpty() ? request : request.put("cell", cell));
     return new Tenant(
-        answer.path("tenant_id").asString(""),
-        answer.path("cluster_id").asString(""),
-        answer.path("broker_tenant_uuid").asString(""),
-        answer.path("key_id").asString(""),
-        answer.path("api_key").asString(""));
+        answer.path("tenant_id").asText(""),
+        answer.path("cluster_id").asText(""),
+        answer.path("broker_tenant_uuid").asText(""),
+        answer.path("key_id").asText(""),
+        answer.path("api_key").asText(""));
   }
 
   /**
@@ -57,7 +57,7 @@ public final class ControlPlane {
     request.put("cluster_id", clusterId);
     request.put("name", name);
     request.put("scopes", List.of("produce", "consume", "admin", "read"));
-    return post("/api/cp/keys", request).path("api_key").asString("");
+    return post("/api/cp/keys", request).path("api_key").asText("");
   }
 
   /**
@@ -71,7 +71,7 @@ public final class ControlPlane {
     for (var row : post("/api/cp/keys/check", Map.of("key_hashes", sha256Hex)).path("results")) {
       boolean valid = row.path("valid").asBoolean(false);
       clusters.put(
-          row.path("key_hash").asString(""), valid ? row.path("cluster_slug").asString("") : "");
+          row.path("key_hash").asText(""), valid ? row.path("cluster_slug").asText("") : "");
     }
     return clusters;
   }
@@ -84,9 +84,9 @@ public final class ControlPlane {
       var path = "/api/cp/clusters" + (after.isEmpty() ? "" : "?after=" + after);
       var page = Json.tree(path, exchange.send("GET", path, headers, null, 0, timeoutMs).body());
       for (var cluster : page.path("clusters")) {
-        plans.put(cluster.path("slug").asString(""), cluster.path("plan_code").asString(""));
+        plans.put(cluster.path("slug").asText(""), cluster.path("plan_code").asText(""));
       }
-      after = page.path("next_after").isString() ? page.path("next_after").asString() : "";
+      after = page.path("next_after").isTextual() ? page.path("next_after").asText() : "";
     } while (!after.isEmpty());
     return plans;
   }
@@ -101,7 +101,7 @@ public final class ControlPlane {
   }
 
   private JsonNode send(String method, String path, Object request) {
-    var body = Json.MAPPER.writeValueAsBytes(request);
+    var body = Json.bytes(request);
     var answer = exchange.send(method, path, headers, body, body.length, timeoutMs);
     return Json.tree(path, answer.body());
   }

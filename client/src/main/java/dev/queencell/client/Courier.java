@@ -24,7 +24,7 @@ import java.util.function.Function;
 final class Courier {
   private static final long FIRST_WAIT_MS = 50;
   private static final int DOUBLINGS_MAX = 5;
-  private static final String IN_DOUBT = "its commit is in doubt";
+  static final String IN_DOUBT = "its commit is in doubt";
   private static final String REFUSED_TOGETHER = "refused by the database";
   private static final Set<String> PASSING =
       Set.of(
@@ -188,7 +188,8 @@ final class Courier {
       }
       var key = message.lane.key;
       var payload = message.payload;
-      body.add(key.queue(), key.partition(), message.transactionId, payload, 0, payload.length);
+      body.begin(key.queue(), key.partition()).raw(message.optionalFields);
+      body.endMessage(message.transactionId, payload, 0, payload.length);
     }
     return body;
   }

@@ -1,19 +1,18 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonGenerator;
-import tools.jackson.core.JsonParser;
-import tools.jackson.databind.DeserializationContext;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.ValueSerializer;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Calls whose bodies are maps and records. A {@code byte[]} in them is the text of one JSON value,
@@ -22,8 +21,7 @@ import tools.jackson.databind.module.SimpleModule;
 final class Documents {
   private static final String BODY = "body";
   private static final JsonMapper MAPPER =
-      JsonMapper.builder()
-          .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+      Json.builder()
           .addModule(
               new SimpleModule()
                   .addSerializer(byte[].class, new RawOut())
@@ -61,14 +59,18 @@ final class Documents {
   }
 
   static byte[] write(Object value) {
-    return MAPPER.writeValueAsBytes(value);
+    try {
+      return MAPPER.writeValueAsBytes(value);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
   }
 
   static <T> T read(String request, byte[] body, Class<T> type) {
     try {
       return MAPPER.readerFor(type).withAttribute(BODY, body).readValue(body);
-    } catch (JacksonException e) {
-      throw BadAnswer.of(request, e.getOriginalMessage());
+    } catch (IOException e) {
+      throw Json.badAnswer(request, e);
     }
   }
 
@@ -79,16 +81,18 @@ final class Documents {
     return changed;
   }
 
-  private static final class RawOut extends ValueSerializer<byte[]> {
+  private static final class RawOut extends JsonSerializer<byte[]> {
     @Override
-    public void serialize(byte[] value, JsonGenerator out, SerializationContext context) {
+    public void serialize(byte[] value, JsonGenerator out, SerializerProvider context)
+        throws IOException {
       out.writeRawValue(new String(value, StandardCharsets.UTF_8));
     }
   }
 
-  private static final class RawIn extends ValueDeserializer<byte[]> {
+  private static final class RawIn extends JsonDeserializer<byte[]> {
     @Override
-    public byte[] deserialize(JsonParser parser, DeserializationContext context) {
+    public byte[] deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
       int start = (int) parser.currentTokenLocation().getByteOffset();
       parser.skipChildren();
       parser.finishToken();
@@ -97,7 +101,7 @@ final class Documents {
     }
 
     @Override
-    public Object getNullValue(DeserializationContext context) {
+    public byte[] getNullValue(DeserializationContext context) {
       return JsonBytes.ascii("null");
     }
 

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import java.util.List;
 import java.util.Map;
 
@@ -36,7 +37,17 @@ public final class EphemeralQueues {
   }
 
   /** A message with its payload as JSON text; {@code attempts} is 1 at its first delivery. */
-  public record Message(String id, String partition, int attempts, byte[] payload) {}
+  public record Message(
+      String id, String partition, int attempts, byte[] payload, Map<String, String> headers) {
+    @JsonCreator
+    public Message {
+      headers = headers == null ? Map.of() : headers;
+    }
+
+    public Message(String id, String partition, int attempts, byte[] payload) {
+      this(id, partition, attempts, payload, Map.of());
+    }
+  }
 
   /** The outcome is {@code acked}, {@code redelivered}, {@code stale} or {@code unknown}. */
   public record Acked(String id, String outcome) {}
@@ -73,7 +84,17 @@ public final class EphemeralQueues {
    * @param partition null takes {@code Default}
    */
   public int push(String queue, String partition, List<byte[]> payloads) {
-    var messages = payloads.stream().map(payload -> Map.of("payload", payload)).toList();
+    return push(queue, partition, payloads, Map.of());
+  }
+
+  /** The same with headers, which each of the messages gets. */
+  public int push(
+      String queue, String partition, List<byte[]> payloads, Map<String, String> headers) {
+    var sent = headers.isEmpty() ? null : headers;
+    var messages =
+        payloads.stream()
+            .map(payload -> Documents.with(Map.of("payload", payload), "headers", sent))
+            .toList();
     Map<String, Object> request = Map.of("queue", queue, "messages", messages);
     return post("push", Documents.with(request, "partition", partition)).pushed();
   }

@@ -22,7 +22,6 @@ import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
 import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 import org.apache.hc.core5.ssl.SSLContexts;
-import tools.jackson.core.JacksonException;
 
 /**
  * One request, one answer, over a pool of kept-alive connections. Only this class, its {@link
@@ -45,12 +44,23 @@ final class HttpExchange implements AutoCloseable {
   private static final byte[] LINE_END = JsonBytes.ascii("\r\n");
 
   private final Headers ownHost;
+
+  /** The path of the base URL, without a closing slash. */
+  private final String prefix;
+
   private final ConnectionPool pool;
 
   /** Headers made once and sent often. */
   static final class Headers {
     private final JsonBytes lines = new JsonBytes(0);
     private boolean hasHost;
+
+    Headers copy() {
+      var copy = new Headers();
+      copy.lines.raw(lines);
+      copy.hasHost = hasHost;
+      return copy;
+    }
 
     /** Adds one; an empty value adds nothing. */
     Headers with(String name, String value) {
@@ -66,6 +76,7 @@ final class HttpExchange implements AutoCloseable {
   HttpExchange(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
     var host = baseUrl.getHost();
     ownHost = new Headers().with("Host", host + ":" + portOf(baseUrl));
+    prefix = baseUrl.getRawPath().replaceFirst("/+$", "");
     var tls = "https".equals(baseUrl.getScheme()) ? trusting(trusted) : null;
     pool = new ConnectionPool(host, portOf(baseUrl), tls, options);
   }
@@ -116,7 +127,10 @@ final class HttpExchange implements AutoCloseable {
       String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
     int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
     var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
-    writeLine(request, method, path);
+    writeLine(
+        request,
+        method,
+        prefix.isEmpty() ? path : prefix + (path.startsWith("/") ? "" : "/") + path);
     if (!headers.hasHost) {
       request.raw(ownHost.lines);
     }
@@ -180,10 +194,10 @@ final class HttpExchange implements AutoCloseable {
     var error = "";
     try {
       var node = Json.MAPPER.readTree(answer.body());
-      code = node.path("code").asString("").toLowerCase(Locale.ROOT);
+      code = node.path("code").asText("").toLowerCase(Locale.ROOT);
       // State and timers repeat the code under "error".
-      error = node.path(node.has("detail") ? "detail" : "error").asString("");
-    } catch (JacksonException e) {
+      error = node.path(node.has("detail") ? "detail" : "error").asText("");
+    } catch (IOException e) {
       error = new String(answer.body(), StandardCharsets.UTF_8);
     }
     if (error.length() > ERROR_TEXT_MAX) {

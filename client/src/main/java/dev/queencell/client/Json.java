@@ -1,21 +1,51 @@
 package dev.queencell.client;
 
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import java.io.IOException;
 
-/** The one JSON mapper of the library. */
+/**
+ * The JSON mapper of the library. It is Jackson 2, unlike the services': Spring Boot 3 sets the
+ * version of Jackson's annotations to one on which Jackson 3 can't start.
+ */
 final class Json {
-  static final JsonMapper MAPPER = JsonMapper.builder().build();
+  static final JsonMapper MAPPER = builder().build();
 
   private Json() {}
+
+  static JsonMapper.Builder builder() {
+    return JsonMapper.builder()
+        .addModule(new JavaTimeModule())
+        .disable(
+            SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
+            SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+  }
 
   /** An answer as a tree; text that is no JSON is a {@link BadAnswer} to the named request. */
   static JsonNode tree(String request, byte[] answer) {
     try {
       return MAPPER.readTree(answer);
-    } catch (JacksonException e) {
-      throw BadAnswer.of(request, e.getOriginalMessage());
+    } catch (IOException e) {
+      throw badAnswer(request, e);
+    }
+  }
+
+  static RuntimeException badAnswer(String request, IOException e) {
+    return BadAnswer.of(
+        request, e instanceof JacksonException json ? json.getOriginalMessage() : e.getMessage());
+  }
+
+  static byte[] bytes(Object value) {
+    try {
+      return MAPPER.writeValueAsBytes(value);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
     }
   }
 }

@@ -41,6 +41,10 @@ final class Lane {
 
     final CompletableFuture<Receipt> future = new CompletableFuture<>();
     final byte[] payload;
+
+    /** Headers and delay, as fields of a pushed item. */
+    final byte[] optionalFields;
+
     final long sizeBytes;
     Lane lane;
     long sentNanos;
@@ -53,7 +57,8 @@ final class Lane {
     private Receipt receipt;
     private SendException failure;
 
-    Message(Key key, String transactionId, byte[] payload) {
+    Message(Key key, String transactionId, byte[] payload, byte[] optionalFields) {
+      this.optionalFields = optionalFields;
       this.transactionId = transactionId;
       this.payload = payload;
       long names = (long) key.queue().length() + key.partition().length();
@@ -61,6 +66,7 @@ final class Lane {
           OVERHEAD_BYTES
               + names
               + payload.length
+              + optionalFields.length
               + (transactionId == null ? 0 : transactionId.length());
     }
 

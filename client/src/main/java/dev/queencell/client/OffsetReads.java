@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,17 @@ public final class OffsetReads {
   }
 
   /** A message with its payload as JSON text. */
-  public record Message(long offset, String transactionId, byte[] payload, Instant ts) {}
+  public record Message(
+      long offset, String transactionId, byte[] payload, Instant ts, Map<String, String> headers) {
+    @JsonCreator
+    public Message {
+      headers = headers == null ? Map.of() : headers;
+    }
+
+    public Message(long offset, String transactionId, byte[] payload, Instant ts) {
+      this(offset, transactionId, payload, ts, Map.of());
+    }
+  }
 
   /**
    * The messages from one place.

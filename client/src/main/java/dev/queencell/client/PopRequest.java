@@ -12,10 +12,12 @@ public final class PopRequest {
   private static final String ROOT = "/api/v1/pop";
 
   private final String target;
+  private final String queue;
   private final String group;
   private final long waitMs;
 
-  private PopRequest(String target, String group, long waitMs) {
+  private PopRequest(String target, String queue, String group, long waitMs) {
+    this.queue = queue;
     this.target = target;
     this.group = group;
     this.waitMs = waitMs;
@@ -23,18 +25,18 @@ public final class PopRequest {
 
   /** Any partitions of one queue, as the broker chooses. */
   public static PopRequest fromQueue(String queue) {
-    return new PopRequest(ROOT + "/queue/" + encode(queue), "", 0);
+    return new PopRequest(ROOT + "/queue/" + encode(queue), queue, "", 0);
   }
 
   /** Exactly one partition. */
   public static PopRequest fromPartition(String queue, String partition) {
     return new PopRequest(
-        ROOT + "/queue/" + encode(queue) + "/partition/" + encode(partition), "", 0);
+        ROOT + "/queue/" + encode(queue) + "/partition/" + encode(partition), queue, "", 0);
   }
 
   /** All queues with this namespace and task; one of the two may be empty, meaning any. */
   public static PopRequest discover(String namespace, String task) {
-    var request = new PopRequest(ROOT, "", 0);
+    var request = new PopRequest(ROOT, "", "", 0);
     if (!namespace.isEmpty()) {
       request = request.with("namespace", namespace);
     }
@@ -43,7 +45,7 @@ public final class PopRequest {
 
   /** For a consumer group; without one the shared queue-mode group is meant. */
   public PopRequest group(String name) {
-    return new PopRequest(with("consumerGroup", name).target, name, waitMs);
+    return new PopRequest(with("consumerGroup", name).target, queue, name, waitMs);
   }
 
   /** At most this many messages over all partitions. */
@@ -59,7 +61,7 @@ public final class PopRequest {
   /** Waits up to this long for a message; the HTTP timeout grows with it. */
   public PopRequest waitUpTo(long timeoutMs) {
     var request = with("wait", "true").with("timeout", Long.toString(timeoutMs));
-    return new PopRequest(request.target, group, timeoutMs);
+    return new PopRequest(request.target, queue, group, timeoutMs);
   }
 
   /** Commits inside the pop: at most once, nothing to ack. */
@@ -92,6 +94,11 @@ public final class PopRequest {
     return group;
   }
 
+  /** Empty for a pop by namespace or task. */
+  String queue() {
+    return queue;
+  }
+
   String target() {
     return target;
   }
@@ -102,7 +109,7 @@ public final class PopRequest {
 
   private PopRequest with(String name, String value) {
     var separator = target.contains("?") ? "&" : "?";
-    return new PopRequest(target + separator + name + "=" + encode(value), group, waitMs);
+    return new PopRequest(target + separator + name + "=" + encode(value), queue, group, waitMs);
   }
 
   /** Percent-encodes for a path segment and for a query value alike. */

@@ -13,12 +13,21 @@ public final class PopResult {
 
   private final Rows rows;
 
-  private PopResult(Rows rows) {
+  private final String queue;
+
+  private PopResult(Rows rows, String queue) {
+    this.queue = queue;
     this.rows = rows;
   }
 
   static PopResult parse(byte[] body) {
-    return new PopResult(new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS));
+    return parse(body, "");
+  }
+
+  /** Reads the answer to a pop of a queue; the name is empty for a pop by namespace or task. */
+  static PopResult parse(byte[] body, String queue) {
+    return new PopResult(
+        new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS), queue);
   }
 
   public int size() {
@@ -34,7 +43,7 @@ public final class PopResult {
     if (index < 0 || index >= size()) {
       throw new IndexOutOfBoundsException("message " + index + " of " + size());
     }
-    return new PoppedMessage(rows, index);
+    return new PoppedMessage(rows, index, queue);
   }
 
   /** All messages, views on this result. */

@@ -1,6 +1,10 @@
 package dev.queencell.client;
 
+import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
 public final class PoppedMessage {
@@ -13,7 +17,10 @@ public final class PoppedMessage {
           "id",
           "createdAt",
           "data",
-          "deliveryAttempt");
+          "deliveryAttempt",
+          "offset",
+          "headers",
+          "queue");
   static final int TRANSACTION_ID = 0;
   static final int PARTITION_ID = 1;
   static final int PARTITION = 2;
@@ -22,12 +29,17 @@ public final class PoppedMessage {
   static final int CREATED_AT = 5;
   static final int PAYLOAD = 6;
   static final int ATTEMPT = 7;
+  private static final int OFFSET = 8;
+  private static final int HEADERS = 9;
+  private static final int QUEUE = 10;
   private static final byte[] NULL = JsonBytes.ascii("null");
 
   private final Rows rows;
   private final int row;
+  private final String poppedQueue;
 
-  PoppedMessage(Rows rows, int row) {
+  PoppedMessage(Rows rows, int row, String poppedQueue) {
+    this.poppedQueue = poppedQueue;
     this.rows = rows;
     this.row = row;
   }
@@ -38,6 +50,27 @@ public final class PoppedMessage {
 
   public String transactionId() {
     return rows.string(row, TRANSACTION_ID);
+  }
+
+  public String queue() {
+    return poppedQueue.isEmpty() ? rows.string(row, QUEUE) : poppedQueue;
+  }
+
+  /** Its position in its partition. */
+  public long offset() {
+    return rows.number(row, OFFSET);
+  }
+
+  /** Empty when it has none. */
+  public Map<String, String> headers() {
+    if (rows.end(row, HEADERS) == 0) {
+      return Map.of();
+    }
+    var headers = new LinkedHashMap<String, String>();
+    for (var header : rows.tree(row, HEADERS).properties()) {
+      headers.put(header.getKey(), header.getValue().asText());
+    }
+    return Collections.unmodifiableMap(headers);
   }
 
   public String partition() {
@@ -59,7 +92,7 @@ public final class PoppedMessage {
 
   /** 1 on the first delivery of the batch that it came in. */
   public int deliveryAttempt() {
-    return rows.number(row, ATTEMPT);
+    return (int) rows.number(row, ATTEMPT);
   }
 
   /** The bytes that hold the payload, shared with the other messages: never change them. */
@@ -79,6 +112,15 @@ public final class PoppedMessage {
   /** A copy of the payload's JSON. */
   public byte[] payload() {
     return Arrays.copyOfRange(payloadBuffer(), payloadOffset(), payloadOffset() + payloadLength());
+  }
+
+  /**
+   * The payload as a value.
+   *
+   * @throws IOException when the codec can't read it
+   */
+  public <T> T decode(Codec<T> codec) throws IOException {
+    return codec.decode(payload());
   }
 
   /** Whether it lies in the same partition as the other one, by id. */

@@ -22,13 +22,19 @@ import java.util.function.Function;
  */
 public final class Producer implements AutoCloseable {
   private static final String DEFAULT_PARTITION = "Default";
+  private static final byte[] NO_FIELDS = {};
   private static final long REST_NANOS = 500_000_000;
 
   private final long bufferBytes;
   private final Outbox outbox;
   private final Courier courier;
+  private final Instrumentation instrumentation;
 
-  Producer(Function<PushBatch, PushResult> push, ProducerOptions options) {
+  Producer(
+      Function<PushBatch, PushResult> push,
+      ProducerOptions options,
+      Instrumentation instrumentation) {
+    this.instrumentation = instrumentation;
     bufferBytes = options.bufferBytes();
     outbox = new Outbox(options);
     courier = new Courier(push, options.deliveryTimeoutMs());
@@ -58,9 +64,39 @@ public final class Producer implements AutoCloseable {
   public CompletableFuture<Receipt> send(
       String queue, String partition, String transactionId, byte[] payload)
       throws InterruptedException {
-    var key = key(queue, partition);
+    if (instrumentation.equals(Instrumentation.NONE)) {
+      return enqueue(key(queue, partition), transactionId, payload.clone(), NO_FIELDS);
+    }
+    return send(
+        NewMessage.of(queue, Codec.JSON_BYTES, payload)
+            .partition(partition)
+            .transactionId(transactionId));
+  }
+
+  /** Sends a message that may have headers and a delay, and fails like the other sends. */
+  public CompletableFuture<Receipt> send(NewMessage message) throws InterruptedException {
+    var watched = instrumentation.sending(message.queue);
+    try {
+      var fields = message.headers(watched.headers()).optionalFields();
+      var future =
+          enqueue(
+              key(message.queue, message.partition),
+              message.transactionId,
+              message.payload,
+              fields);
+      var ignored = future.whenComplete((receipt, failure) -> watched.end(failure));
+      return future;
+    } catch (InterruptedException | RuntimeException e) {
+      watched.end(e);
+      throw e;
+    }
+  }
+
+  private CompletableFuture<Receipt> enqueue(
+      Lane.Key key, String transactionId, byte[] payload, byte[] optionalFields)
+      throws InterruptedException {
     var message =
-        new Message(key, "".equals(transactionId) ? null : transactionId, payload.clone());
+        new Message(key, "".equals(transactionId) ? null : transactionId, payload, optionalFields);
     if (message.sizeBytes > bufferBytes) {
       throw new IllegalArgumentException(
           "the message takes %d bytes; bufferBytes is %d"

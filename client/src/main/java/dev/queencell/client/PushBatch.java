@@ -35,6 +35,20 @@ public final class PushBatch extends Batch {
       byte[] payload,
       int payloadOffset,
       int payloadLength) {
+    begin(queue, partition);
+    endMessage(transactionId, payload, payloadOffset, payloadLength);
+    return this;
+  }
+
+  /** Adds a message that may have headers and a delay. */
+  public PushBatch add(NewMessage message) {
+    begin(message.queue, message.partition).raw(message.optionalFields());
+    endMessage(message.transactionId, message.payload, 0, message.payload.length);
+    return this;
+  }
+
+  /** Begins an item, which {@link #endMessage} ends. */
+  JsonBytes begin(String queue, String partition) {
     if (!queue.equals(lastQueue) || !Objects.equals(partition, lastPartition)) {
       lastQueue = queue;
       lastPartition = partition;
@@ -43,9 +57,7 @@ public final class PushBatch extends Batch {
         address.raw(PARTITION).string(partition);
       }
     }
-    next().raw(address);
-    endMessage(transactionId, payload, payloadOffset, payloadLength);
-    return this;
+    return next().raw(address);
   }
 
   /** Adds a message with a whole array as its payload. */

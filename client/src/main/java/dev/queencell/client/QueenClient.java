@@ -1,10 +1,11 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import tools.jackson.databind.JsonNode;
+import java.util.function.Function;
 
 /**
  * The message plane for one caller. Light: it adds three headers to requests over its transport's
@@ -23,18 +24,33 @@ public final class QueenClient {
   private static final String ACK = "/api/v1/ack";
   private static final String ACK_BATCH = "/api/v1/ack/batch";
   private static final String QUEUES = "/api/v1/resources/queues";
+  private static final String TRACEPARENT = "traceparent";
+
+  /** Stands for the queue in the observation of a batch, which may name many. */
+  private static final String ANY_QUEUES = "(batch)";
 
   private final HttpExchange exchange;
   private final long timeoutMs;
   private final Caller caller;
   private final RetryOn429 retry;
   private final HttpExchange.Headers headers;
+  private final Instrumentation instrumentation;
 
   static {
     QueenException.initialiseSubclasses();
   }
 
   QueenClient(HttpExchange exchange, long timeoutMs, Caller caller, RetryOn429 retry) {
+    this(exchange, timeoutMs, caller, retry, Instrumentation.NONE);
+  }
+
+  private QueenClient(
+      HttpExchange exchange,
+      long timeoutMs,
+      Caller caller,
+      RetryOn429 retry,
+      Instrumentation instrumentation) {
+    this.instrumentation = instrumentation;
     this.exchange = exchange;
     this.timeoutMs = timeoutMs;
     this.caller = caller;
@@ -48,7 +64,36 @@ public final class QueenClient {
 
   /** The same client with retries of 429. */
   public QueenClient retrying(RetryOn429 policy) {
-    return new QueenClient(exchange, timeoutMs, caller, policy);
+    return new QueenClient(exchange, timeoutMs, caller, policy, instrumentation);
+  }
+
+  QueenClient instrumented(Instrumentation watcher) {
+    return new QueenClient(exchange, timeoutMs, caller, retry, watcher);
+  }
+
+  /**
+   * Sends one message in a request of its own; a {@link #producer()} gathers many.
+   *
+   * @return once the message is durable
+   * @throws SendException when the queue does not take the message
+   */
+  public Receipt send(NewMessage message) {
+    return watched(
+        message.queue,
+        context -> {
+          var result = pushUnwatched(new PushBatch().add(message.headers(context)));
+          var item = result.items().getFirst();
+          if (item.status() == PushStatus.FAILED) {
+            var error = result.errors().getFirst();
+            throw new SendException(
+                SendException.Reason.REFUSED,
+                message.queue + ": refused: " + error,
+                null,
+                item.transactionId(),
+                error.equals(Courier.IN_DOUBT));
+          }
+          return new Receipt(item.transactionId(), item.status());
+        });
   }
 
   /**
@@ -57,6 +102,11 @@ public final class QueenClient {
    * @return a status per item, in the batch's order
    */
   public PushResult push(PushBatch batch) {
+    return PushResult.parse(
+        batch.send(body -> sendWatched(PUSH, body.buffer(), body.length())), batch.size());
+  }
+
+  private PushResult pushUnwatched(PushBatch batch) {
     return PushResult.parse(send(PUSH, batch), batch.size());
   }
 
@@ -64,7 +114,7 @@ public final class QueenClient {
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
   public Producer producer(ProducerOptions options) {
-    return new Producer(retrying(RetryOn429.NEVER)::push, options);
+    return new Producer(retrying(RetryOn429.NEVER)::pushUnwatched, options, instrumentation);
   }
 
   public Producer producer() {
@@ -73,9 +123,10 @@ public final class QueenClient {
 
   /** Pops; nothing there is an empty result. */
   public PopResult pop(PopRequest request) {
-
     var answer = call("GET", request.target(), null, 0, timeoutMs(request.waitMs()));
-    return answer.status() == 204 ? PopResult.EMPTY : PopResult.parse(answer.body());
+    return answer.status() == 204
+        ? PopResult.EMPTY
+        : PopResult.parse(answer.body(), request.queue());
   }
 
   /** Acks a batch. Refusals of single acks are in the result, not thrown. */
@@ -97,13 +148,19 @@ public final class QueenClient {
 
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
   public TransactionResult transaction(TransactionBatch batch) {
-    return TransactionResult.parse(send(TRANSACTION, batch));
+    return TransactionResult.parse(
+        batch.send(body -> sendWatched(TRANSACTION, body.buffer(), body.length())));
   }
 
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
     return riders.parse(
-        batch.send(body -> request("POST", TRANSACTION, riders.addTo(body), 0)), batch.size());
+        batch.send(
+            body -> {
+              var whole = riders.addTo(body);
+              return sendWatched(TRANSACTION, whole, whole.length);
+            }),
+        batch.size());
   }
 
   public KeyValues kv() {
@@ -130,8 +187,7 @@ public final class QueenClient {
   public LeaseExtension extendLease(String leaseId, int seconds) {
     var path = "/api/v1/lease/" + PopRequest.encode(leaseId) + "/extend";
     var node = document("POST", path, Map.of("seconds", seconds));
-    return new LeaseExtension(
-        node.path("renewed").asInt(0), node.path("newExpiresAt").asString(""));
+    return new LeaseExtension(node.path("renewed").asInt(0), node.path("newExpiresAt").asText(""));
   }
 
   /** Creates a queue or changes the options that are set. */
@@ -171,7 +227,7 @@ public final class QueenClient {
         document("GET", group.isEmpty() ? path : path + "?group=" + PopRequest.encode(group), null);
     var byPartition = new HashMap<String, Long>();
     for (var row : node.path("partitions")) {
-      byPartition.put(row.path("partition").asString(""), row.path("pending").asLong(0));
+      byPartition.put(row.path("partition").asText(""), row.path("pending").asLong(0));
     }
     return new QueueDepth(
         node.path("pending").asLong(0), node.path("processing").asLong(0), byPartition);
@@ -182,9 +238,46 @@ public final class QueenClient {
     return call("GET", path, null, 0, timeoutMs).body();
   }
 
-  /** Starts consuming in the background until the returned handle is closed. */
+  /** Starts consuming batches in the background, until the returned handle is closed. */
   public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
-    return new Consumption(this, settings, handler);
+    return new Consumption(this, settings, watched(settings, handler), false);
+  }
+
+  /** The same message by message. A payload that the codec can't read fails like its handler. */
+  public <T> Consumption consume(
+      Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
+    Consumption.Handler one =
+        single -> handler.handle(new Message<>(single.getFirst().decode(codec), single.getFirst()));
+    return new Consumption(this, settings, watched(settings, one), true);
+  }
+
+  private Consumption.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {
+    return messages -> instrumentation.handle(settings.request().groupName(), messages, handler);
+  }
+
+  /** Runs a send, which gets the trace context as headers. */
+  private <T> T watched(String queue, Function<Map<String, String>, T> send) {
+    var watched = instrumentation.sending(queue);
+    RuntimeException failure = null;
+    try {
+      return send.apply(watched.headers());
+    } catch (RuntimeException e) {
+      failure = e;
+      throw e;
+    } finally {
+      watched.end(failure);
+    }
+  }
+
+  /** Posts a batch, whose messages get the trace context from the request's header. */
+  private byte[] sendWatched(String path, byte[] body, int length) {
+    return watched(
+        ANY_QUEUES,
+        context -> {
+          var trace = context.get(TRACEPARENT);
+          var sent = trace == null ? headers : headers.copy().with(TRACEPARENT, trace);
+          return call("POST", path, sent, body, length, timeoutMs).body();
+        });
   }
 
   private byte[] send(String path, Batch batch) {
@@ -192,7 +285,7 @@ public final class QueenClient {
   }
 
   private JsonNode document(String method, String path, Object request) {
-    var body = request == null ? null : Json.MAPPER.writeValueAsBytes(request);
+    var body = request == null ? null : Json.bytes(request);
     return Json.tree(path, request(method, path, body, 0));
   }
 
@@ -206,9 +299,19 @@ public final class QueenClient {
 
   private Connection.Answer call(
       String method, String path, byte[] body, int length, long responseTimeoutMs) {
+    return call(method, path, headers, body, length, responseTimeoutMs);
+  }
+
+  private Connection.Answer call(
+      String method,
+      String path,
+      HttpExchange.Headers sent,
+      byte[] body,
+      int length,
+      long responseTimeoutMs) {
     for (int attempts = 1; ; attempts++) {
       try {
-        return exchange.send(method, path, headers, body, length, responseTimeoutMs);
+        return exchange.send(method, path, sent, body, length, responseTimeoutMs);
       } catch (QueenStatusException e) {
         if (e.status() != 429 || attempts >= retry.attemptsMax()) {
           throw e;

@@ -63,7 +63,8 @@ public final class QueenTransport implements AutoCloseable {
   /**
    * Opens nothing yet; connections are made when first needed.
    *
-   * @param baseUrl scheme, host and port, such as {@code http://127.0.0.1:6632}
+   * @param baseUrl scheme, host and port, such as {@code http://127.0.0.1:6632}; a path goes before
+   *     the path of every request
    */
   public QueenTransport(URI baseUrl, Options options) {
     this(baseUrl, options, List.of());

@@ -1,7 +1,7 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Map;
-import tools.jackson.databind.JsonNode;
 
 /**
  * A queue as the broker lists it.
@@ -25,12 +25,12 @@ public record QueueInfo(
     var counts = node.has("totals") ? node.path("totals") : node.path("messages");
     var options = new java.util.LinkedHashMap<String, Object>();
     for (var option : node.path("options").properties()) {
-      options.put(option.getKey(), Json.MAPPER.treeToValue(option.getValue(), Object.class));
+      options.put(option.getKey(), Json.MAPPER.convertValue(option.getValue(), Object.class));
     }
     return new QueueInfo(
-        node.path("name").asString(""),
-        node.path("namespace").asString(""),
-        node.path("task").asString(""),
+        node.path("name").asText(""),
+        node.path("namespace").asText(""),
+        node.path("task").asText(""),
         partitions.isArray() ? partitions.size() : partitions.asLong(0),
         counts.path("total").asLong(0),
         counts.path("pending").asLong(0),

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -113,8 +114,8 @@ final class Rows {
   }
 
   /** A whole number without a sign; 0 when the value is something else. */
-  int number(int row, int column) {
-    int number = 0;
+  long number(int row, int column) {
+    long number = 0;
     for (int i = start(row, column); i < end(row, column); i++) {
       if (bytes[i] < '0' || bytes[i] > '9') {
         return 0;
@@ -132,6 +133,12 @@ final class Rows {
       return "";
     }
     var plain = new String(bytes, start + 1, length - 2, StandardCharsets.UTF_8);
-    return plain.contains("\\") ? Json.MAPPER.readTree(bytes, start, length).asString() : plain;
+    return plain.contains("\\") ? tree(row, column).asText() : plain;
+  }
+
+  /** A value as a tree, which is a missing node when the value is absent. */
+  JsonNode tree(int row, int column) {
+    return Json.tree(
+        text.request(), Arrays.copyOfRange(bytes, start(row, column), end(row, column)));
   }
 }

@@ -1,8 +1,8 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Queries that keep state for each partition of their source, exactly once by cycle. Thread-safe.
@@ -36,7 +36,7 @@ public final class Streams {
     if (sinkQueue != null) {
       request.put("sink_queue", sinkQueue);
     }
-    return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asString("");
+    return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asText("");
   }
 
   /** The state of a partition by key; an empty list of keys asks for all. */

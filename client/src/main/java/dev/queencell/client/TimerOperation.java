@@ -32,6 +32,11 @@ public final class TimerOperation {
     return with("partition", name);
   }
 
+  /** The headers of the message. */
+  public TimerOperation headers(Map<String, String> headers) {
+    return with("headers", Map.copyOf(headers));
+  }
+
   public TimerOperation transactionId(String id) {
     return with("txn", id);
   }

@@ -15,7 +15,7 @@ public record TransactionResult(boolean committed, String reason, String error) 
     }
     return new TransactionResult(
         node.path("success").asBoolean(),
-        node.path("reason").asString(""),
-        node.path("error").asString(""));
+        node.path("reason").asText(""),
+        node.path("error").asText(""));
   }
 }

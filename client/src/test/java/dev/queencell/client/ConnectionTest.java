@@ -14,6 +14,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.hc.core5.ssl.SSLContexts;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,33 @@ class ConnectionTest {
       Thread.startVirtualThread(() -> serve(listener, answer, needed > 1));
       assertEquals("[1][1]", get(transport) + get(transport));
       assertEquals(needed, connections.get());
+    }
+  }
+
+  @Test
+  void aConnectionThatTheServerClosedWhileItWasIdleIsNotUsed() throws Exception {
+    try (var listener = new ServerSocket(0, 0, LOOPBACK);
+        var transport = new QueenTransport(url("http", listener))) {
+      for (int i = 0; i < 2; i++) {
+        var answer =
+            CompletableFuture.supplyAsync(() -> get(transport), Thread::startVirtualThread);
+        try (var socket = listener.accept()) {
+          socket
+              .getOutputStream()
+              .write("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1".getBytes(UTF_8));
+          assertEquals("1", answer.get());
+          socket.getInputStream().skipNBytes(socket.getInputStream().available());
+        }
+      }
+    }
+  }
+
+  @Test
+  void aPathInTheBaseUrlIsKept() {
+    try (var server = new ScriptedServer(_ -> ScriptedServer.Reply.json(200, "{}"));
+        var transport = new QueenTransport(server.url().resolve("/my%20queues/"))) {
+      transport.client(Caller.ANONYMOUS).get("/health");
+      assertEquals("GET /my%20queues/health", server.seen().getFirst().line());
     }
   }
 

@@ -16,6 +16,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -147,7 +148,10 @@ class ProducerIT {
     try (var gate =
         new ScriptedServer(
             request -> {
-              if (Json.MAPPER.readTree(request.body()).path("items").size() > 12) {
+              if (Json.tree("push", request.body().getBytes(StandardCharsets.UTF_8))
+                      .path("items")
+                      .size()
+                  > 12) {
                 return Reply.json(429, "{\"error\":\"more than msgs_burst ever holds\"}");
               }
               return switch (count.incrementAndGet() % 9) {

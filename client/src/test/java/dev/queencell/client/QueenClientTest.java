@@ -231,7 +231,9 @@ class QueenClientTest {
       client.configure("q", QueueOptions.UNCHANGED.leaseSeconds(9).retentionSeconds(60));
       assertEquals(
           "{\"leaseTime\":9,\"retentionSeconds\":60,\"retentionEnabled\":true}",
-          Json.MAPPER.readTree(server.seen().getFirst().body()).path("options").toString());
+          Json.tree("configure", server.seen().getFirst().body().getBytes(StandardCharsets.UTF_8))
+              .path("options")
+              .toString());
       assertEquals(List.of(new QueueInfo("q", "ns", "", 2, 9, 4, Map.of())), client.queues());
       var detail = client.queue("q");
       assertEquals(1, detail.partitions());

@@ -1,0 +1,82 @@
+package dev.queencell.client;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Turns values into payloads and back. A payload is one JSON value in UTF-8. Codecs are shared by
+ * threads.
+ *
+ * @param <T> the type of the values
+ */
+public interface Codec<T> {
+  /** A text as a JSON string. A payload that is no string is read as its JSON text. */
+  Codec<String> TEXT =
+      of(
+          text -> new JsonBytes(text.length() + 2).string(text).toArray(),
+          json ->
+              json[0] == '"'
+                  ? Json.MAPPER.readValue(json, String.class)
+                  : new String(json, StandardCharsets.UTF_8));
+
+  /** A text that is JSON already. */
+  Codec<String> JSON_TEXT =
+      of(
+          text -> text.getBytes(StandardCharsets.UTF_8),
+          json -> new String(json, StandardCharsets.UTF_8));
+
+  /** The payload's bytes as they are. */
+  Codec<byte[]> JSON_BYTES = of(byte[]::clone, json -> json);
+
+  byte[] encode(T value) throws IOException;
+
+  T decode(byte[] json) throws IOException;
+
+  /**
+   * One direction of a codec.
+   *
+   * @param <F> what it takes
+   * @param <R> what it returns
+   */
+  @FunctionalInterface
+  interface Conversion<F, R> {
+    R apply(F from) throws IOException;
+  }
+
+  /** A codec of two functions, such as those of your own JSON mapper. */
+  static <T> Codec<T> of(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
+    return new Codec<>() {
+      @Override
+      public byte[] encode(T value) throws IOException {
+        return encoder.apply(value);
+      }
+
+      @Override
+      public T decode(byte[] json) throws IOException {
+        return decoder.apply(json);
+      }
+    };
+  }
+
+  /** Records and beans through Jackson. Times are ISO-8601, and unknown fields are ignored. */
+  static <T> Codec<T> json(Class<T> type) {
+    return ofType(type);
+  }
+
+  /** The same for a generic type. */
+  static <T> Codec<T> json(TypeReference<T> type) {
+    return ofType(type.getType());
+  }
+
+  /** The same for a type that is known only at run time. */
+  static Codec<Object> json(Type type) {
+    return ofType(type);
+  }
+
+  private static <T> Codec<T> ofType(Type type) {
+    var reader = Json.MAPPER.readerFor(Json.MAPPER.constructType(type));
+    return of(Json.MAPPER::writeValueAsBytes, reader::readValue);
+  }
+}

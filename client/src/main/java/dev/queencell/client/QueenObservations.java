@@ -1,0 +1,71 @@
+package dev.queencell.client;
+
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.Kind;
+import io.micrometer.observation.transport.ReceiverContext;
+import io.micrometer.observation.transport.SenderContext;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Micrometer observations of sends and handlers: {@code queen.send} and {@code queen.consume}. The
+ * registry's handlers turn them into timers and spans, and the trace context travels in the
+ * message's headers. Only this class needs {@code micrometer-observation} on the class path.
+ */
+public final class QueenObservations {
+  private static final String SYSTEM = "queen";
+
+  private QueenObservations() {}
+
+  /** The same client, whose sends, producers and consumers are observed. */
+  public static QueenClient observe(QueenClient client, ObservationRegistry registry) {
+    return client.instrumented(new Observing(registry));
+  }
+
+  private record Observing(ObservationRegistry registry) implements Instrumentation {
+    @Override
+    public Send sending(String queue) {
+      var context = new SenderContext<Map<String, String>>(Map::put, Kind.PRODUCER);
+      context.setCarrier(new HashMap<>());
+      context.setRemoteServiceName(SYSTEM);
+      return new ObservedSend(named("send", queue, context).start(), context.getCarrier());
+    }
+
+    /** A batch continues the trace of its first message, since a span has one parent. */
+    @Override
+    public void handle(String group, List<PoppedMessage> messages, Consumption.Handler handler)
+        throws Exception {
+      var first = messages.getFirst();
+      var context = new ReceiverContext<Map<String, String>>(Map::get, Kind.CONSUMER);
+      context.setCarrier(first.headers());
+      context.setRemoteServiceName(SYSTEM);
+      named("consume", first.queue(), context)
+          .lowCardinalityKeyValue("messaging.consumer.group.name", group)
+          .highCardinalityKeyValue("messaging.destination.partition.id", first.partition())
+          .highCardinalityKeyValue("messaging.message.id", first.id())
+          .highCardinalityKeyValue(
+              "messaging.batch.message_count", Integer.toString(messages.size()))
+          .observeChecked(() -> handler.handle(messages));
+    }
+
+    private Observation named(String operation, String queue, Observation.Context context) {
+      return Observation.createNotStarted(SYSTEM + "." + operation, () -> context, registry)
+          .contextualName(operation + " " + queue)
+          .lowCardinalityKeyValue("messaging.system", SYSTEM)
+          .lowCardinalityKeyValue("messaging.destination.name", queue);
+    }
+  }
+
+  private record ObservedSend(Observation observation, Map<String, String> headers)
+      implements Instrumentation.Send {
+    @Override
+    public void end(Throwable failure) {
+      if (failure != null) {
+        observation.error(failure);
+      }
+      observation.stop();
+    }
+  }
+}

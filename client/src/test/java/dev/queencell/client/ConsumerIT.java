@@ -1,0 +1,272 @@
+package dev.queencell.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.ReceiverContext;
+import io.micrometer.observation.transport.SenderContext;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The consume loop and typed messages against the real broker; each test is a tenant. */
+@Timeout(180)
+class ConsumerIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+  private static final Codec<Integer> NUMBERS = Codec.json(Integer.class);
+  private static JavaProcess broker;
+  private static QueenTransport transport;
+
+  private final String tenant = UUID.randomUUID().toString();
+  private final QueenClient queen = transport.client(Caller.withTenant(tenant));
+  private final List<RuntimeException> failures = new CopyOnWriteArrayList<>();
+  private final Consumption.Settings settings =
+      new Consumption.Settings(
+          PopRequest.fromQueue("q").partitions(4).waitUpTo(20_000), 1, 600, failures::add);
+
+  record Order(int number, Instant at) {}
+
+  @BeforeAll
+  static void startBroker() {
+    broker = ClientAgainstBrokerIT.brokerOn(DATABASE);
+    transport = new QueenTransport(broker.awaitReady());
+  }
+
+  @AfterAll
+  static void stopBroker() {
+    transport.close();
+    broker.close();
+  }
+
+  /** Pushes 1 to {@code last}; odd and even numbers have a partition each. */
+  private void pushNumbers(int last) {
+    var batch = new PushBatch();
+    for (int i = 1; i <= last; i++) {
+      batch.add(NewMessage.of("q", NUMBERS, i).partition("p" + i % 2));
+    }
+    assertTrue(queen.push(batch).allAccepted());
+  }
+
+  private List<Integer> deadLettersAtTheEnd() {
+    Await.until("the queue is worked off", () -> queen.depth("q", "").pending() == 0);
+    var dead = new ArrayList<Integer>();
+    for (var letter : Json.tree("dlq", queen.get("/api/v1/dlq?queue=q")).path("messages")) {
+      dead.add(letter.path("data").asInt());
+    }
+    return dead;
+  }
+
+  @Test
+  void ofAFailedBatchOnlyTheGuiltyMessageDies() {
+    pushNumbers(12);
+    var done = ConcurrentHashMap.<Integer>newKeySet();
+    try (var _ =
+        queen.consume(
+            settings,
+            batch -> {
+              var numbers = new ArrayList<Integer>();
+              for (var message : batch) {
+                numbers.add(message.decode(NUMBERS));
+              }
+              if (numbers.contains(8)) {
+                throw new StackOverflowError();
+              }
+              done.addAll(numbers);
+            })) {
+      assertEquals(List.of(8), deadLettersAtTheEnd());
+    }
+    assertEquals(11, done.size());
+    assertTrue(failures.getFirst().getCause() instanceof StackOverflowError);
+  }
+
+  @Test
+  void everyMessageHasItsOwnRetriesAndWhatSucceededDoesNotComeAgain() {
+    pushNumbers(12);
+    var tries = new ConcurrentHashMap<Integer, Integer>();
+    try (var _ =
+        queen.consume(
+            settings,
+            NUMBERS,
+            message -> {
+              if (tries.merge(message.payload(), 1, Integer::sum) <= 3 || message.payload() == 5) {
+                Thread.currentThread().interrupt();
+                throw new IllegalStateException("not yet");
+              }
+            })) {
+      assertEquals(List.of(5), deadLettersAtTheEnd());
+    }
+    assertEquals(12, tries.size());
+    assertEquals(List.of(4), tries.values().stream().distinct().toList());
+  }
+
+  @Test
+  void aHandlerClosesItsLoopAndTheRestGoesBackAtOnce() throws InterruptedException {
+    pushNumbers(6);
+    var own = new CompletableFuture<Consumption>();
+    var loop = queen.consume(settings, NUMBERS, _ -> own.get().close());
+    assertTrue(loop.isRunning());
+    own.complete(loop);
+    loop.await();
+    assertFalse(loop.isRunning());
+    assertEquals(5, queen.pop(PopRequest.fromQueue("q").partitions(4)).size());
+    assertEquals(List.of(), failures);
+  }
+
+  /** Consumes one message, and computes until the test ends the program. */
+  static final class Computing {
+    private Computing() {}
+
+    public static void main(String[] args) {
+      var queen = new QueenTransport(URI.create(args[0])).client(Caller.withTenant(args[1]));
+      queen
+          .consume(
+              Consumption.Settings.of(PopRequest.fromQueue("q"), 1),
+              _ -> {
+                System.out.println("computes");
+                while (!Thread.currentThread().isInterrupted()) {
+                  Thread.onSpinWait();
+                }
+              })
+          .keepAlive();
+    }
+  }
+
+  @Test
+  void aProgramThatIsKeptAliveRenewsWhileItsHandlerComputesOnOneCpu() throws InterruptedException {
+    var renewed = new CountDownLatch(1);
+    var one = "{\"messages\":[{\"transactionId\":\"a\",\"partitionId\":\"P\",\"leaseId\":\"L\"}]}";
+    try (var server =
+            new ScriptedServer(
+                request -> {
+                  if (request.target().endsWith("/extend")) {
+                    renewed.countDown();
+                  }
+                  return ScriptedServer.Reply.json(200, one);
+                });
+        var program =
+            JavaProcess.ofClass(Computing.class.getName())
+                .env("JAVA_TOOL_OPTIONS", "-XX:ActiveProcessorCount=1")
+                .argument(server.url().toString())
+                .argument(tenant)
+                .start()) {
+      program.awaitLine(Pattern.compile("computes"), Duration.ofMinutes(2));
+      renewed.await();
+    }
+  }
+
+  @Test
+  void aMessageTellsItsValueItsPlaceAndItsHeaders() throws Exception {
+    queen.configure("q", QueueOptions.UNCHANGED.namespace("shop"));
+    var orders = Codec.json(Order.class);
+    var order = new Order(7, Instant.parse("2030-01-02T03:04:05Z"));
+    var message = NewMessage.of("q", orders, order).partition("p").header("type", "pa\"id");
+    assertEquals(PushStatus.QUEUED, queen.send(message).status());
+    try (var producer = queen.producer()) {
+      producer.send(message).get();
+    }
+    assertTrue(queen.transaction(new TransactionBatch().push(message)).committed());
+    var seen = new LinkedBlockingQueue<Message<Order>>();
+    var anyQueue = Consumption.Settings.of(PopRequest.discover("shop", "").waitUpTo(20_000), 600);
+    try (var _ = queen.consume(anyQueue, orders, seen::add)) {
+      for (long offset = 0; offset < 3; offset++) {
+        var got = seen.take();
+        assertEquals(
+            List.of(order, "q", "p", offset, Map.of("type", "pa\"id")),
+            List.of(got.payload(), got.queue(), got.partition(), got.offset(), got.headers()));
+      }
+    }
+    var fetched = queen.offsets().fetch(List.of(new OffsetReads.From("q", "p", 0)), 0);
+    assertEquals(Map.of("type", "pa\"id"), fetched.getFirst().records().getFirst().headers());
+  }
+
+  @Test
+  void aDelayedMessageWaitsAndARefusedOneThrows() throws Exception {
+    queen.send(NewMessage.of("q", "say \"now\""));
+    queen.send(NewMessage.of("q", "later").delay(Duration.ofHours(1)));
+    var popped = queen.pop(PopRequest.fromQueue("q"));
+    assertEquals(1, popped.size());
+    assertEquals("say \"now\"", popped.message(0).decode(Codec.TEXT));
+    queen.configure("q", QueueOptions.UNCHANGED.retentionSeconds(600));
+    var tooLate = NewMessage.of("q", "x").delay(Duration.ofDays(1));
+    assertThrows(SendException.class, () -> queen.send(tooLate));
+  }
+
+  @Test
+  void theTraceContextGoesFromEveryKindOfSendToTheHandler() throws Exception {
+    var stopped = new LinkedBlockingQueue<String>();
+    var registry = ObservationRegistry.create();
+    registry.observationConfig().observationHandler(new Tracing(stopped));
+    var observed = QueenObservations.observe(queen, registry);
+    var message = NewMessage.of("q", "a");
+    observed.send(message);
+    observed.push(new PushBatch().add(message));
+    observed.transaction(new TransactionBatch().push(message));
+    try (var producer = observed.producer()) {
+      producer.send("q", null, JsonBytes.ascii("1")).get();
+    }
+    for (var name : List.of("send q", "send (batch)", "send (batch)", "send q")) {
+      assertEquals(name, stopped.take());
+    }
+    try (var _ = observed.consume(settings, Codec.TEXT, _ -> {})) {
+      for (int i = 0; i < 4; i++) {
+        assertEquals("consume q " + TRACE, stopped.take());
+      }
+    }
+  }
+
+  /** Puts a trace context into what is sent, and notes each observation with the one it got. */
+  private record Tracing(LinkedBlockingQueue<String> stopped)
+      implements ObservationHandler<Observation.Context> {
+    @Override
+    public boolean supportsContext(Observation.Context context) {
+      return true;
+    }
+
+    @Override
+    public void onStart(Observation.Context context) {
+      if (context instanceof SenderContext<?> sender) {
+        inject(sender);
+      }
+    }
+
+    @Override
+    public void onStop(Observation.Context context) {
+      stopped.add(
+          context.getContextualName()
+              + (context instanceof ReceiverContext<?> receiver ? " " + extract(receiver) : ""));
+    }
+
+    private static <C> void inject(SenderContext<C> sender) {
+      sender.getSetter().set(sender.getCarrier(), "traceparent", TRACE);
+    }
+
+    private static <C> String extract(ReceiverContext<C> receiver) {
+      return receiver.getGetter().get(receiver.getCarrier(), "traceparent");
+    }
+  }
+}
