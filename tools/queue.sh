@@ -9,12 +9,16 @@ usage() {
 Usage: tools/queue.sh COMMAND … [--json]
 
   list                       queues with backlog, dead letters and pauses
-  groups [QUEUE]             consumer groups, and why each stands still
-  peek QUEUE [--partition NAME] [--contains TEXT] [--limit N]
+  groups [QUEUE]             consumer groups, why each stands still, its holder and last error
+  peek QUEUE [--partition NAME] [--contains TEXT] [--id TRANSACTION-ID] [--limit N]
                              the newest messages (20); takes no lease
+  dead-letter QUEUE --partition NAME --offset N [--group NAME] --yes
+                             send the group's first message of a partition to the dead letters
+  end-lease QUEUE --partition NAME [--group NAME] [--lease ID] --yes
+                             take the partition from its consumer; the messages come again
   causes QUEUE [--group NAME]
                              all dead letters, counted by cause
-  letters QUEUE [--cause TEXT] [--group NAME] [--limit N]
+  letters QUEUE [--cause TEXT] [--contains TEXT] [--group NAME] [--limit N]
                              the newest dead letters (20)
   replay QUEUE [--cause TEXT] [--group NAME] [--before TIME] [--limit N] [--to QUEUE]
          [--per-second N] [--wait]
@@ -46,9 +50,11 @@ END
 COMMON='home= cluster= key-file= tenant= url= ca-file= json'
 declare -A OPTIONS=(
   [list]='' [groups]='' [jobs]='' [stop]=''
-  [peek]='partition= contains= limit='
+  [peek]='partition= contains= id= limit='
+  [dead - letter]='partition= offset= group= yes'
+  [end - lease]='partition= lease= group= yes'
   [causes]='group='
-  [letters]='cause= group= limit='
+  [letters]='cause= contains= group= limit='
   [replay]='cause= group= before= limit= to= per-second= wait'
   [pause]='pops pushes' [resume]='pops pushes'
   [purge]='partition= yes'
@@ -79,9 +85,16 @@ read_command_line() {
   if [[ -n $OPT_LIMIT ]]; then check_whole --limit "$OPT_LIMIT" 1 999999999; fi
   if [[ -n $OPT_PER_SECOND ]]; then check_whole --per-second "$OPT_PER_SECOND" 1 10000; fi
   if [[ $COMMAND == purge && -z $OPT_YES ]]; then wrong_use "purge deletes the messages of '$NAME' for good; add --yes"; fi
+  if [[ $COMMAND == @(dead-letter|end-lease) ]]; then check_intervention; fi
   if [[ -n $OPT_CLUSTER && -z $OPT_KEY_FILE ]]; then wrong_use '--cluster needs --key-file'; fi
   if [[ -n $OPT_CLUSTER && -n $OPT_TENANT ]]; then wrong_use '--cluster is for the proxy and --tenant for the broker; give one of them'; fi
   if [[ -n $OPT_URL && ! $OPT_URL =~ ^https?://[^@[:space:]]+$ ]]; then wrong_use "--url is '$OPT_URL'; it takes http://HOST:PORT or https://HOST:PORT"; fi
+}
+
+check_intervention() {
+  if [[ -z $OPT_PARTITION ]]; then wrong_use "$COMMAND needs --partition; 'groups' shows it"; fi
+  if [[ $COMMAND == dead-letter && ! $OPT_OFFSET =~ ^[0-9]{1,18}$ ]]; then wrong_use "dead-letter needs --offset with a whole number; 'groups' shows it"; fi
+  if [[ -z $OPT_YES ]]; then wrong_use "$COMMAND takes the partition from a consumer that may still work on it; add --yes"; fi
 }
 
 # find_server: sets URL, HEADERS and CURL.
@@ -167,16 +180,32 @@ do_list() {
 do_groups() {
   ask GET consumer-groups
   ANSWER=$(jq -c --arg queue "$NAME" 'map(select($queue == "" or .queueName == $queue))' <<<"$ANSWER")
-  show 'QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL' \
+  show 'QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL OFFSET BY ERROR' \
     '.[] | [.queueName, .name, .totalLag, .maxTimeLag, .waitingConsumers, .reason, .head.partition,
-      if .reason == "delayed" then .head.dueAt else .head.leaseExpiresAt // .head.retryAt end]'
+      if .reason == "delayed" then .head.dueAt else .head.leaseExpiresAt // .head.retryAt end, .head.offset,
+      (.pauser // .head.holder | if . then [.name, .address, .userAgent | values] | join(" ") else null end), .lastError.message]'
 }
 
 do_peek() {
   need_queue
-  ask GET "messages?$(query queue "$NAME" partition "$OPT_PARTITION" contains "$OPT_CONTAINS" limit "${OPT_LIMIT:-20}" from 1970-01-01)"
+  ask GET "messages?$(query queue "$NAME" partition "$OPT_PARTITION" contains "$OPT_CONTAINS" transactionId "$OPT_ID" limit "${OPT_LIMIT:-20}" from 1970-01-01)"
   show 'CREATED PARTITION ID STATUS PAYLOAD' '.messages[] | [.createdAt, .partition, .transactionId, .status, (.payload | cut)]'
   if [[ $(jq .complete <<<"$ANSWER") == false ]]; then note 'the broker stopped at a bound and left messages out; narrow the search with --partition'; fi
+}
+
+# intervene BODY: sends the command to the group's cursor in the partition.
+intervene() {
+  ask POST "consumer-groups/$(encoded "${OPT_GROUP:-__QUEUE_MODE__}")/queues/$(encoded "$NAME")/partitions/$(encoded "$OPT_PARTITION")/$COMMAND" "$1"
+}
+
+do_dead_letter() {
+  intervene "{\"offset\":$((10#$OPT_OFFSET))}"
+  show 'QUEUE GROUP PARTITION DEAD-OFFSET' '[.queueName, .consumerGroup, .partitionName, .offset]'
+}
+
+do_end_lease() {
+  intervene "$(jq -n --arg leaseId "$OPT_LEASE" '$ARGS.named | with_entries(select(.value != ""))')"
+  show 'QUEUE GROUP PARTITION LEASE' '[.queueName, .consumerGroup, .partitionName, "ended"]'
 }
 
 do_causes() {
@@ -197,7 +226,7 @@ find_cause() {
 do_letters() {
   need_queue
   find_cause
-  ask GET "dlq?$(query queue "$NAME" consumerGroup "$OPT_GROUP" signature "$CAUSE" limit "${OPT_LIMIT:-20}")"
+  ask GET "dlq?$(query queue "$NAME" consumerGroup "$OPT_GROUP" signature "$CAUSE" errorContains "$OPT_CONTAINS" limit "${OPT_LIMIT:-20}")"
   show 'FAILED GROUP PARTITION ERROR PAYLOAD' '.messages[] | [.failedAt, .consumerGroup, .partition, (.errorMessage, .data | cut)]'
 }
 
@@ -261,4 +290,4 @@ for program in curl jq; do
   if ! command -v "$program" >/dev/null; then die "$program is missing; install the package $program"; fi
 done
 find_server
-"do_$COMMAND"
+"do_${COMMAND//-/_}"

@@ -64,6 +64,29 @@ metrics() {
   has 'HTTP 401'
 }
 
+@test "a key ends a lease and buries a poison message, and the audit trail has both" {
+  push proxy stuck poison
+  proxy pop/queue/stuck -A worker/7
+  run acme groups stuck
+  row 'default 127.0.0.1 worker/7'
+  run acme end-lease stuck --partition p
+  exits 2
+  acme end-lease stuck --partition p --yes
+  proxy ack -d "$(proxy pop/queue/stuck | jq '.messages[0] | {transactionId, partitionId, status: "failed", error: "no such card"}')"
+  run acme groups stuck
+  has 'no such card'
+  acme dead-letter stuck --partition p --offset 0 --yes
+  run acme dead-letter stuck --partition p --offset 0 --yes
+  exits 1
+  has 'HTTP 409'
+  run acme letters stuck --contains CARD
+  has poison
+  run tenant audit acme
+  row 'api_key broker_called POST /api/v1/consumer-groups/__QUEUE_MODE__/queues/stuck/partitions/p/end-lease'
+  has /dead-letter
+  proxy resources/queues/stuck -X DELETE
+}
+
 @test "a queue of any name is searched, paused, resumed and purged" {
   name='Grüße/a"b&c?'
   push broker "$name" 'salt & pepper'

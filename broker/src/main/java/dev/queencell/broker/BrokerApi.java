@@ -15,6 +15,8 @@ import dev.queencell.broker.fetch.FetchRoutes;
 import dev.queencell.broker.groups.BacklogSeries;
 import dev.queencell.broker.groups.GroupRoutes;
 import dev.queencell.broker.groups.Groups;
+import dev.queencell.broker.groups.InterventionRoutes;
+import dev.queencell.broker.groups.TenantBacklogs;
 import dev.queencell.broker.history.Analytics;
 import dev.queencell.broker.history.AnalyticsRoutes;
 import dev.queencell.broker.history.CellRoutes;
@@ -186,6 +188,8 @@ public final class BrokerApi implements AutoCloseable {
     new BrowseRoutes(calls, gates.cipher()).register(api);
     new TraceRoutes(new Traces(calls), api.tenancy()).register(api);
     new GroupRoutes(new Groups(calls), gates.maintenance()).register(api);
+    new InterventionRoutes(calls).register(api);
+    new TenantBacklogs(calls).register(api);
     new OverviewRoutes(api.engine(), analytics).register(api);
     new AnalyticsRoutes(analytics).register(api);
     new CellRoutes(analytics).register(api);

@@ -11,7 +11,6 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.http.Tenancy;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -146,14 +145,15 @@ class BrokerApiTest {
             PopRequest.Width.DEFAULT,
             false,
             null,
-            GroupLimit.NONE),
+            GroupLimit.NONE,
+            plain.caller()),
         plain);
     var full =
         popped(
             "/api/v1/pop/queue/q/partition/p%2F1?batch=7&partitions=0&autoAck=true&leaseSeconds=9&consumerGroup=g"
                 + "&subscriptionMode=all&subscriptionFrom=2026-01-02T03:04:05Z&namespace=n&unknown=%F0%9F%98%80");
     assertEquals(
-        PopRequests.plain(
+        new PopRequest(
             Tenancy.DEFAULT_TENANT,
             "q",
             "p/1",
@@ -166,7 +166,12 @@ class BrokerApiTest {
             0,
             9,
             false,
-            Instant.parse("2026-01-02T03:04:05Z")),
+            Instant.parse("2026-01-02T03:04:05Z"),
+            PopRequest.Width.SENT,
+            false,
+            null,
+            GroupLimit.NONE,
+            plain.caller()),
         full);
   }
 
@@ -191,7 +196,8 @@ class BrokerApiTest {
             PopRequest.Width.DEFAULT,
             false,
             null,
-            GroupLimit.NONE),
+            GroupLimit.NONE,
+            discovery.caller()),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")

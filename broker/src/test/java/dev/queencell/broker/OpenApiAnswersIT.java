@@ -58,6 +58,8 @@ class OpenApiAnswersIT {
             "consumer-groups",
             "consumer-groups/lagging?minLagSeconds=0",
             "dlq",
+            "timers",
+            "system/backlogs",
             "messages",
             "traces/names",
             "status",

@@ -159,6 +159,20 @@ class TimersIT {
             .status());
   }
 
+  @Test
+  void queuesAndTheirTimersAreListedNextDueFirst() {
+    timers(schedule("a", 900_000, "x"), schedule("b:1", 700_000, "x"), schedule("c", 800_000, "x"));
+    timers(schedule("d", 600_000, "x").replace("'q'", "'sooner'"));
+    var queues = client.get("timers").get("queues");
+    assertEquals("sooner q", each(queues, "queue"));
+    assertEquals("1 3", each(queues, "timers"));
+    assertEquals(0, cell.tenant().get("timers").get("queues").size());
+    var first = client.get("timers/q?order=due&limit=1");
+    var rest = client.get("timers/q?order=due&after=" + fields(first, "nextAfter"));
+    assertEquals("b:1", each(first.get("rows"), "timerKey"));
+    assertEquals("c a", each(rest.get("rows"), "timerKey"));
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

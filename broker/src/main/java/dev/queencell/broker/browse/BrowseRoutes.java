@@ -27,11 +27,17 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
   private JsonOut one(ApiRequest request) {
     var tenant = request.tenant();
     var key = TransactionKey.of(Slice.utf8(request.path("transactionId")));
+    long lastOffset = lastOffset(request.query().text("offset"));
     return Optional.ofNullable(PartitionId.parse(request.path("partitionId")))
         .flatMap(
             id -> calls.onWriter(tenant, writer -> MessageLookup.in(writer, tenant, id, cipher)))
-        .flatMap(lookup -> calls.read(session -> lookup.find(session, key)))
+        .flatMap(lookup -> calls.read(session -> lookup.find(session, key, lastOffset)))
         .orElseThrow(() -> Refusals.notFound("Message"))
         .withPayloads();
+  }
+
+  /** Where the search begins; a known offset finds a message however old it is. */
+  private static long lastOffset(String text) {
+    return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : Long.MAX_VALUE;
   }
 }

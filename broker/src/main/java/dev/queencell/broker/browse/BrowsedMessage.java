@@ -24,6 +24,20 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
     return dead ? "dead_letter" : statusAmong(readers.positions());
   }
 
+  /** The status over all groups: completed when every group that reads the partition is past it. */
+  String overallStatus() {
+    var groups = readers.positions();
+    if (dead) {
+      return "dead_letter";
+    }
+    if (groups.stream().anyMatch(this::isLeasedBy)) {
+      return "processing";
+    }
+    return !groups.isEmpty() && groups.stream().allMatch(this::isConsumedBy)
+        ? "completed"
+        : "pending";
+  }
+
   /** Only the queue mode completes a message; a lease of any of the groups holds it. */
   private String statusAmong(List<Position> groups) {
     if (groups.stream().filter(Position::isQueueMode).anyMatch(this::isConsumedBy)) {
@@ -57,6 +71,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
         .put("namespace", partition.namespace())
         .put("task", partition.task())
         .put("status", status())
+        .put("overallStatus", overallStatus())
         .put("traceId", frame.traceId())
         .put("producerSub", frame.producer() == null ? null : frame.producer().text())
         .put("offset", offset)

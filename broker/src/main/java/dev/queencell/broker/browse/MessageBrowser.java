@@ -68,10 +68,11 @@ final class MessageBrowser {
   private final Scope scope;
   private final PayloadSearch search;
 
-  /** Null for all; so is the status. */
+  /** Null for all; so are the statuses. */
   private final String partitionName;
 
   private final String status;
+  private final String overallStatus;
 
   /** No limit has left anything out. */
   private boolean complete;
@@ -89,13 +90,24 @@ final class MessageBrowser {
     var namespace = query.text("namespace") == null ? query.text("ns") : query.text("namespace");
     scope = new Scope(tenant, query.text("queue"), namespace, query.text("task"));
     partitionName = query.text("partition");
-    status = query.text("status");
+    status = status(query, "status");
+    overallStatus = status(query, "overallStatus");
+    search = new PayloadSearch(query.text("contains"), query.text("transactionId"), cipher);
+  }
+
+  private static String status(Query query, String name) {
+    var status = query.text(name);
     if (status != null && !BrowsedMessage.STATUSES.contains(status)) {
       throw HttpProblem.badRequest(
-          "bad query: status is '%s'; it takes pending, processing, completed or dead_letter"
-              .formatted(status));
+          "bad query: %s is '%s'; it takes pending, processing, completed or dead_letter"
+              .formatted(name, status));
     }
-    search = new PayloadSearch(query.text("contains"), cipher);
+    return status;
+  }
+
+  private boolean hasWantedStatus(BrowsedMessage message) {
+    return (status == null || status.equals(message.status()))
+        && (overallStatus == null || overallStatus.equals(message.overallStatus()));
   }
 
   Document list() {
@@ -206,7 +218,7 @@ final class MessageBrowser {
         seen++;
         boolean isDead = dead.contains(new Address(head.partition().id(), at));
         var message = new BrowsedMessage(head.partition(), readers, at, isDead);
-        if ((status == null || status.equals(message.status())) && search.fits(session, head, at)) {
+        if (hasWantedStatus(message) && search.fits(session, head, at)) {
           fitting++;
           if (fitting > page.offset()) {
             picked.computeIfAbsent(head, _ -> new ArrayList<>()).add(message);

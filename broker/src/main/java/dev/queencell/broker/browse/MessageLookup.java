@@ -37,18 +37,19 @@ record MessageLookup(BrowsedPartition partition, Readers readers, PayloadCipher 
         .map(found -> new MessageLookup(BrowsedPartition.of(found), Readers.of(found), cipher));
   }
 
-  /** The newest message with a key. */
-  Optional<Document> find(Connection session, TransactionKey key) throws SQLException {
+  /** The newest message with a key, at or below an offset. */
+  Optional<Document> find(Connection session, TransactionKey key, long lastOffset)
+      throws SQLException {
     var reader = new SegmentReader(session);
     var source = SegmentReader.Source.of(partition.id());
-    long below = partition.nextOffset();
+    long below = Math.min(partition.nextOffset() - 1, lastOffset) + 1;
     for (int seen = 0; seen < FIND_SEGMENTS_MAX && below > partition.firstOffset(); ) {
       var step = reader.backward(source, partition.firstOffset(), below, 0, FIND_STEP_SEGMENTS);
       if (step.isEmpty()) {
         break;
       }
       for (var segment : step) {
-        var found = newestIn(segment, key, partition.firstOffset());
+        var found = newestIn(segment, key, partition.firstOffset(), lastOffset);
         if (found >= 0) {
           return Optional.of(detail(session, segment, found));
         }
@@ -60,11 +61,12 @@ record MessageLookup(BrowsedPartition partition, Readers readers, PayloadCipher 
   }
 
   /** The highest kept offset in a segment with this key; -1 when there is none. */
-  private static long newestIn(Segment segment, TransactionKey key, long firstOffset) {
+  private static long newestIn(
+      Segment segment, TransactionKey key, long firstOffset, long lastOffset) {
     var frame = new Frames.Reader(segment.frames());
     long found = -1;
     for (long offset = segment.base(); frame.next(); offset++) {
-      if (offset >= firstOffset && TransactionKey.of(frame).equals(key)) {
+      if (offset >= firstOffset && offset <= lastOffset && TransactionKey.of(frame).equals(key)) {
         found = offset;
       }
     }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
@@ -12,9 +13,9 @@ import java.util.BitSet;
 import tools.jackson.core.JacksonException;
 
 /**
- * The search of one request for a text in payloads, within a budget of bytes and time. A payload
- * fits when its JSON has the text as it was sent, or when one of its strings has it without the
- * escapes. Used by one thread.
+ * The search of one request for a text in payloads or a transaction id, within a budget of bytes
+ * and time. A payload fits when its JSON has the text as it was sent, or when one of its strings
+ * has it without the escapes. Used by one thread.
  */
 final class PayloadSearch {
   private static final int TEXT_BYTES_MAX = 256;
@@ -22,6 +23,7 @@ final class PayloadSearch {
   private static final long NANOS_MAX = 5_000_000_000L;
 
   private final String text;
+  private final TransactionKey key;
   private final PayloadCipher cipher;
   private final long beginNanos = System.nanoTime();
   private long readBytes;
@@ -34,29 +36,35 @@ final class PayloadSearch {
   /**
    * Begins a search.
    *
-   * @param text null: every payload fits, and none is read
+   * @param text null: every payload fits
+   * @param transactionId null: every id fits; without both, no segment is read
    */
-  PayloadSearch(String text, PayloadCipher cipher) {
+  PayloadSearch(String text, String transactionId, PayloadCipher cipher) {
     if (text != null && Utf8.encodedLength(text) > TEXT_BYTES_MAX) {
       throw HttpProblem.badRequest(
           "bad query: contains takes at most %d UTF-8 bytes".formatted(TEXT_BYTES_MAX));
     }
     this.text = text;
+    this.key = transactionId == null ? null : TransactionKey.of(Slice.utf8(transactionId));
     this.cipher = cipher;
   }
 
   /** Whether no further segment may be searched. */
   boolean isSpent() {
-    return text != null
+    return searches()
         && (readBytes >= READ_BYTES_MAX || System.nanoTime() - beginNanos >= NANOS_MAX);
   }
 
   /** Whether a message fits; the first question about a segment reads the segment. */
   boolean fits(Connection session, SegmentHead head, long offset) throws SQLException {
-    if (text != null && !head.equals(searched)) {
+    if (searches() && !head.equals(searched)) {
       search(session, head);
     }
-    return text == null || fitting.get((int) (offset - head.base()));
+    return !searches() || fitting.get((int) (offset - head.base()));
+  }
+
+  private boolean searches() {
+    return text != null || key != null;
   }
 
   private void search(Connection session, SegmentHead head) throws SQLException {
@@ -67,7 +75,8 @@ final class PayloadSearch {
       readBytes += found.get().frames().length;
       var frame = new Frames.Reader(found.get().frames());
       for (int i = 0; frame.next(); i++) {
-        fitting.set(i, isIn(frame.payload()));
+        boolean hasId = key == null || key.equals(TransactionKey.of(frame));
+        fitting.set(i, hasId && (text == null || isIn(frame.payload())));
       }
     }
   }

@@ -27,6 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 public record DeadLetterRoutes(
     DeadLetters deadLetters, Maintenance maintenance, PayloadCipher cipher) {
   private static final int LIMIT_DEFAULT = 100;
+  private static final int SEARCH_CHARS_MAX = 256;
   private static final String ADDRESS = "/api/v1/messages/{partitionId}/{transactionId}";
   private static final String NO_ROW_AT_ADDRESS =
       "No dead-letter row for this address. Only dead letters can be deleted or retried; a live"
@@ -49,7 +50,14 @@ public record DeadLetterRoutes(
     var queue = query.storable("queue");
     var group = query.storable("consumerGroup");
     var letters =
-        deadLetters.list(tenant, queue, group, signature(query), page.limit(), page.offset());
+        deadLetters.list(
+            tenant,
+            queue,
+            group,
+            signature(query),
+            errorContains(query),
+            page.limit(),
+            page.offset());
     return new Document()
         .rows("messages", letters, this::row)
         .put("pagination", page)
@@ -90,6 +98,16 @@ public record DeadLetterRoutes(
         .put("deleted", deleted)
         .put("queue", queue)
         .put("consumerGroup", group);
+  }
+
+  private static String errorContains(Query query) {
+    var text = query.text("errorContains");
+    if (text != null && (text.length() > SEARCH_CHARS_MAX || text.indexOf('\0') >= 0)) {
+      throw HttpProblem.badRequest(
+          "bad query: errorContains takes at most %d characters, without U+0000"
+              .formatted(SEARCH_CHARS_MAX));
+    }
+    return text;
   }
 
   /** The cause to filter by; the empty text is the cause of letters with an empty error. */

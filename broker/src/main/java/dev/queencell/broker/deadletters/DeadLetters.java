@@ -108,6 +108,18 @@ public record DeadLetters(WriterCalls calls) {
    */
   public List<DeadLetter> list(
       UUID tenant, String queue, String group, String signature, int limit, int offset) {
+    return list(tenant, queue, group, signature, null, limit, offset);
+  }
+
+  /** The same, of the letters whose error has a text in any case; null for all. */
+  List<DeadLetter> list(
+      UUID tenant,
+      String queue,
+      String group,
+      String signature,
+      String errorContains,
+      int limit,
+      int offset) {
     return calls.read(
         SQL,
         tx ->
@@ -120,7 +132,8 @@ public record DeadLetters(WriterCalls calls) {
                 signature,
                 limit,
                 offset,
-                PAGE_BYTES_MAX));
+                PAGE_BYTES_MAX,
+                errorContains));
   }
 
   /** Deletes the dead letters of one message, of every group; returns how many. */

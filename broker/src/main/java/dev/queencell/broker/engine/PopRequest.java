@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.Caller;
 import java.time.Instant;
 import java.util.UUID;
 
@@ -22,6 +23,7 @@ import java.util.UUID;
  * @param leaseId what its lease is to be called; null: the writer mints an id. Asking again by the
  *     same id gives back what was leased for an answer that got lost
  * @param groupsMax the pop makes no group beyond so many of its tenant, see {@link GroupLimit}
+ * @param caller who will hold the lease
  */
 public record PopRequest(
     UUID tenant,
@@ -40,7 +42,8 @@ public record PopRequest(
     Width width,
     boolean conflation,
     UUID leaseId,
-    int groupsMax) {
+    int groupsMax,
+    Caller caller) {
 
   /** The group of consumers that name none. */
   public static final String QUEUE_MODE = "__QUEUE_MODE__";

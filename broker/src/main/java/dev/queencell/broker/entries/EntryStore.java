@@ -45,6 +45,9 @@ public final class EntryStore {
   /** A namespace of the key-value state and the number of its keys. */
   public record Namespace(String namespace, long keys) {}
 
+  /** A queue with timers, their number, and the time of the next one. */
+  public record TimerQueue(String queue, long timers, long nextDueMicros) {}
+
   private record Counted(Entry entry, long spentBytes) {}
 
   public EntryStore(WriterCalls calls, PayloadCipher cipher) {
@@ -141,6 +144,25 @@ public final class EntryStore {
     Tx.Row<Namespace> namespace =
         row -> new Namespace(row.getString("space"), row.getLong("entries"));
     return list("entries/spaces", namespace, tenant, EntryKey.Kind.KV.word(), SPACES_MAX);
+  }
+
+  /** The queues for which a tenant has timers, next due first. */
+  public List<TimerQueue> timerQueues(UUID tenant, int rowsMax) {
+    Tx.Row<TimerQueue> queue =
+        row -> new TimerQueue(row.getString(1), row.getLong(2), row.getLong(3));
+    return list("entries/timer_queues", queue, tenant, rowsMax);
+  }
+
+  /** The timers of a queue that follow a time and a key, next due first, without payloads. */
+  public List<Entry> nextTimers(EntryKey after, long afterMicros, int rowsMax) {
+    return list(
+        "entries/next_timers",
+        Entry::of,
+        after.tenant(),
+        after.space(),
+        afterMicros,
+        after.key(),
+        rowsMax);
   }
 
   /**

@@ -4,8 +4,10 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.GroupCursor;
+import dev.queencell.broker.writer.RecentErrors;
 import java.time.Instant;
 import java.util.UUID;
 
@@ -52,7 +54,13 @@ public final class CursorView {
   /** {@code windowBuffer} holds the message back. */
   private boolean gathering;
 
-  CursorView(GroupView group, GroupCursor cursor) {
+  /** Who holds the lease; null without a lease, and for one of an earlier term. */
+  private Caller holder;
+
+  /** Null when no error is known. */
+  final RecentErrors.Failure failure;
+
+  CursorView(GroupView group, GroupCursor cursor, RecentErrors errors) {
     this.group = group;
     partition = cursor.partition.name;
     partitionId = new PartitionId(cursor.partition.queue.id, cursor.partition.id);
@@ -62,6 +70,7 @@ public final class CursorView {
     consumed = cursor.wasDelivered() && completed > 0;
     if (cursor.lease != null) {
       leaseId = cursor.lease.id;
+      holder = cursor.lease.holder;
       leaseExpiresAt = Instant.now().plusNanos(cursor.lease.deadlineNanos - System.nanoTime());
     }
     if (isLeased() || cursor.hasPending()) {
@@ -71,6 +80,7 @@ public final class CursorView {
       retryAt = untilRetry == 0 ? null : Instant.now().plusNanos(untilRetry);
       gathering = cursor.isGathering();
     }
+    failure = attempts > 0 || failures > 0 ? errors.of(cursor) : null;
     var cached = cursor.hasPending() ? cursor.partition.cachedAt(nextOffset) : null;
     if (cached != null) {
       takeDueTime(cached);
@@ -116,12 +126,25 @@ public final class CursorView {
         .put("leaseExpiresAt", leaseExpiresAt)
         .put("attempts", attempts)
         .put("failures", failures)
-        .put("retryAt", retryAt);
+        .put("retryAt", retryAt)
+        .put("offset", nextOffset)
+        .put("workerId", leaseId)
+        .put("holder", holder == null ? null : holder.shown())
+        .put("lastError", lastError());
+  }
+
+  /** Null when no error is known. */
+  Document lastError() {
+    return failure == null
+        ? null
+        : Document.of("message", failure.text())
+            .put("partition", partition)
+            .put("offset", failure.offset())
+            .put("at", Times.instant(failure.atMicros()));
   }
 
   Document detail() {
     return delivery()
-        .put("workerId", leaseId)
         .put("lastConsumedAt", null)
         .put("totalConsumed", completed)
         .put("offsetLag", lag)

@@ -13,6 +13,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +27,11 @@ public final class GroupView {
 
   /** A group without a sign of life for so long is said to have no consumer. */
   private static final long ABSENT_SECONDS = 30;
+
+  /** A group whose oldest message has waited so long is in trouble, whatever the reason. */
+  private static final long SLOW_SECONDS = 60;
+
+  private static final Set<String> TROUBLES = Set.of("retrying", "no_consumer");
 
   public final String name;
   public final String queue;
@@ -61,7 +68,8 @@ public final class GroupView {
     waiting = group.waiting().size() + writer.delivery.discovery.waitingFor(group);
     lastPopAt = group.lastPopMicros == 0 ? null : Times.instant(group.lastPopMicros);
     lastAckAt = group.lastAckMicros == 0 ? null : Times.instant(group.lastAckMicros);
-    cursors = shown.stream().map(cursor -> new CursorView(this, cursor)).toList();
+    cursors =
+        shown.stream().map(cursor -> new CursorView(this, cursor, writer.delivery.errors)).toList();
   }
 
   public long lag() {
@@ -128,7 +136,28 @@ public final class GroupView {
         .put("lastPopAt", lastPopAt)
         .put("lastAckAt", lastAckAt)
         .put("leasedPartitions", cursors.stream().filter(CursorView::isLeased).count())
-        .put("head", head.map(cursor -> cursor.delivery().put("offset", cursor.nextOffset)));
+        .put("pauser", options.paused().pops() ? options.pauser() : null)
+        .put("lastError", head.flatMap(this::failed).map(CursorView::lastError))
+        .put("head", head.map(CursorView::delivery));
+  }
+
+  /** The head if its error is known, else the cursor that failed last. */
+  private Optional<CursorView> failed(CursorView head) {
+    return head.failure != null
+        ? Optional.of(head)
+        : lagging()
+            .filter(cursor -> cursor.failure != null)
+            .max(Comparator.comparingLong(cursor -> cursor.failure.atMicros()));
+  }
+
+  /** Whether messages wait because the group is paused, fails, has no consumer, or is slow. */
+  boolean isInTrouble() {
+    return lagging()
+        .anyMatch(
+            cursor ->
+                options.paused().pops()
+                    || cursor.lagSeconds() >= SLOW_SECONDS
+                    || TROUBLES.contains(cursor.reason()));
   }
 
   Document detail() {

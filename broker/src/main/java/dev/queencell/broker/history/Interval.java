@@ -71,6 +71,7 @@ record Interval(String key, int minute, QueueCounts counts) {
         .put("ackRequests", counts.get(QueueCount.ACK_REQUESTS))
         .put("ackSuccess", counts.get(QueueCount.ACK_SUCCESS))
         .put("ackFailed", counts.get(QueueCount.ACK_FAILED))
+        .put("failures", counts.get(QueueCount.FAILURES))
         .put("deadLetters", counts.get(QueueCount.DEAD_LETTERS))
         .put("transactions", counts.get(QueueCount.TRANSACTIONS))
         .put("partitionsCreated", counts.get(QueueCount.PARTITIONS_CREATED))

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.broker.json.MessageHeaders;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.Interrupts;
@@ -250,6 +251,11 @@ public record OwnerForward(
       if (leaseId != null) {
         request.header(LEASE_HEADER, leaseId);
       }
+      var caller = Callers.of(ctx);
+      request.header(Caller.HEADER, ascii(caller.origin()));
+      if (caller.userAgent() != null) {
+        request.header("User-Agent", ascii(caller.userAgent()));
+      }
       for (var name : ASKED) {
         var value = ctx.req().getHeader(name);
         if (value != null) {
@@ -257,6 +263,11 @@ public record OwnerForward(
         }
       }
       return request.build();
+    }
+
+    /** The HTTP client refuses some characters that the server takes in a header. */
+    private static String ascii(String text) {
+      return text.replaceAll("[^ -~]", "?");
     }
 
     private String withTimeout(long timeoutMs) {

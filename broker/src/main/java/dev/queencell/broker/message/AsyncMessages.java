@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
@@ -154,7 +155,8 @@ public record AsyncMessages(
             queue,
             partition,
             Query.parse(exchange.query()),
-            exchange::header);
+            exchange::header,
+            Callers.of(exchange));
     var paused = pops.paused(query);
     if (paused != null) {
       paused.send(exchange, () -> {});

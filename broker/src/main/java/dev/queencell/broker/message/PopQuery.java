@@ -7,6 +7,7 @@ import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.http.HttpProblem;
 import java.util.UUID;
 
@@ -32,6 +33,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
       Query query,
       UUID leaseId,
       int groupsMax,
+      Caller caller,
       ApiConfig config) {
     var group = query.text("consumerGroup");
     boolean autoAck = query.flag("autoAck");
@@ -80,7 +82,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
             query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT,
             conflation,
             leaseId,
-            groupsMax);
+            groupsMax,
+            caller);
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 

@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.QueueInPath;
 import dev.queencell.broker.http.Tenancy;
@@ -44,8 +45,8 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
 
   private void pop(Context ctx, String queue, String partition) throws IOException {
     ctx.res().setHeader(Pops.CACHE_CONTROL, Pops.NO_STORE);
-
-    var query = pops.query(tenancy.of(ctx), queue, partition, Query.of(ctx), ctx::header);
+    var query =
+        pops.query(tenancy.of(ctx), queue, partition, Query.of(ctx), ctx::header, Callers.of(ctx));
     if (queue == null && query.request().namespace() == null && query.request().task() == null) {
       refuseDiscovery(ctx);
       return;

@@ -12,6 +12,7 @@ import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.http.Waits;
 import dev.queencell.http.selector.ClientWatch;
 import java.util.UUID;
@@ -82,11 +83,16 @@ public final class Pops implements AutoCloseable {
 
   /** Reads a pop; {@code header} gives a header field of the request, or null. */
   PopQuery query(
-      UUID tenant, String queue, String partition, Query query, UnaryOperator<String> header) {
+      UUID tenant,
+      String queue,
+      String partition,
+      Query query,
+      UnaryOperator<String> header,
+      Caller caller) {
     var leaseId = header.apply(OwnerForward.LEASE_HEADER);
     var lease = leaseId == null ? null : Uuids.parse(leaseId);
     int groupsMax = GroupLimit.parse(header.apply(GroupLimit.HEADER));
-    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, config);
+    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, caller, config);
   }
 
   /** The reply while an operator has paused pops; else null. Only conflating consumers are told. */

@@ -3,10 +3,15 @@ package dev.queencell.broker.queues;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -26,10 +31,12 @@ public record ConfigureRoute(Engine engine) {
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
 
   public void register(ApiRoutes routes) {
-    routes.post("/api/v1/configure", request -> configure(request.tenant(), request.utf8Json()));
+    routes.post(
+        "/api/v1/configure",
+        request -> configure(request.tenant(), Callers.of(request.ctx), request.utf8Json()));
   }
 
-  private Document configure(UUID tenant, ObjectNode request) {
+  private Document configure(UUID tenant, Caller caller, ObjectNode request) {
     var queue = queueName(request);
     boolean replace = replaces(request.get("mode"));
     var options = options(request);
@@ -39,6 +46,10 @@ public record ConfigureRoute(Engine engine) {
     }
     var namespace = place(request, options, "namespace");
     var task = place(request, options, "task");
+    if (options.has("paused")) {
+      ObjectNode pauser = Json.mapper().valueToTree(caller.shown());
+      options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
+    }
     try {
       var view = engine.configure(tenant, queue, namespace, task, options, replace);
       return new QueueDocuments(view).configured();

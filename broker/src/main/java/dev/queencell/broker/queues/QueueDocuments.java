@@ -116,9 +116,11 @@ record QueueDocuments(QueueView queue) {
   }
 
   private Document row() {
-    return identity()
-        .put("partitions", queue.partitionCount())
-        .put("paused", OptionsDocument.paused(queue.options()));
+    var row =
+        identity()
+            .put("partitions", queue.partitionCount())
+            .put("paused", OptionsDocument.paused(queue.options()));
+    return queue.options().pauser() == null ? row : row.put("pauser", queue.options().pauser());
   }
 
   private Document storage() {

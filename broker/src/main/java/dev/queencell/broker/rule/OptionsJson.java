@@ -24,6 +24,9 @@ public final class OptionsJson {
 
   private static final String PAUSED = "paused";
 
+  /** No option: the route says who calls. */
+  private static final String PAUSER = "pauser";
+
   /** Options that do more where a queue has asked for them: what says so. */
   private static final Map<String, String> ASKED_FOR =
       Map.of(
@@ -57,7 +60,10 @@ public final class OptionsJson {
     for (Map.Entry<String, JsonNode> entry : defaults.properties()) {
       var name = entry.getKey();
       var value = changes.get(name);
-      if (value == null || ASKED_FOR.containsValue(name) || name.equals(PAUSED)) {
+      if (value == null
+          || ASKED_FOR.containsValue(name)
+          || name.equals(PAUSED)
+          || name.equals(PAUSER)) {
         continue;
       }
       if (ASKED_FOR.containsKey(name)) {
@@ -66,6 +72,7 @@ public final class OptionsJson {
       result.set(name, value.isNull() ? entry.getValue() : checked(name, value, entry.getValue()));
     }
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
+    result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     result.put(DELAYS, current != null && current.delaysMessages());
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
     check(options);
@@ -95,6 +102,18 @@ public final class OptionsJson {
     }
     throw new OptionRefusedException(
         "options.paused must be null or an object like {\"pops\":true,\"pushes\":false}");
+  }
+
+  /** The caller if this call begins a pause, else the one who began the pause that lasts. */
+  private static JsonNode pauser(QueueOptions current, JsonNode paused, JsonNode caller) {
+    var before = current == null ? QueueOptions.Paused.NOTHING : current.paused();
+    var after = Json.mapper().treeToValue(paused, QueueOptions.Paused.class);
+    if ((after.pops() && !before.pops()) || (after.pushes() && !before.pushes())) {
+      return caller;
+    }
+    return after.equals(QueueOptions.Paused.NOTHING)
+        ? null
+        : Json.mapper().valueToTree(current.pauser());
   }
 
   /** The same options of a queue that has got a message with a delay of its own. */

@@ -29,7 +29,9 @@ public enum QueueCount {
   LAG_MILLIS_MAX,
   PARTITION_COUNT,
   /** Consumers waiting when the minute ended. */
-  PARKED;
+  PARKED,
+  /** Deliveries from a partition that ended in a failed acknowledgement or an expired lease. */
+  FAILURES;
 
   /** How many there are. */
   public static final int SIZE = values().length;

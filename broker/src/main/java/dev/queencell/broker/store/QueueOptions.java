@@ -15,6 +15,7 @@ package dev.queencell.broker.store;
  * @param backPressure a full queue answers a push with 429
  * @param leaseDurability {@link #LEASES_STRICT} or {@link #LEASES_RELAXED}
  * @param paused the queue's pauses
+ * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
  */
 public record QueueOptions(
     int leaseTime,
@@ -43,7 +44,15 @@ public record QueueOptions(
     boolean delaysMessages,
     boolean backPressure,
     String leaseDurability,
-    Paused paused) {
+    Paused paused,
+    Pauser pauser) {
+
+  /**
+   * Who paused a queue; see {@link Caller.Shown}.
+   *
+   * @param at in RFC 3339
+   */
+  public record Pauser(String name, String address, String userAgent, String at) {}
 
   /**
    * The pauses of one queue.
@@ -104,7 +113,8 @@ public record QueueOptions(
         false,
         false,
         LEASES_STRICT,
-        Paused.NOTHING);
+        Paused.NOTHING,
+        null);
   }
 
   /** How old a message may be to be delivered, in seconds; 0 for any age. */

@@ -10,22 +10,30 @@ import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.http.Json;
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/v1/timers}: schedule, cancel, look. No pause refuses a cancel. */
 public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private static final String ONE = "/api/v1/timers/{queue}/<timerKey>";
   private static final int PREFIX_BYTES_MAX = 128;
+  private static final int QUEUES_MAX = 1_000;
+
+  /** A place in the order of firing: the microsecond and the key of a timer. */
+  private static final Pattern DUE_CURSOR = Pattern.compile("(-?\\d{1,18}):([^\\x00]*)");
 
   public void register(ApiRoutes api) {
     var routes = api.wrapped(route -> Refusal.coded("timers", api.engine(), route));
     routes.post("/api/v1/timers", this::batch);
+    routes.get("/api/v1/timers", this::queues);
     routes.get("/api/v1/timers/{queue}", this::list);
     routes.get(ONE, this::peek);
     routes.delete(ONE, this::cancel);
@@ -77,14 +85,47 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
     if (query.text("prefix") != null) {
       throw new Refusal(400, "timers_count_mode_required", "prefix needs mode=count");
     }
+    int limit = Math.clamp(query.integer("limit", EntryPage.ROWS_DEFAULT), 1, EntryPage.ROWS_MAX);
+    if ("due".equals(query.text("order"))) {
+      return nextDue(request, limit);
+    }
     var after =
         inPath(request)
             .with("after", query.text("after"))
             .textOr("", "after", TimerOperation.KEY_BYTES_MAX);
-    int limit = Math.clamp(query.integer("limit", EntryPage.ROWS_DEFAULT), 1, EntryPage.ROWS_MAX);
     return store
         .page(Range.of(prefix(request, ""), after), limit, false, EntryPage.BYTES_MAX)
         .document(PendingTimer::document);
+  }
+
+  private ObjectNode nextDue(ApiRequest request, int limit) {
+    var after =
+        DUE_CURSOR.matcher(Objects.requireNonNullElse(request.query().text("after"), "-1:"));
+    if (!after.matches()) {
+      throw new Refusal(
+          400, "timers_after_invalid", "with order=due, after takes a page's nextAfter");
+    }
+    var found =
+        store.nextTimers(
+            prefix(request, after.group(2)), Long.parseLong(after.group(1)), limit + 1);
+    var page = Json.object();
+    page.putArray("rows").addAll(found.stream().limit(limit).map(PendingTimer::document).toList());
+    var last = found.size() > limit ? found.get(limit - 1) : null;
+    return page.put("truncated", last != null)
+        .put("nextAfter", last == null ? null : last.dueAtMicros() + ":" + last.key().key());
+  }
+
+  private Document queues(ApiRequest request) {
+    var found = store.timerQueues(request.tenant(), QUEUES_MAX + 1);
+    return new Document()
+        .rows(
+            "queues",
+            found.subList(0, Math.min(found.size(), QUEUES_MAX)),
+            row ->
+                Document.of("queue", row.queue())
+                    .put("timers", row.timers())
+                    .put("nextDueAt", Times.instant(row.nextDueMicros())))
+        .put("truncated", found.size() > QUEUES_MAX);
   }
 
   private static String countedPrefix(Query query) {

@@ -274,6 +274,9 @@ final class AckGroup {
     if (dead >= 0) {
       poison.file(writer.delivery, cursor, dead, cause(dead), cursor.retries);
     }
+    if (decision.signalAt() != Long.MAX_VALUE) {
+      noteFailure(writer, decision.signalAt());
+    }
     boolean released = decision.release() && cursor.lease != null;
     long conflated = conflated();
     if (conflated > 0) {
@@ -339,7 +342,21 @@ final class AckGroup {
     return decision.verdict(offsets[index], items.get(index).status());
   }
 
+  /** Counts the failed delivery, and keeps its error while the message comes again. */
+  private void noteFailure(Writer writer, long offset) {
+    writer.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
+    var error = error(offset);
+    if (error != null && offset > decision.committed()) {
+      writer.delivery.errors.add(cursor, offset, error, writer.commit.createdAtMicros());
+    }
+  }
+
   private String cause(long offset) {
+    return Objects.requireNonNullElse(error(offset), RETRIES_EXHAUSTED);
+  }
+
+  /** The error that was sent for a message, else the first error of the call; or null. */
+  private String error(long offset) {
     String first = null;
     for (int i = 0; i < offsets.length; i++) {
       var error = items.get(i).error();
@@ -350,7 +367,7 @@ final class AckGroup {
         first = error;
       }
     }
-    return Objects.requireNonNullElse(first, RETRIES_EXHAUSTED);
+    return first;
   }
 
   /** A lease id as a client sent it; what is no UUID is held by nobody. */

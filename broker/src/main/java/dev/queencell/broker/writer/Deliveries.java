@@ -15,6 +15,7 @@ public final class Deliveries {
   public final Leases leases = new Leases(this);
   public final PopWaits pops = new PopWaits(this);
   public final PopDiscovery discovery = new PopDiscovery(this);
+  public final RecentErrors errors = new RecentErrors();
   final PopMatch match;
   final OpenCommit commit;
   final Alarms<Runnable> alarms;

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Frames;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,6 +27,9 @@ public final class Lease {
   public final long end;
   public long deadlineNanos;
   Alarms.Alarm<Runnable> alarm;
+
+  /** Who popped; null for a lease that was loaded, since no row stores it. */
+  public Caller holder;
 
   /** It is in memory only, see {@link Leases}. */
   boolean unwritten;

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
@@ -50,6 +51,7 @@ final class LeaseEnd {
     boolean single = cursor.group.conflation || lease.end <= cursor.nextWanted();
     var options = cursor.partition.queue.options;
     var decision = decide(options, single, cursor.retries, cursor.unanswered);
+    delivery.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
     if (decision.givesUp()) {
       giveUp(delivery, cursor, lease, new DeadLetterFiling());
       return;

@@ -308,6 +308,7 @@ final class PopClaims {
       cursor.attemptBase = start;
       cursor.lease = new Lease(leaseId, last, nanoTime + leaseSeconds(cursor) * NANOS_PER_SECOND);
       cursor.lease.popNanos = pop.cameNanos;
+      cursor.lease.holder = pop.request.caller();
       cursor.lease.index(runs);
       durable = !cursor.partition.queue.options.relaxesLeases();
       cursor.lease.unwritten = !durable;

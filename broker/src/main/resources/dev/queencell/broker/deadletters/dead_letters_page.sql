@@ -14,6 +14,7 @@ FROM (
     JOIN queen.queues q ON q.id = d.queue_id
     WHERE q.tenant = ?1 AND (?2::text IS NULL OR q.name = ?2) AND (?3::text IS NULL OR d.group_name = ?3)
       AND (?4::text IS NULL OR d.signature = ?4)
+      AND (?8::text IS NULL OR strpos(lower(d.error), lower(?8)) > 0)
     ORDER BY d.failed_at DESC, d.id DESC
     LIMIT ?5 OFFSET ?6
   ) d

@@ -53,3 +53,25 @@ SELECT due_at_micros FROM queen.entries
 WHERE kind = ? AND kind IN ('kv', 'timer') AND due_at_micros IS NOT NULL AND tenant <> ALL (?::uuid[])
 ORDER BY due_at_micros
 LIMIT 1
+
+-- name: timer_queues
+-- A range of the primary key of entry_spaces, and the first row of entries_next_timer for each queue.
+SELECT s.space, s.entries, next.due_at_micros
+FROM queen.entry_spaces s
+CROSS JOIN LATERAL (
+  SELECT due_at_micros FROM queen.entries e
+  WHERE e.tenant = s.tenant AND e.kind = 'timer' AND e.space = s.space
+  ORDER BY due_at_micros LIMIT 1
+) next
+WHERE s.tenant = ? AND s.kind = 'timer'
+ORDER BY next.due_at_micros, s.space
+LIMIT ?
+
+-- name: next_timers
+-- Walks entries_next_timer upwards from a time and a key.
+SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+       NULL::bytea AS value
+FROM queen.entries
+WHERE tenant = ? AND kind = 'timer' AND space = ? AND (due_at_micros, key) > (?, ?)
+ORDER BY due_at_micros, key
+LIMIT ?

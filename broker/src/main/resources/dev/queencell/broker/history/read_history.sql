@@ -7,7 +7,7 @@ SELECT
   sum(ack_success), sum(ack_failed), sum(transactions), sum(conflated), sum(dead_letters),
   sum(partitions_created), sum(partitions_deleted), sum(retention_messages),
   sum(completed_retention_messages), sum(eviction_messages), sum(retention_events), sum(lag_millis),
-  max(lag_millis_max), max(partition_count), max(parked)
+  max(lag_millis_max), max(partition_count), max(parked), sum(failures)
 FROM (SELECT ?::integer AS width, ?::integer AS from_minute, ?::integer AS to_minute, ?::uuid AS tenant,
     ?::text AS queue, ?::text AS namespace, ?::text AS task) a
 JOIN queen.queues q

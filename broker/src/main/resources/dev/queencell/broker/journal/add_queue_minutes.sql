@@ -3,8 +3,8 @@
 INSERT INTO queen.queue_minutes AS m
 SELECT v[i], v[i + 1], v[i + 2], v[i + 3], v[i + 4], v[i + 5], v[i + 6], v[i + 7], v[i + 8], v[i + 9],
   v[i + 10], v[i + 11], v[i + 12], v[i + 13], v[i + 14], v[i + 15], v[i + 16], v[i + 17], v[i + 18],
-  v[i + 19], v[i + 20], v[i + 21], v[i + 22]
-FROM (SELECT ?::bigint[] AS v) a, generate_series(1, cardinality(v), 23) AS i
+  v[i + 19], v[i + 20], v[i + 21], v[i + 22], v[i + 23]
+FROM (SELECT ?::bigint[] AS v) a, generate_series(1, cardinality(v), 24) AS i
 ON CONFLICT (queue_id, minute) DO UPDATE SET
   push_requests = m.push_requests + excluded.push_requests,
   push_messages = m.push_messages + excluded.push_messages,
@@ -26,4 +26,5 @@ ON CONFLICT (queue_id, minute) DO UPDATE SET
   lag_millis = m.lag_millis + excluded.lag_millis,
   lag_millis_max = greatest(m.lag_millis_max, excluded.lag_millis_max),
   partition_count = greatest(m.partition_count, excluded.partition_count),
-  parked = greatest(m.parked, excluded.parked)
+  parked = greatest(m.parked, excluded.parked),
+  failures = m.failures + excluded.failures

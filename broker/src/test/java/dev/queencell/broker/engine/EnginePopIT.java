@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PopRequest.Width;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -68,7 +69,8 @@ class EnginePopIT {
         Width.DEFAULT,
         true,
         null,
-        GroupLimit.NONE);
+        GroupLimit.NONE,
+        Caller.UNKNOWN);
   }
 
   private List<Got> pop(long waitMs) throws Exception {

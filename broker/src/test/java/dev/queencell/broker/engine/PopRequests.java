@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.Caller;
 import java.time.Instant;
 import java.util.UUID;
 
@@ -39,7 +40,8 @@ public final class PopRequests {
         PopRequest.Width.SENT,
         false,
         null,
-        GroupLimit.NONE);
+        GroupLimit.NONE,
+        Caller.UNKNOWN);
   }
 
   /** A pop for one message that brings a new lease id. */
@@ -61,6 +63,7 @@ public final class PopRequests {
         PopRequest.Width.SENT,
         false,
         UUID.randomUUID(),
-        GroupLimit.NONE);
+        GroupLimit.NONE,
+        Caller.UNKNOWN);
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.groups;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
@@ -8,13 +9,17 @@ import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,6 +32,9 @@ import tools.jackson.databind.JsonNode;
 @Timeout(240)
 class StandstillIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String CURSOR =
+      "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE + "/queues/q/partitions/p";
 
   private static OwnerEngine engine;
   private static ApiFixture api;
@@ -112,6 +120,109 @@ class StandstillIT {
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());
     client.delete("/api/v1/resources/queues/q");
     pageWith(text -> !text.contains("group=\"g1"));
+  }
+
+  @Test
+  void aGroupNamesTheHolderTheLastErrorAndWhoPaused() {
+    client.push("q", "p", "a");
+    var pop =
+        as("203.0.113.7 billing+%C3%BC", "/api/v1/pop/queue/q")
+            .header("User-Agent", "w".repeat(500));
+    var got = new WireClient.Message(api.send(pop).json().at("/messages/0"));
+    var holder = group("leased").at("/head/holder");
+    assertEquals("billing ü", holder.get("name").stringValue());
+    assertEquals("203.0.113.7", holder.get("address").stringValue());
+    assertEquals("w".repeat(120), holder.get("userAgent").stringValue());
+
+    fail(got, "declined " + "x".repeat(5_000));
+    var error = group("retrying").at("/lastError/message").stringValue();
+    assertEquals("declined " + "x".repeat(291), error);
+    var series = client.get("/api/v1/analytics/queue-ops").json().findValues("failures");
+    assertEquals(1, series.stream().mapToInt(JsonNode::intValue).sum());
+    client.ack(client.pop("q", "").getFirst(), "completed");
+    client.push("q", "p", "b");
+    client.pop("q", "");
+    assertTrue(group("leased").get("lastError").isNull());
+    assertEquals("127.0.0.1", group("leased").at("/head/holder/address").stringValue());
+
+    var pause = "{\"queue\":\"q\",\"options\":{\"paused\":{\"pops\":true}}}";
+    api.send(as("::1 ann", "/api/v1/configure").POST(BodyPublishers.ofString(pause)));
+    client.configure("q", "{\"paused\":{\"pops\":true},\"pauser\":{\"name\":\"bob\"}}");
+    restart();
+    assertEquals("ann", group("paused").at("/pauser/name").stringValue());
+    client.configure("q", "{\"paused\":null}");
+    assertFalse(client.get("/api/v1/resources/queues").body().contains("ann"));
+  }
+
+  @Test
+  void oneMessageGoesToTheDeadLettersOnceAlsoWhenItMustBeRead() {
+    client.push("q", "p", "poison", "also poison", "fine");
+    fail(client.pop("q", "batch=1").getFirst(), "Card declined");
+    var held = client.pop("q", "batch=1").getFirst();
+    assertEquals(1, ownBacklog().get("troubledGroups").intValue());
+    assertEquals(409, deadLetter(client, 1));
+    assertEquals(400, deadLetter(client, -1));
+    assertEquals(404, deadLetter(new WireClient(api, UUID.randomUUID()), 0));
+    assertEquals(200, deadLetter(client, 0));
+    assertEquals(409, deadLetter(client, 0));
+    assertFalse(client.ack(held, "completed").get("success").booleanValue());
+    restart();
+    assertEquals(200, deadLetter(client, 1));
+    assertEquals(List.of("fine"), WireClient.texts(client.pop("q", "")));
+    assertEquals(2, ownBacklog().get("deadLetters").intValue());
+    assertEquals(1, ownBacklog().get("backlog").intValue());
+    assertEquals(
+        List.of("Sent to the dead letters by hand: Card declined"),
+        client.get("/api/v1/dlq?errorContains=card+DEC").json().findValuesAsString("errorMessage"));
+  }
+
+  @Test
+  void anEndedLeaseStaysEndedAndARepeatSparesTheNextConsumer() {
+    client.push("q", "p", "a");
+    var lease = Json.object().put("leaseId", client.pop("q", "").getFirst().leaseId());
+    assertEquals(200, client.post(CURSOR + "/end-lease", lease).status());
+    restart();
+    assertEquals(2, client.pop("q", "").getFirst().attempt());
+    assertEquals(409, client.post(CURSOR + "/end-lease", lease).status());
+    assertEquals(0, group("retrying").at("/head/failures").intValue());
+    assertEquals(200, client.post(CURSOR + "/end-lease", Json.object()).status());
+  }
+
+  @Test
+  void aTenantKeepsABoundedNumberOfErrors() {
+    IntStream.range(0, 70).forEach(i -> client.push("q", "p" + i, "a"));
+    client.pop("q", "partitions=70").forEach(message -> fail(message, "no"));
+    var partitions = client.get("/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE).json();
+    assertEquals(
+        64, partitions.findValues("lastError").stream().filter(JsonNode::isObject).count());
+    assertEquals("no", group("retrying").at("/lastError/message").stringValue());
+  }
+
+  private HttpRequest.Builder as(String caller, String path) {
+    return api.request(path)
+        .header("x-queen-tenant", client.tenant().toString())
+        .header("x-queen-caller", caller);
+  }
+
+  private void fail(WireClient.Message message, String error) {
+    var ack = Json.object().put("status", "failed").put("error", error);
+    List.of("transactionId", "partitionId", "leaseId")
+        .forEach(id -> ack.set(id, message.json().get(id)));
+    assertTrue(client.post("/api/v1/ack", ack).json().at("/0/success").booleanValue());
+  }
+
+  private static int deadLetter(WireClient who, long offset) {
+    return who.post(CURSOR + "/dead-letter", Json.object().put("offset", offset)).status();
+  }
+
+  private JsonNode ownBacklog() {
+    return api.get("/api/v1/system/backlogs")
+        .json()
+        .get("tenants")
+        .valueStream()
+        .filter(row -> row.get("tenant").stringValue().equals(client.tenant().toString()))
+        .findFirst()
+        .orElseThrow();
   }
 
   private JsonNode group(String reason) {

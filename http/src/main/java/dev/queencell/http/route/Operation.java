@@ -20,6 +20,8 @@ public enum Operation {
   TIMERS_BATCH,
   EPHEMERAL_PUSH,
   EPHEMERAL_POP,
+  /** An action on one message or lease, which the audit trail also holds when a key makes it. */
+  INTERVENTION,
   /** The proxy only forwards it. */
   NONE;
 

@@ -1,6 +1,7 @@
 package dev.queencell.http.selector;
 
 import dev.queencell.http.HttpProblem;
+import java.net.InetAddress;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -69,4 +70,9 @@ public interface AsyncExchange extends Executor {
    * request.
    */
   ClientWatch glance(Runnable onGone);
+
+  /** The address at the other end of the connection; null where the request came over a link. */
+  default InetAddress peer() {
+    return null;
+  }
 }

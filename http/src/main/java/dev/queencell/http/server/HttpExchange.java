@@ -8,6 +8,8 @@ import dev.queencell.http.selector.WatchedEndPoint;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpException;
@@ -215,6 +217,12 @@ public final class HttpExchange implements AsyncExchange {
     if (idleTimeoutMs > 0) {
       WatchedEndPoint.of(request).setIdleTimeout(idleTimeoutMs);
     }
+  }
+
+  @Override
+  public InetAddress peer() {
+    var remote = request.getConnectionMetaData().getRemoteSocketAddress();
+    return remote instanceof InetSocketAddress socket ? socket.getAddress() : null;
   }
 
   /** All header fields of the request. */

@@ -2,23 +2,35 @@ package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Json;
 import dev.queencell.proxy.route.Scope;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A live API key: what it is bound to and good for. The key itself is nowhere in it. */
-public record KeyView(String id, String clusterId, Set<Scope> scopes) {
+/**
+ * A live API key: what it is bound to and good for. The key itself is nowhere in it.
+ *
+ * @param encodedName the key's name, URL-encoded as brokers are told it; empty when unknown
+ */
+public record KeyView(String id, String clusterId, Set<Scope> scopes, String encodedName) {
   static KeyView of(JsonNode view) {
     var scopes = EnumSet.allOf(Scope.class);
     var names = view.get("scopes").valueStream().map(JsonNode::stringValue).toList();
     scopes.removeIf(scope -> !names.contains(scope.wireName()));
-    return new KeyView(view.get("id").stringValue(), view.get("cluster_id").stringValue(), scopes);
+    return new KeyView(
+        view.get("id").stringValue(),
+        view.get("cluster_id").stringValue(),
+        scopes,
+        URLEncoder.encode(view.path("name").asString(""), StandardCharsets.UTF_8));
   }
 
   /** The same view as the tenant state words it. */
   ObjectNode json() {
     var view = Json.object().put("id", id).put("cluster_id", clusterId);
+    view.put("name", URLDecoder.decode(encodedName, StandardCharsets.UTF_8));
     var names = view.putArray("scopes");
     scopes.forEach(scope -> names.add(scope.wireName()));
     return view;

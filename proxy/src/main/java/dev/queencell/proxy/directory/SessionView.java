@@ -2,6 +2,8 @@ package dev.queencell.proxy.directory;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.proxy.route.Scope;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Set;
@@ -10,11 +12,13 @@ import tools.jackson.databind.JsonNode;
 /**
  * What a person's session may do, or why it may not.
  *
+ * @param encodedName the person's email, URL-encoded as brokers are told it
  * @param scopes of the person's role on {@code cluster}
  * @param refusal null when there is none
  */
 public record SessionView(
     String jti,
+    String encodedName,
     Set<Scope> scopes,
     boolean operator,
     Instant expiresAt,
@@ -24,6 +28,7 @@ public record SessionView(
   static SessionView of(JsonNode view) {
     return new SessionView(
         view.path("jti").asString(""),
+        URLEncoder.encode(view.path("email").asString(""), StandardCharsets.UTF_8),
         Scope.ofRole(view.path("role").asString("")),
         view.path("operator").asBoolean(false),
         instant(view.path("expires_at").asString("")),
@@ -35,7 +40,7 @@ public record SessionView(
     var problem =
         new HttpProblem(
             status, answer.path("error").asString("refused"), answer.path("code").asString(null));
-    return new SessionView("", Set.of(), false, Instant.MAX, null, problem);
+    return new SessionView("", "", Set.of(), false, Instant.MAX, null, problem);
   }
 
   boolean hasEnded() {

@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class StateClient {
   /** How the service answered, whatever that was. */
   public record Answer(int status, List<Header> headers, byte[] body) {
-    private StateAwayException unexpected() {
+    public StateAwayException unexpected() {
       return new StateAwayException("the tenant state is away: it answered " + status, null);
     }
 

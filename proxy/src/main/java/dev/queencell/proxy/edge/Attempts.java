@@ -135,6 +135,12 @@ final class Attempts {
     if (leaseId != null) {
       head.header(ForwardedHeaders.LEASE, leaseId);
     }
+    // The broker shows who holds a lease, and who paused a queue.
+    if (leaseId != null || exchange.route.is(Operation.CONFIGURE)) {
+      var address = policy.trustedProxies().clientOf(exchange.http);
+      var name = exchange.callerName;
+      head.header(ForwardedHeaders.CALLER, name.isEmpty() ? address : address + " " + name);
+    }
     if (uploads()) {
       upload.announce(head::header);
     } else if (body.length > 0 || !exchange.reads()) {

@@ -32,6 +32,12 @@ final class Exchange {
   /** Null until the request is admitted. */
   LimitCheck limits;
 
+  /** The URL-encoded name of the key or person; empty until the request is admitted. */
+  String callerName = "";
+
+  /** The id of the key; null for a session. */
+  String keyId;
+
   /** Whether the broker may park the request, and for how long. */
   PopQuery waiting;
 

@@ -19,6 +19,9 @@ final class ForwardedHeaders {
   /** The header that tells the broker how many consumer groups the tenant may have. */
   static final String GROUPS_MAX = "x-queen-max-groups";
 
+  /** The header that tells the client's address and, after a blank, the name of its key. */
+  static final String CALLER = "x-queen-caller";
+
   /** Headers that end at the connection, both ways, or that each sender writes anew. */
   private static final Set<String> CONNECTION_ONLY =
       Set.of(
@@ -45,6 +48,7 @@ final class ForwardedHeaders {
           // A broker might do another thing than what was allowed.
           "x-http-method-override",
           "x-queen-tenant",
+          CALLER,
           LEASE,
           GROUPS_MAX,
           Gatekeeper.ACT_CLUSTER,

@@ -131,10 +131,13 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
     authorize(principal, exchange.route.routeClass());
     if (principal.key() != null) {
+      exchange.callerName = principal.key().encodedName();
+      exchange.keyId = principal.key().id();
       usedKeys.note(principal.key().id());
       // The host's view is the one that the change feed keeps fresh by its slug.
       return named;
     }
+    exchange.callerName = principal.session().encodedName();
     return cluster;
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.RouteClass;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
@@ -10,18 +11,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes the changes that people ask of queues, groups and the cell to the audit trail, before the
- * broker gets them. While the tenant state is away a call goes on, and only the log has it: an
- * outage is when people need to pause a queue. Thread-safe.
+ * broker gets them; of a key's calls, only interventions on a single message or lease. While the
+ * tenant state is away a call goes on, and only the log has it: an outage is when people need to
+ * pause a queue. Thread-safe.
  */
 record SessionCalls(StateClient state) {
   private static final Logger LOG = LoggerFactory.getLogger(SessionCalls.class);
   private static final int TEXT_CHARS_MAX = 1000;
+  private static final int RETRY_SECONDS = 3600;
 
   /** Whether an admitted request belongs in the audit trail. */
   static boolean isAudited(Exchange exchange) {
     var routeClass = exchange.route.routeClass();
     boolean manages = routeClass == RouteClass.QUEUE_ADMIN || routeClass == RouteClass.OPERATOR;
-    return manages && !exchange.reads() && exchange.credential.session() != null;
+    boolean byPerson = exchange.credential.session() != null;
+    return (manages && !exchange.reads() && byPerson) || exchange.route.is(Operation.INTERVENTION);
   }
 
   void note(Exchange exchange, byte[] body) {
@@ -31,14 +35,21 @@ record SessionCalls(StateClient state) {
     var note =
         Json.object()
             .put("token", exchange.credential.session())
+            .put("key_id", exchange.keyId)
             .put("cluster", cellWide ? null : exchange.cluster().id())
             .put("call", call)
             .put("body", start.isBlank() ? null : printable(start));
     try {
-      state.require("POST", "/api/edge/sessions/calls", note);
+      var answer = state.send("POST", "/api/edge/sessions/calls", note);
+      if (answer.status() == 429) {
+        throw Refusals.rateLimited(answer.json().path("error").asString(""), RETRY_SECONDS);
+      }
+      if (answer.status() != 200) {
+        throw answer.unexpected();
+      }
     } catch (StateAwayException e) {
       LOG.warn(
-          "not in the audit trail: a session called {} on cluster {}",
+          "not in the audit trail: somebody called {} on cluster {}",
           call,
           exchange.cluster().id());
     }

@@ -1,9 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.server.HttpExchange;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
+import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * The proxies before this one whose word about their clients counts. Immutable.
@@ -82,6 +84,19 @@ public final class TrustedProxies {
 
   private boolean contains(InetAddress address) {
     return networks.stream().anyMatch(network -> network.contains(address.getAddress()));
+  }
+
+  /** The address of a request's client, as a text. */
+  String clientOf(HttpExchange http) {
+    var peer = http.peer();
+    if (peer == null) {
+      return "unknown";
+    }
+    if (networks.isEmpty()) {
+      return peer.getHostAddress();
+    }
+    var forwardedFor = http.headers().getValuesList(HttpHeader.X_FORWARDED_FOR);
+    return client(peer, forwardedFor, http.header("X-Real-IP")).getHostAddress();
   }
 
   /** Some proxies write {@code 192.0.2.1:5060} and {@code [2001:db8::1]:5060}. */

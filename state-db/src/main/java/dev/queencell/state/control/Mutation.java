@@ -49,6 +49,12 @@ public final class Mutation extends Tx {
     note("user", userId, target, action, meta);
   }
 
+  /** Notes what a program did with a key. */
+  public void auditKey(UUID keyId, Target target, String action, ObjectNode meta)
+      throws SQLException {
+    note("api_key", keyId, target, action, meta);
+  }
+
   /** The edge must ask again for this cluster, also if it remembers that there is none. */
   public void clusterChanged(UUID id, String slug) {
     forget("cluster", id, slug, null, null);

@@ -42,7 +42,7 @@ public final class EdgeViews {
             .orElseThrow(() -> Refusal.keyUnknown("of that hash"));
     var clusterId = UUID.fromString(key.get("cluster_id").stringValue());
     key.set("cluster", clusterById(tx, clusterId));
-    return key.retain("id", "cluster_id", "scopes", "cluster");
+    return key.retain("id", "cluster_id", "name", "scopes", "cluster");
   }
 
   /** The next page of clusters, by slug, each with what it has used of its quotas. */

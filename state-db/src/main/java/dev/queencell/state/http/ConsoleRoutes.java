@@ -34,6 +34,9 @@ import tools.jackson.databind.node.ObjectNode;
  * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
  */
 record ConsoleRoutes(Ledger ledger, Sessions sessions) {
+  /** Audit rows stay for ever, so a program in a loop must not write them without end. */
+  private static final int KEY_CALLS_PER_DAY_MAX = 1_000;
+
   private static final String PREFIX = Caller.FRONT + "/api/console";
   private static final int HOURS_DEFAULT = 24;
 
@@ -161,16 +164,20 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions) {
     return Json.object()
         .put("jti", person.claims().jti())
         .put("user_id", person.id().toString())
+        .put("email", person.account().email())
         .put("role", acting.role())
         .put("operator", person.operator())
         .put("expires_at", person.claims().expiresAt().toString())
         .set("cluster", ledger.read(tx -> EdgeViews.clusterById(tx, acting.clusterId())));
   }
 
-  /** {@code /api/edge/sessions/calls}: a change that a session is about to ask of a broker. */
+  /**
+   * {@code /api/edge/sessions/calls}: a change that a session or a key is about to ask of a broker.
+   */
   private Object noteCall(Context ctx) {
     var body = Field.body(ctx);
-    var userId = person(body).id();
+    var keyId = body.optional("key_id").uuid();
+    var userId = keyId == null ? person(body).id() : null;
     // A change of the whole cell names no cluster.
     var clusterId = body.optional("cluster").uuid();
     var call = body.required("call").require("a method and a path").anyText();
@@ -181,7 +188,17 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions) {
               clusterId == null
                   ? Target.inCell(call)
                   : Target.in(Clusters.get(tx, clusterId), call);
-          tx.auditUser(userId, target, "broker_called", meta);
+          if (keyId == null) {
+            tx.auditUser(userId, target, "broker_called", meta);
+          } else if (tx.number("ledger/calls_of_keys", clusterId) < KEY_CALLS_PER_DAY_MAX) {
+            tx.auditKey(keyId, target, "broker_called", meta);
+          } else {
+            throw new HttpProblem(
+                429,
+                "the keys of a cluster may intervene %d times in 24 hours"
+                    .formatted(KEY_CALLS_PER_DAY_MAX),
+                "rate_limited");
+          }
         });
     return Answers.ok();
   }

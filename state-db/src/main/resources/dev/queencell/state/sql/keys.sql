@@ -6,7 +6,7 @@ ON CONFLICT (key_hash) DO NOTHING
 RETURNING id;
 
 -- name: by_hash
-SELECT id, cluster_id, scopes,
+SELECT id, cluster_id, name, scopes,
        revoked_at IS NOT NULL OR coalesce(expires_at <= now(), false) AS revoked
 FROM queen_proxy.api_keys
 WHERE key_hash = ?;

@@ -29,6 +29,11 @@ WHERE tenant_id IN (
 ORDER BY operations.at DESC, id
 LIMIT ?2;
 
+-- name: calls_of_keys
+-- A day's range of operations_cluster.
+SELECT count(*) FROM queen_proxy.operations
+WHERE cluster_id = ? AND at > now() - interval '24 hours' AND actor = 'api_key';
+
 -- name: trail
 -- Walks operations_cluster, operations_tenant or operations_at downwards. A change at the console has
 -- two rows; the one without the person is left out.
@@ -36,6 +41,8 @@ SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:
        o.actor, o.action, o.target, o.meta,
        CASE WHEN o.actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = o.actor_id::uuid) END
          AS actor_email,
+       CASE WHEN o.actor = 'api_key' THEN (SELECT name FROM queen_proxy.api_keys WHERE id = o.actor_id::uuid) END
+         AS actor_key,
        CASE WHEN o.target ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN coalesce(
          (SELECT email FROM queen_proxy.users WHERE id = o.target::uuid AND tenant_id = o.tenant_id),
          (SELECT name FROM queen_proxy.api_keys WHERE id = o.target::uuid AND cluster_id = o.cluster_id)

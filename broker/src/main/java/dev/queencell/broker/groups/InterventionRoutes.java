@@ -1,0 +1,69 @@
+package dev.queencell.broker.groups;
+
+import dev.queencell.broker.http.ApiRequest;
+import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.writer.Intervention;
+import dev.queencell.broker.writer.Intervention.Outcome;
+import dev.queencell.broker.writer.Intervention.Place;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.HttpProblem;
+
+/** Gets a group past one message: sends the message to the dead letters, or ends its lease. */
+public record InterventionRoutes(WriterCalls calls) {
+  private static final String CURSOR =
+      "/api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}";
+  private static final String CAUSE = "Sent to the dead letters by hand";
+
+  public void register(ApiRoutes routes) {
+    routes.post(CURSOR + "/dead-letter", this::deadLetter);
+    routes.post(CURSOR + "/end-lease", this::endLease);
+  }
+
+  private Document deadLetter(ApiRequest request) {
+    var place = place(request);
+    var offset = request.json().path("offset");
+    if (!offset.isIntegralNumber() || !offset.canConvertToLong() || offset.longValue() < 0) {
+      throw HttpProblem.badRequest(
+          "bad body: offset takes the offset of the first message that the group has not completed");
+    }
+    var outcome = Intervention.deadLetter(calls, place, offset.longValue(), CAUSE);
+    return answer(place, outcome).put("offset", offset.longValue());
+  }
+
+  private Document endLease(ApiRequest request) {
+    var place = place(request);
+    var text = ApiRequest.text(request.json(), "leaseId");
+    var leaseId = text == null ? null : Uuids.parse(text);
+    if (text != null && leaseId == null) {
+      throw HttpProblem.badRequest("bad body: leaseId takes a UUID, the workerId of the partition");
+    }
+    return answer(place, Intervention.endLease(calls, place, leaseId));
+  }
+
+  private static Place place(ApiRequest request) {
+    return new Place(
+        request.tenant(), request.path("group"), request.queueName(), request.path("partition"));
+  }
+
+  private static Document answer(Place place, Outcome outcome) {
+    return switch (outcome) {
+      case DONE ->
+          Document.success()
+              .put("consumerGroup", place.group())
+              .put("queueName", place.queue())
+              .put("partitionName", place.partition());
+      case NO_CURSOR ->
+          throw new HttpProblem(404, "the group does not read such a partition", "not_found");
+      case NOT_FIRST ->
+          throw new HttpProblem(
+              409,
+              "this is not the first message that the group has yet to complete; nothing was changed",
+              "not_first");
+      case NOT_LEASED ->
+          throw new HttpProblem(
+              409, "the lease has ended already; nothing was changed", "not_leased");
+    };
+  }
+}

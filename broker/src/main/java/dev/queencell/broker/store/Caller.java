@@ -1,0 +1,54 @@
+package dev.queencell.broker.store;
+
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+
+/**
+ * Who sent a request, for people to read; no decision depends on it. The texts stay as they came,
+ * cut to their bounds, and are parsed only when somebody looks: a pop pays for no parsing.
+ *
+ * @param origin the address, and after a blank the URL-encoded name of a key or person; or null
+ * @param userAgent null for none
+ */
+public record Caller(String origin, String userAgent) {
+  /** The header in which a proxy or a standby tells the origin. */
+  public static final String HEADER = "x-queen-caller";
+
+  public static final Caller UNKNOWN = new Caller(null, null);
+
+  private static final int ORIGIN_CHARS_MAX = 300;
+  private static final int USER_AGENT_CHARS_MAX = 120;
+  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
+
+  /** A caller as answers show it; each part is null when it is unknown. */
+  public record Shown(String name, String address, String userAgent) {}
+
+  public Caller {
+    origin = cut(origin, ORIGIN_CHARS_MAX);
+    userAgent = cut(userAgent, USER_AGENT_CHARS_MAX);
+  }
+
+  public Shown shown() {
+    var parts = origin == null ? new String[] {null} : origin.split(" ", 2);
+    var name = parts.length > 1 ? decoded(parts[1]) : null;
+    return new Shown(printable(name), printable(parts[0]), printable(userAgent));
+  }
+
+  private static String decoded(String name) {
+    try {
+      // The bound may have cut an escape.
+      return URLDecoder.decode(name.replaceFirst("%.?$", ""), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      return name;
+    }
+  }
+
+  private static String printable(String text) {
+    return text == null ? null : UNPRINTABLE.matcher(text).replaceAll(" ");
+  }
+
+  private static String cut(String text, int charsMax) {
+    return text == null || text.length() <= charsMax ? text : text.substring(0, charsMax);
+  }
+}

@@ -1,0 +1,64 @@
+package dev.queencell.broker.writer;
+
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.UUID;
+
+/**
+ * The errors of the newest failed acknowledgements, one for each group and partition, so that
+ * people can see why a message comes again. Only a failure writes here; nothing is stored in
+ * PostgreSQL. Each tenant has its own few places, so a tenant's failures displace no other tenant's
+ * errors. Used by the writer's thread.
+ */
+public final class RecentErrors {
+  static final int ERRORS_PER_TENANT_MAX = 64;
+  static final int TEXT_CHARS_MAX = 300;
+
+  /** The tenants that failed last. */
+  private static final int TENANTS_MAX = 256;
+
+  /**
+   * The failure of one message.
+   *
+   * @param moves of the cursor at the failure; a later seek makes the error obsolete
+   */
+  public record Failure(long offset, String text, long atMicros, int moves) {}
+
+  private record Place(long groupId, long partitionId) {
+    static Place of(GroupCursor cursor) {
+      return new Place(cursor.group.id, cursor.partition.id);
+    }
+  }
+
+  private final SequencedMap<UUID, SequencedMap<Place, Failure>> byTenant = new LinkedHashMap<>();
+
+  void add(GroupCursor cursor, long offset, String text, long atMicros) {
+    var tenant = cursor.group.queue.key.tenant();
+    var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
+    own.putLast(Place.of(cursor), new Failure(offset, cut(text), atMicros, cursor.moves));
+    byTenant.putLast(tenant, own);
+    if (own.size() > ERRORS_PER_TENANT_MAX) {
+      own.pollFirstEntry();
+    }
+    if (byTenant.size() > TENANTS_MAX) {
+      byTenant.pollFirstEntry();
+    }
+  }
+
+  /** The last failure of a message that the cursor has yet to complete; null when none is known. */
+  public Failure of(GroupCursor cursor) {
+    var own = byTenant.get(cursor.group.queue.key.tenant());
+    var failure = own == null ? null : own.get(Place.of(cursor));
+    boolean current =
+        failure != null && failure.moves == cursor.moves && failure.offset >= cursor.nextWanted();
+    return current ? failure : null;
+  }
+
+  private static String cut(String text) {
+    if (text.length() <= TEXT_CHARS_MAX) {
+      return text;
+    }
+    boolean splitsPair = Character.isHighSurrogate(text.charAt(TEXT_CHARS_MAX - 1));
+    return text.substring(0, splitsPair ? TEXT_CHARS_MAX - 1 : TEXT_CHARS_MAX);
+  }
+}
