@@ -10,9 +10,16 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
 
   create SLUG [--name TEXT] [--cluster SLUG] [--plan CODE] [--cell SLUG] [--email ADDRESS]
          [--password-file FILE]     a tenant with a cluster and a key, which is shown this once
-  list                              all tenants
+  list [--search TEXT] [--rows N] [--after SLUG]
+                                    all tenants by slug; with --rows, one page
+  top [--search TEXT] [--sort COLUMN] [--troubled] [--rows N] [--offset N]
+                                    clusters with backlog, rate, dead letters and refusals, worst first
   show SLUG                         a tenant and its clusters
-  plans                             what plans there are
+  plans [CODE]                      the plans, and the single messages a second that each carries;
+                                    with CODE, every limit of that plan
+  define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE] [--class shared|dedicated]
+                                    make a plan, or change it for all its clusters; a new plan
+                                    starts from --like, else without limits
   plan CLUSTER CODE                 move a cluster to another plan
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's own;
                                     --clear drops all overrides first
@@ -60,7 +67,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= drop-ephemeral clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= troubled drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

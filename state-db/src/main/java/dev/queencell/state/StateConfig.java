@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param sessions how people log in
  * @param history what is sampled for the console
  * @param points the folder of measured points, or null
+ * @param home the cell's home, or null
  */
 record StateConfig(
     StateApi.Access access,
@@ -25,7 +26,8 @@ record StateConfig(
     Usage usage,
     Sessions.Rules sessions,
     CellHistory.Sources history,
-    Path points) {
+    Path points,
+    Path home) {
   /**
    * How usage is summed up and warned about.
    *
@@ -72,6 +74,7 @@ record StateConfig(
             settings.integer("QUEENCELL_PROXY_ADMIN_PORT", 0, 0, PORT_MAX),
             settings.number("QUEENCELL_STATE_SAMPLE_MS", 10_000, SAMPLE_MS_MIN, SAMPLE_MS_MAX));
     var points = settings.text("QUEENCELL_STATE_POINTS_DIR", null);
+    var home = settings.text("QUEENCELL_HOME", null);
     settings.conclude();
     return new StateConfig(
         new StateApi.Access(host, port, adminToken, edgeToken, cookieDomain),
@@ -79,7 +82,8 @@ record StateConfig(
         usage,
         sessions,
         history,
-        points == null ? null : Path.of(points));
+        points == null ? null : Path.of(points),
+        home == null ? null : Path.of(home));
   }
 
   private static String token(Settings settings, String name) {

@@ -17,6 +17,7 @@ import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.MeasuredPoints;
 import java.time.InstantSource;
 import java.util.List;
@@ -47,7 +48,9 @@ public final class StateMain implements AutoCloseable {
     var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), ledger);
     var points = new MeasuredPoints(config.points());
-    var parts = new StateApi.Parts(feed, quotas, sessions, history, points);
+    var processes =
+        new CellProcesses(config.history(), config.home(), ledger, InstantSource.system());
+    var parts = new StateApi.Parts(feed, quotas, sessions, history, points, processes);
     server = StateApi.start(config.access(), database, ledger, parts);
     Runnable addUp =
         () -> {

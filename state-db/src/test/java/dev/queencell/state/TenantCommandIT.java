@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.http.Json;
 import dev.queencell.state.cli.TenantCommand;
 import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -102,6 +103,80 @@ class TenantCommandIT {
     assertTrue(again.contains("the old one works until 20") && again.contains("Z"), again);
     assertEquals(0, run("enforce", "on").code());
     assertTrue(run("audit", "acme").out().contains("api_key_rotated"));
+  }
+
+  @Test
+  void aPlanIsMadeAndAChangeReachesItsClusters() {
+    assertEquals(
+        1.7, run("plans", "free", "--json").json().get("single_msgs_per_sec").doubleValue());
+    assertTrue(
+        run("define-plan", "tiny", "--like", "free", "max_queues=2", "kv=on")
+            .out()
+            .startsWith("plan tiny made"));
+    assertEquals(0, run("create", "acme", "--plan", "tiny").code());
+    var feed = state.client().edge("/api/edge/changes").body().get("next").longValue();
+    assertEquals(
+        "plan tiny unchanged\n",
+        run("define-plan", "tiny", "--like", "pro", "max_queues=2", "kv=on").out());
+    assertEquals(feed, state.client().edge("/api/edge/changes").body().get("next").longValue());
+
+    run("define-plan", "tiny", "max_req_per_sec=unlimited", "timers=on");
+    assertTrue(state.client().edge("/api/edge/changes").body().get("next").longValue() > feed);
+    var view = state.client().edge("/api/edge/clusters/by-slug/acme").body();
+    assertTrue(view.at("/limits/max_req_per_sec").isNull());
+    assertEquals(2, view.at("/limits/max_queues").intValue());
+    assertEquals(20, view.at("/limits/max_msgs_per_sec").intValue());
+    assertTrue(view.at("/features/kv").asBoolean() && view.at("/features/timers").asBoolean());
+    assertEquals(
+        "plan_changed",
+        state.client().get("/api/cp/audit").body().at("/operations/0/action").asString());
+
+    for (var wrong : List.of("max_queues=-1", "max_cues=1", "kv=3", "--like=none")) {
+      assertEquals(1, run("define-plan", "other", wrong).code(), wrong);
+    }
+    assertEquals(1, run("plans", "other").code());
+  }
+
+  @Test
+  void listsAreSearchedSortedAndPaged() {
+    // A cell whose broker is away.
+    run("cell", "bench", "http://127.0.0.1:" + Ports.free());
+    List.of("acme", "globex", "initech")
+        .forEach(slug -> run("create", slug, "--name", "The " + slug));
+    var first = run("list", "--rows", "2");
+    assertEquals(3, first.out().lines().count());
+    assertTrue(first.err().contains("--after globex"), first.err());
+    assertEquals(
+        List.of("initech"),
+        run("list", "--after", "globex", "--json").json().findValuesAsString("slug"));
+    assertEquals(
+        List.of("globex"),
+        run("list", "--search", "HE GL", "--json").json().findValuesAsString("slug"));
+    assertEquals(
+        List.of(), run("list", "--search", "%", "--json").json().findValuesAsString("slug"));
+
+    var id = run("show", "initech", "--json").json().at("/clusters/0/id").stringValue();
+    var full = "{\"retained_bytes\": 2000000000, \"queues\": []}";
+    state
+        .client()
+        .call(
+            "PUT",
+            "/api/edge/clusters/" + id + "/inventory",
+            full,
+            "x-queen-edge-token",
+            StateClient.EDGE_TOKEN);
+    var top = run("top", "--rows", "2", "--json").json();
+    assertEquals(List.of("initech", "acme"), top.findValuesAsString("tenant"));
+    assertEquals("storage", top.at("/standings/0/push_block").stringValue());
+    assertTrue(
+        top.at("/standings/0/backlog").isNull(), "no broker answers, so the backlog is unknown");
+    assertEquals(
+        List.of("globex"),
+        run("top", "--offset", top.get("next_offset").asString(), "--json")
+            .json()
+            .findValuesAsString("tenant"));
+    assertEquals(1, run("top", "--troubled", "--json").json().get("total").intValue());
+    assertEquals(1, run("top", "--sort", "tenant; SELECT 1").code());
   }
 
   @Test

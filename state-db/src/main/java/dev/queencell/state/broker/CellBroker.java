@@ -60,6 +60,19 @@ public final class CellBroker {
     return call(found, found.brokerUrls(), "GET", path, null);
   }
 
+  /** The broker's list of all tenants' backlogs, as JSON. */
+  public byte[] backlogs(String cell) {
+    try (var broker = namespace(cell, Clusters.DEFAULT_NAMESPACE)) {
+      var answer = broker.call("GET", "/api/v1/system/backlogs", null, QUEUES_BYTES_MAX);
+      if (answer.status() != 200) {
+        throw new IOException("it answered " + answer.status());
+      }
+      return answer.body();
+    } catch (IOException e) {
+      throw Refusal.unavailable("the broker of cell %s tells no backlogs".formatted(cell));
+    }
+  }
+
   /** Finds the owner among the brokers: a standby answers {@code /metrics} with its own zeros. */
   public Optional<Owner> owner(String cell) {
     var found = find(cell);

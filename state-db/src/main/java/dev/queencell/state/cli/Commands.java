@@ -17,17 +17,25 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The commands of {@code tools/tenant.sh}: a method for each, of its name. The script's {@code -h}
- * describes them. What is left out goes to the control plane as null, which means the same.
+ * The commands of {@code tools/tenant.sh}: a method for each, of its name, or a class among the
+ * subcommands. The script's {@code -h} describes them. What is left out goes to the control plane
+ * as null, which means the same.
  */
-@Command(name = "tenant.sh")
+@Command(
+    name = "tenant.sh",
+    subcommands = {
+      ListCommands.Tenants.class,
+      ListCommands.Top.class,
+      PlanCommands.Plans.class,
+      PlanCommands.Define.class
+    })
 final class Commands {
   private final PrintStream out;
-  private final PrintStream progress;
+  final PrintStream progress;
 
   @Spec private CommandSpec spec;
 
-  @Mixin private ControlPlane plane;
+  @Mixin ControlPlane plane;
 
   /** Prints the answer as it is instead of a text. */
   @Option(names = "--json", scope = ScopeType.INHERIT)
@@ -70,19 +78,6 @@ final class Commands {
   }
 
   @Command
-  void list() {
-    var all = Json.object();
-    var list = all.putArray("tenants");
-    var after = "";
-    do {
-      var page = plane.get("/tenants" + (after.isEmpty() ? "" : "?after=" + part(after)));
-      page.get("tenants").forEach(list::add);
-      after = page.path("next_after").asString("");
-    } while (!after.isEmpty());
-    print(all, Table.of(list, "slug", "status", "name"));
-  }
-
-  @Command
   void show(@Parameters(paramLabel = "SLUG") String slug) {
     var answer = plane.get("/tenants/" + part(slug));
     var clusters =
@@ -91,23 +86,6 @@ final class Commands {
         answer,
         "%s  %s  (%s)\n\n%s"
             .formatted(slug, text(answer, "status"), text(answer, "name"), clusters));
-  }
-
-  @Command
-  void plans() {
-    var answer = plane.get("/plans");
-    printTable(
-        answer,
-        "plans",
-        "code",
-        "max_req_per_sec",
-        "max_msgs_per_sec",
-        "max_queues",
-        "max_partitions_per_queue",
-        "max_payload_bytes",
-        "max_retained_bytes",
-        "monthly_msgs_quota",
-        "features");
   }
 
   @Command
@@ -129,15 +107,20 @@ final class Commands {
     }
     var cluster = cluster(slug);
     var overrides = clear ? Json.object() : (ObjectNode) cluster.get("overrides");
+    putTerms(overrides, changes);
+    var answer = plane.put(path(cluster, "/overrides"), overrides);
+    print(answer, "overrides %s".formatted(answer.get("overrides")));
+  }
+
+  /** Applies words of the form LIMIT=VALUE; null for none. */
+  void putTerms(ObjectNode terms, List<String> changes) {
     for (var change : changes == null ? List.<String>of() : changes) {
       int equals = change.indexOf('=');
       if (equals < 1) {
         throw wrongUse("'%s' is not LIMIT=VALUE".formatted(change));
       }
-      put(overrides, change.substring(0, equals), change.substring(equals + 1));
+      put(terms, change.substring(0, equals), change.substring(equals + 1));
     }
-    var answer = plane.put(path(cluster, "/overrides"), overrides);
-    print(answer, "overrides %s".formatted(answer.get("overrides")));
   }
 
   private void put(ObjectNode overrides, String limit, String value) {
@@ -410,12 +393,12 @@ final class Commands {
     print(answer, Table.of(answer.get(list), columns));
   }
 
-  private void print(JsonNode answer, String text) {
+  void print(JsonNode answer, String text) {
     out.println(
         json ? Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(answer) : text);
   }
 
-  private ParameterException wrongUse(String text) {
+  ParameterException wrongUse(String text) {
     return new ParameterException(spec.commandLine(), text);
   }
 

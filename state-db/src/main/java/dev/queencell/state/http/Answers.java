@@ -83,6 +83,12 @@ final class Answers {
     return of(name, rows).put("next_after", full ? slug.apply(rows.getLast()) : null);
   }
 
+  /** The text that a list is searched for; null for none. */
+  static String search(Context ctx) {
+    var text = ctx.queryParam("search");
+    return text == null || text.isBlank() ? null : Field.of("search", text).label();
+  }
+
   /** The slug after which the wanted page starts. */
   static String after(Context ctx) {
     return Objects.requireNonNullElse(Field.query(ctx, "after").slug(), "");

@@ -28,8 +28,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and what they stand
- * on: plans, settings of the edge.
+ * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and the settings of
+ * the edge.
  */
 record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
@@ -43,9 +43,6 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
   private static final long OVERLAP_SECONDS_DEFAULT = 86_400;
 
   void addTo(RoutesConfig routes) {
-    routes.get(
-        "/api/cp/plans",
-        json(ctx -> Answers.of("plans", ledger.rows("plans/list", Ledger.ROWS_MAX))));
     routes.put("/api/cp/settings", json(this::changeSettings));
     routes.get("/api/cp/clusters", json(this::listClusters));
     routes.post("/api/cp/clusters", json(this::createCluster));
@@ -84,9 +81,11 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
 
   private Object listClusters(Context ctx) {
     var plan = Field.query(ctx, "plan").anyText();
+    int rows = Field.query(ctx, "rows").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
     var page =
-        ledger.list("clusters/page", Cluster.class, Answers.after(ctx), plan, Ledger.ROWS_MAX);
-    return Answers.page("clusters", page, Ledger.ROWS_MAX, Cluster::slug);
+        ledger.list(
+            "clusters/page", Cluster.class, Answers.after(ctx), plan, rows, Answers.search(ctx));
+    return Answers.page("clusters", page, rows, Cluster::slug);
   }
 
   private Object createCluster(Context ctx) {

@@ -5,6 +5,7 @@ import static dev.queencell.state.http.Answers.json;
 import dev.queencell.http.Json;
 import dev.queencell.http.Resources;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.session.SessionTokens;
 import dev.queencell.state.session.Sessions;
@@ -94,7 +95,8 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var caller = Caller.of(ctx);
     var person = person(caller.cookie());
     var account = person.account();
-    var answer = Answers.of("clusters", sessions.clusters(person));
+    int rows = Field.query(ctx, "operator_clusters").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
+    var answer = Answers.of("clusters", sessions.clusters(person, caller.hostCluster(), rows));
     answer.putObject("user").put("id", person.id().toString()).put("email", account.email());
     answer
         .putObject("tenant")

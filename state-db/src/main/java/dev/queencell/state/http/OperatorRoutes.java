@@ -8,17 +8,22 @@ import dev.queencell.state.control.FirstOperator;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.MeasuredPoints;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 
 /**
- * {@code /api/cp}: the cell as a whole: its broker's switches, its last hour, its measured points,
- * its first operator.
+ * {@code /api/cp}: the cell as a whole: its broker's switches, its processes, its last hour, its
+ * measured points, its first operator.
  */
 record OperatorRoutes(
-    Ledger ledger, CellBroker broker, CellHistory history, MeasuredPoints points) {
+    Ledger ledger,
+    CellBroker broker,
+    CellHistory history,
+    MeasuredPoints points,
+    CellProcesses processes) {
   private static final String BROKER = "/api/cp/cells/{cell}/broker/";
   private static final String BROKER_API = "/api/v1/";
   private static final int SWITCH_BYTES_MAX = 1024;
@@ -33,6 +38,7 @@ record OperatorRoutes(
     routes.put("/api/cp/operators/first", json(this::ensureOperator));
     routes.get("/api/cp/audit", json(ctx -> Reports.audit(ledger, ctx, null)));
     routes.get("/api/cp/history", json(this::samples));
+    routes.get("/api/cp/processes", json(ctx -> processes.table()));
     routes.get("/api/cp/points", json(ctx -> points.list()));
     routes.get(
         "/api/cp/points/summaries", json(ctx -> Answers.of("points", points.points(folder(ctx)))));
@@ -64,7 +70,9 @@ record OperatorRoutes(
     if (after != null && !after.matches("[0-9]{1,15}")) {
       throw Refusal.invalid("after_ms takes the at_ms of a sample");
     }
-    return history.after(after == null ? 0 : Long.parseLong(after));
+    return history
+        .after(after == null ? 0 : Long.parseLong(after))
+        .put("now_ms", System.currentTimeMillis());
   }
 
   private void report(Context ctx) throws IOException {

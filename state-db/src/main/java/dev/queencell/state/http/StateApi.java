@@ -11,11 +11,14 @@ import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
+import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.MeasuredPoints;
 import io.javalin.http.Context;
 import io.javalin.http.NotFoundResponse;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.Optional;
 
 /** All routes of the service on one listener. */
@@ -39,7 +42,8 @@ public final class StateApi {
       MonthlyQuotas quotas,
       Sessions sessions,
       CellHistory history,
-      MeasuredPoints points) {}
+      MeasuredPoints points,
+      CellProcesses processes) {}
 
   /** Below the ten seconds that a service has for stopping. */
   private static final long STOP_TIMEOUT_MS = 5_000;
@@ -73,7 +77,10 @@ public final class StateApi {
           new EdgeRoutes(ledger, database, parts.feed(), parts.quotas()).addTo(routes);
           new FrontRoutes(parts.sessions(), access.cookieDomain()).addTo(routes);
           new ConsoleRoutes(ledger, parts.sessions()).addTo(routes);
-          new OperatorRoutes(ledger, broker, parts.history(), parts.points()).addTo(routes);
+          new OperatorRoutes(ledger, broker, parts.history(), parts.points(), parts.processes())
+              .addTo(routes);
+          new StandingRoutes(ledger, new Backlogs(broker, InstantSource.system())).addTo(routes);
+          new PlanRoutes(ledger, parts.quotas()).addTo(routes);
         });
   }
 

@@ -116,9 +116,11 @@ record TenantRoutes(Ledger ledger) {
   }
 
   private Object listTenants(Context ctx) {
+    int rows = Field.query(ctx, "rows").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
     var page =
-        ledger.list("tenants/page", Tenants.Tenant.class, Answers.after(ctx), Ledger.ROWS_MAX);
-    return Answers.page("tenants", page, Ledger.ROWS_MAX, Tenants.Tenant::slug);
+        ledger.list(
+            "tenants/page", Tenants.Tenant.class, Answers.after(ctx), rows, Answers.search(ctx));
+    return Answers.page("tenants", page, rows, Tenants.Tenant::slug);
   }
 
   private Object createTenant(Context ctx) {

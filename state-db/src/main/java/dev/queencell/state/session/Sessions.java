@@ -140,10 +140,19 @@ public final class Sessions {
         });
   }
 
-  /** The clusters that somebody has a role on, by id, slug and role; all for an operator. */
-  public List<ObjectNode> clusters(Person person) {
+  /**
+   * The clusters that somebody has a role on, by id, slug and role.
+   *
+   * @param host the cluster that the host names, which an operator's list begins with
+   * @param operatorRowsMax of all clusters, which an operator has a role on
+   */
+  public List<ObjectNode> clusters(Person person, Optional<UUID> host, int operatorRowsMax) {
     return person.operator()
-        ? ledger.rows("sessions/clusters_of_operator", person.account().tenantId(), Ledger.ROWS_MAX)
+        ? ledger.rows(
+            "sessions/clusters_of_operator",
+            host.orElse(null),
+            person.account().tenantId(),
+            operatorRowsMax)
         : ledger.rows("sessions/clusters_of_user", person.id(), Ledger.ROWS_MAX);
   }
 

@@ -10,3 +10,20 @@ LIMIT ?;
 SELECT id
 FROM queen_proxy.plans
 WHERE code = ?;
+
+-- name: insert
+-- Waits for a concurrent insert of the same code (plans_code_key), then changes nothing.
+INSERT INTO queen_proxy.plans (code, cell_class) VALUES (?, 'shared') ON CONFLICT (code) DO NOTHING;
+
+-- name: count
+SELECT count(*) FROM queen_proxy.plans;
+
+-- name: lock
+-- plans_code_key. Changes of a plan take turns; new clusters of the plan do not wait.
+SELECT * FROM queen_proxy.plans WHERE code = ? FOR NO KEY UPDATE;
+
+-- name: update
+-- plans_code_key. The columns are those of Plans.COLUMNS.
+UPDATE queen_proxy.plans p
+SET (%1$s) = (SELECT %1$s FROM jsonb_populate_record(p, ?::jsonb))
+WHERE code = ?;

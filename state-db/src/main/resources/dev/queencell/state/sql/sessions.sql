@@ -29,10 +29,10 @@ ORDER BY c.slug
 LIMIT ?;
 
 -- name: clusters_of_operator
--- Every cluster, those of the operator's own tenant first.
+-- Every cluster, that of the host first, then those of the operator's own tenant.
 SELECT id, slug, 'admin' AS role
 FROM queen_proxy.clusters
-ORDER BY tenant_id <> ?, slug
+ORDER BY id IS DISTINCT FROM ?::uuid, tenant_id <> ?, slug
 LIMIT ?;
 
 -- name: role_by_id

@@ -20,9 +20,9 @@ SELECT id AS tenant_id, slug, name, status FROM queen_proxy.tenants WHERE slug =
 -- Walks tenants_slug_key upwards from a slug.
 SELECT id AS tenant_id, slug, name, status
 FROM queen_proxy.tenants
-WHERE slug > ?
+WHERE slug > ?1 AND (?3::text IS NULL OR strpos(lower(slug || ' ' || name), lower(?3)) > 0)
 ORDER BY slug
-LIMIT ?;
+LIMIT ?2;
 
 -- name: purge_begun
 -- clusters_tenant

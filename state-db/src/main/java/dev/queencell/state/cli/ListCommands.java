@@ -1,0 +1,113 @@
+package dev.queencell.state.cli;
+
+import static dev.queencell.state.cli.ControlPlane.part;
+
+import dev.queencell.http.Json;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/** The commands of {@code tools/tenant.sh} that search and page through all tenants. */
+final class ListCommands {
+  private ListCommands() {}
+
+  /** A parameter of a query with its ampersand; nothing for null. */
+  private static String parameter(String name, Object value) {
+    return value == null ? "" : name + "=" + part(value.toString()) + "&";
+  }
+
+  /** Lists tenants by slug: all of them, or one page. */
+  @Command(name = "list")
+  static final class Tenants implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Option(names = "--search")
+    private String search;
+
+    @Option(names = "--rows")
+    private Long rows;
+
+    @Option(names = "--after")
+    private String after;
+
+    @Override
+    public void run() {
+      var all = Json.object();
+      var list = all.putArray("tenants");
+      var next = after;
+      do {
+        var page =
+            commands.plane.get(
+                "/tenants?"
+                    + parameter("search", search)
+                    + parameter("rows", rows)
+                    + parameter("after", next));
+        page.get("tenants").forEach(list::add);
+        next = page.hasNonNull("next_after") ? page.get("next_after").asString() : null;
+      } while (next != null && rows == null);
+      commands.print(
+          rows == null ? all : all.put("next_after", next),
+          Table.of(list, "slug", "status", "name"));
+      if (next != null) {
+        commands.progress.println("the next page: --after " + next);
+      }
+    }
+  }
+
+  /** Lists clusters with their backlog, rate and refusals, worst first. */
+  @Command(name = "top")
+  static final class Top implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Option(names = "--search")
+    private String search;
+
+    @Option(names = "--sort")
+    private String sort;
+
+    @Option(names = "--troubled")
+    private boolean troubled;
+
+    @Option(names = "--rows", defaultValue = "20")
+    private Long rows;
+
+    @Option(names = "--offset")
+    private Long offset;
+
+    @Override
+    public void run() {
+      var page =
+          commands.plane.get(
+              "/standings?"
+                  + parameter("search", search)
+                  + parameter("sort", sort)
+                  + parameter("troubled", troubled)
+                  + parameter("rows", rows)
+                  + parameter("offset", offset));
+      commands.print(
+          page,
+          Table.of(
+              page.get("standings"),
+              "tenant",
+              "cluster",
+              "status",
+              "push_block",
+              "plan_code",
+              "troubled_groups",
+              "backlog",
+              "msgs_per_sec",
+              "dead_letters",
+              "refusals",
+              "retained_bytes"));
+      for (var cell : page.get("silent_cells")) {
+        commands.progress.println(
+            "the broker of cell %s tells no backlogs".formatted(cell.asString()));
+      }
+      if (page.hasNonNull("next_offset")) {
+        commands.progress.println(
+            "%s in all; the next page: --offset %s"
+                .formatted(page.get("total"), page.get("next_offset")));
+      }
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package dev.queencell.state.cli;
+
+import static dev.queencell.state.cli.ControlPlane.part;
+
+import dev.queencell.http.Json;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** The commands of {@code tools/tenant.sh} that list, make and change plans. */
+final class PlanCommands {
+  private PlanCommands() {}
+
+  /** Lists the main limits of all plans, or every limit of one. */
+  @Command(name = "plans")
+  static final class Plans implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "CODE", arity = "0..1")
+    private String code;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.get("/plans");
+      if (code != null) {
+        var plan =
+            answer
+                .get("plans")
+                .valueStream()
+                .filter(one -> one.get("code").asString().equals(code))
+                .findFirst()
+                .orElseThrow(() -> new CommandException("there is no plan '%s'".formatted(code)));
+        var terms = Json.mapper().createArrayNode();
+        plan.properties()
+            .forEach(
+                term -> terms.addObject().put("term", term.getKey()).set("value", term.getValue()));
+        commands.print(plan, Table.of(terms, "term", "value"));
+        return;
+      }
+      commands.print(
+          answer,
+          Table.of(
+              answer.get("plans"),
+              "code",
+              "max_req_per_sec",
+              "max_msgs_per_sec",
+              "max_queues",
+              "max_partitions_per_queue",
+              "max_payload_bytes",
+              "max_retained_bytes",
+              "monthly_msgs_quota",
+              "features",
+              "single_msgs_per_sec"));
+    }
+  }
+
+  /** Makes a plan, or changes the named limits and leaves the others. */
+  @Command(name = "define-plan")
+  static final class Define implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "CODE", index = "0")
+    private String code;
+
+    @Parameters(paramLabel = "LIMIT=VALUE", index = "1..*", arity = "0..*")
+    private List<String> changes;
+
+    @Option(names = "--like")
+    private String like;
+
+    @Option(names = "--class")
+    private String cellClass;
+
+    @Override
+    public void run() {
+      if (changes == null && like == null && cellClass == null) {
+        throw commands.wrongUse(
+            "say which: LIMIT=NUMBER, LIMIT=unlimited, FEATURE=on|off, --like or --class");
+      }
+      if (changes != null && changes.stream().anyMatch(change -> change.endsWith("=plan"))) {
+        throw commands.wrongUse(
+            "a plan's limit takes a number or 'unlimited', and a feature 'on' or 'off'");
+      }
+      var body = Json.object().put("like", like).put("cell_class", cellClass);
+      commands.putTerms(body, changes);
+      var answer = commands.plane.put("/plans/" + part(code), body);
+      var changed = Json.mapper().createArrayNode();
+      for (var change : answer.get("changes").properties()) {
+        var row = changed.addObject().put("term", change.getKey());
+        row.set("before", change.getValue().get(0)).set("now", change.getValue().get(1));
+      }
+      var done =
+          answer.get("created").asBoolean() ? "made" : changed.isEmpty() ? "unchanged" : "changed";
+      var table = changed.isEmpty() ? "" : "\n" + Table.of(changed, "term", "before", "now");
+      commands.print(answer, "plan %s %s%s".formatted(code, done, table));
+    }
+  }
+}

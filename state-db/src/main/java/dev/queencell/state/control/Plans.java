@@ -1,0 +1,82 @@
+package dev.queencell.state.control;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.state.policy.Features;
+import java.sql.SQLException;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Makes and changes plans. A change applies to all clusters of the plan at once. */
+public final class Plans {
+  /** Every plan is a column of the console's table, and a choice in its dialogs. */
+  private static final int PLANS_MAX = 100;
+
+  private static final String COLUMNS =
+      "cell_class, features, " + String.join(", ", PlanLimit.columns());
+
+  /**
+   * A plan to make or change.
+   *
+   * @param like the plan that a new plan starts from; null for no limit and no feature
+   * @param cellClass null keeps the class
+   * @param terms limits and features, checked like overrides; the others stay
+   */
+  public record Definition(String code, String like, String cellClass, ObjectNode terms) {}
+
+  /**
+   * A plan after a definition.
+   *
+   * @param changes the former and the new value of each column that has changed
+   */
+  public record Defined(ObjectNode plan, boolean created, ObjectNode changes) {}
+
+  private Plans() {}
+
+  /**
+   * Makes a plan or changes it; a repeated definition changes nothing.
+   *
+   * @throws HttpProblem 400 for an unknown {@code like}, 409 when there are too many plans
+   */
+  public static Defined define(Mutation tx, Definition wanted) throws SQLException {
+    boolean created = tx.change("plans/insert", wanted.code()) > 0;
+    if (created && tx.number("plans/count") > PLANS_MAX) {
+      throw Refusal.conflict("there are %d plans already; change one of them".formatted(PLANS_MAX));
+    }
+    var before = lock(tx, wanted.code());
+    var plan = created && wanted.like() != null ? lock(tx, wanted.like()) : before.deepCopy();
+    plan.put("code", wanted.code());
+    if (wanted.cellClass() != null) {
+      plan.put("cell_class", wanted.cellClass());
+    }
+    plan.set("features", Features.effective(plan.get("features"), wanted.terms()));
+    plan.setAll(wanted.terms().deepCopy().retain(PlanLimit.columns()));
+    var changes = changes(before, plan);
+    if (created || !changes.isEmpty()) {
+      tx.onTables(COLUMNS).change("plans/update", plan.toString(), wanted.code());
+      tx.audit(Target.inCell(wanted.code()), created ? "plan_created" : "plan_changed", changes);
+    }
+    if (!created && !changes.isEmpty()) {
+      tx.everythingChanged();
+    }
+    return new Defined(plan, created, changes);
+  }
+
+  private static ObjectNode lock(Mutation tx, String code) throws SQLException {
+    return tx.one("plans/lock", ObjectNode.class, code)
+        .map(row -> row.without("id"))
+        .orElseThrow(() -> Refusal.invalid("like is '%s', which is no plan".formatted(code)));
+  }
+
+  private static ObjectNode changes(ObjectNode before, ObjectNode after) {
+    var changes = Json.object();
+    for (var column : after.properties()) {
+      var former = before.get(column.getKey());
+      // As texts, since an int and a long of one value are not equal nodes.
+      if (!former.toString().equals(column.getValue().toString())) {
+        changes.putArray(column.getKey()).add(former).add(column.getValue());
+      }
+    }
+    return changes;
+  }
+}

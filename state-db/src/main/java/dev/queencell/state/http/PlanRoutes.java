@@ -1,0 +1,65 @@
+package dev.queencell.state.http;
+
+import static dev.queencell.state.http.Answers.json;
+
+import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Plans;
+import dev.queencell.state.usage.MonthlyQuotas;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.util.List;
+import tools.jackson.databind.node.ObjectNode;
+
+/** {@code /api/cp/plans}: lists, makes and changes plans. */
+record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
+  /** A push, a pop and an acknowledgement. */
+  private static final double REQUESTS_PER_SINGLE_MESSAGE = 3;
+
+  /** A message counts against the rate of messages at its push and at its delivery. */
+  private static final double COUNTS_PER_MESSAGE = 2;
+
+  void addTo(RoutesConfig routes) {
+    routes.get("/api/cp/plans", json(ctx -> list()));
+    routes.put("/api/cp/plans/{code}", json(this::define));
+  }
+
+  private Object list() {
+    var plans = ledger.rows("plans/list", Ledger.ROWS_MAX);
+    return Answers.of("plans", plans.stream().map(PlanRoutes::shown).toList());
+  }
+
+  private Object define(Context ctx) {
+    var code = Field.path(ctx, "code", "plan code").slug();
+    var body = Field.body(ctx);
+    var like = body.optional("like").label();
+    var cellClass = body.optional("cell_class").choice(List.of("shared", "dedicated"));
+    var named = ((ObjectNode) body.value()).without(List.of("like", "cell_class"));
+    var wanted =
+        new Plans.Definition(
+            code, like, cellClass, LimitOverrides.check(new Field("", named, true)));
+    var defined = ledger.write(tx -> Plans.define(tx, wanted));
+    if (!defined.created() && wanted.terms().has(PlanLimit.MONTHLY_MSGS_QUOTA.column())) {
+      quotas.judgeAll();
+    }
+    return shown(defined.plan())
+        .put("created", defined.created())
+        .set("changes", defined.changes());
+  }
+
+  /** Adds how many messages a second the plan carries when each is sent by itself. */
+  private static ObjectNode shown(ObjectNode plan) {
+    double perSecond =
+        Math.min(
+            rate(plan, PlanLimit.MAX_REQ_PER_SEC) / REQUESTS_PER_SINGLE_MESSAGE,
+            rate(plan, PlanLimit.MAX_MSGS_PER_SEC) / COUNTS_PER_MESSAGE);
+    var rounded =
+        Double.isFinite(perSecond) ? Double.valueOf(Math.rint(perSecond * 10) / 10) : null;
+    return plan.without("id").put("single_msgs_per_sec", rounded);
+  }
+
+  private static double rate(ObjectNode plan, PlanLimit limit) {
+    var value = plan.get(limit.column());
+    return value.isNull() ? Double.POSITIVE_INFINITY : value.asDouble();
+  }
+}

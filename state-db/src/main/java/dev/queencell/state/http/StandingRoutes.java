@@ -1,0 +1,110 @@
+package dev.queencell.state.http;
+
+import static dev.queencell.state.http.Answers.json;
+
+import dev.queencell.http.Numbers;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.watch.Backlogs;
+import dev.queencell.state.watch.Backlogs.Sample;
+import dev.queencell.state.watch.Backlogs.Sum;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * {@code /api/cp/standings}: how every cluster is doing, searched, sorted and paged by one
+ * statement. A tenant without a cluster has a row too.
+ */
+record StandingRoutes(Ledger ledger, Backlogs backlogs) {
+  private static final int ROWS_DEFAULT = 50;
+  private static final int ROWS_MAX = 200;
+
+  /** The SQL of each order; nothing of a request gets into the statement's text. */
+  private static final Map<String, List<String>> ORDERS =
+      Map.of(
+          "trouble",
+              List.of("push_block IS NOT NULL", "troubled_groups", "refusals", "dead_letters"),
+          "load", List.of("msgs_per_sec", "backlog", "retained_bytes"),
+          "tenant", List.of("tenant"),
+          "cluster", List.of("cluster"),
+          "plan_code", List.of("plan_code"),
+          "backlog", List.of("backlog"),
+          "msgs_per_sec", List.of("msgs_per_sec"),
+          "dead_letters", List.of("dead_letters"),
+          "refusals", List.of("refusals"),
+          "retained_bytes", List.of("retained_bytes"));
+
+  private static final List<String> BY_NAME = List.of("tenant", "cluster", "plan_code");
+
+  void addTo(RoutesConfig routes) {
+    routes.get("/api/cp/standings", json(this::page));
+  }
+
+  private Object page(Context ctx) throws InterruptedException {
+    var search = Answers.search(ctx);
+    var order = order(ctx);
+    boolean troubled = "true".equals(Field.query(ctx, "troubled").choice(List.of("true", "false")));
+    int rows = Field.query(ctx, "rows").count(ROWS_DEFAULT, ROWS_MAX);
+    long offset = offset(Field.query(ctx, "offset"));
+    var cells = ledger.list("standings/cells", String.class, Ledger.ROWS_MAX);
+    var samples = backlogs.of(cells);
+    var known = samples.stream().map(Sample::cell).toList();
+    var sums = sums(samples);
+    var found =
+        ledger.read(
+            tx -> {
+              tx.change("standings/plan_anew");
+              return tx.onTables(order)
+                  .list(
+                      "standings/page",
+                      ObjectNode.class,
+                      sums.stream().map(Sum::tenant).toList(),
+                      sums.stream().map(Sum::backlog).toList(),
+                      sums.stream().map(Sum::deadLetters).toList(),
+                      sums.stream().map(Sum::troubledGroups).toList(),
+                      known,
+                      search,
+                      troubled,
+                      rows,
+                      offset);
+            });
+    long total = found.isEmpty() ? 0 : found.getFirst().get("total").longValue();
+    found.forEach(row -> row.remove("total"));
+    var oldest = samples.stream().map(Sample::at).min(Comparator.naturalOrder());
+    return Answers.of("standings", found)
+        .put("total", total)
+        .put("next_offset", offset + rows < total ? Long.valueOf(offset + rows) : null)
+        .put("sampled_at", oldest.map(Instant::toString).orElse(null))
+        .putPOJO("silent_cells", cells.stream().filter(cell -> !known.contains(cell)).toList());
+  }
+
+  /** One sum for each namespace; during a move two cells have the same one. */
+  private static List<Sum> sums(List<Sample> samples) {
+    var byNamespace = new HashMap<UUID, Sum>();
+    samples.forEach(sample -> sample.sums().forEach(sum -> byNamespace.put(sum.tenant(), sum)));
+    return List.copyOf(byNamespace.values());
+  }
+
+  /** Names ascend and numbers descend, unless {@code order} says otherwise; unknown comes last. */
+  private static String order(Context ctx) {
+    var sort =
+        Field.query(ctx, "sort").or("trouble").choice(ORDERS.keySet().stream().sorted().toList());
+    var usual = BY_NAME.contains(sort) ? "asc" : "desc";
+    var direction = Field.query(ctx, "order").or(usual).choice(List.of("asc", "desc"));
+    return ORDERS.get(sort).stream()
+        .map(column -> column + " " + direction + " NULLS LAST")
+        .collect(Collectors.joining(", "));
+  }
+
+  private static long offset(Field field) {
+    return Numbers.parse(field.or("0").anyText(), 0, Integer.MAX_VALUE)
+        .orElseThrow(() -> field.refusal("takes a whole number from 0"));
+  }
+}

@@ -1,0 +1,41 @@
+-- name: cells
+SELECT slug FROM queen_proxy.cells ORDER BY slug LIMIT ?;
+
+-- name: page
+-- Reads every cluster once, and the last two minutes of usage_minutes_minute; takes no lock. The first four arrays are
+-- the brokers' sums, and the fifth names the cells that told theirs. The order is one of StandingRoutes.ORDERS.
+WITH recent AS (
+  SELECT cluster_id, sum(msgs) AS msgs, NULL::bigint AS refusals
+  FROM queen_proxy.usage_minutes
+  WHERE minute >= date_trunc('minute', now()) - interval '1 minute'
+  GROUP BY cluster_id
+), standings AS (
+  SELECT t.slug AS tenant, t.name AS tenant_name, t.status AS tenant_status,
+         c.slug AS cluster, c.status, p.code AS plan_code, l.slug AS cell, s.retained_bytes,
+         CASE WHEN s.over_quota THEN 'storage' WHEN m.blocked THEN 'monthly_quota' END AS push_block,
+         CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.backlog, 0) END AS backlog,
+         CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.dead_letters, 0) END AS dead_letters,
+         CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.troubled_groups, 0) END AS troubled_groups,
+         round(coalesce(r.msgs, 0) / (60 + extract(second FROM now())), 2)::float8 AS msgs_per_sec,
+         r.refusals
+  FROM queen_proxy.tenants t
+  LEFT JOIN queen_proxy.clusters c ON c.tenant_id = t.id
+  LEFT JOIN queen_proxy.plans p ON p.id = c.plan_id
+  LEFT JOIN queen_proxy.cells l ON l.id = c.cell_id
+  LEFT JOIN queen_proxy.storage_states s ON s.cluster_id = c.id
+  LEFT JOIN queen_proxy.usage_months m
+    ON m.cluster_id = c.id AND m.month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
+  LEFT JOIN recent r ON r.cluster_id = c.id
+  LEFT JOIN unnest(?1::uuid[], ?2::bigint[], ?3::bigint[], ?4::bigint[])
+    AS b (namespace, backlog, dead_letters, troubled_groups) ON b.namespace = c.broker_tenant_uuid
+  WHERE ?6::text IS NULL OR strpos(lower(concat_ws(' ', t.slug, t.name, c.slug)), lower(?6)) > 0
+)
+SELECT *, count(*) OVER () AS total
+FROM standings
+WHERE NOT ?7 OR push_block IS NOT NULL OR troubled_groups > 0 OR refusals > 0 OR dead_letters > 0
+ORDER BY %s, tenant, cluster
+LIMIT ?8 OFFSET ?9;
+
+-- name: plan_anew
+-- A prepared statement's generic plan would take the brokers' arrays for ten rows.
+SET LOCAL plan_cache_mode = force_custom_plan;
