@@ -1,9 +1,9 @@
+// @ts-nocheck
 // The frame: session, menu, and the screen that the address names.
 import { render, useErrorBoundary, useLayoutEffect } from "./preact.js";
 import {
   Badge,
   Empty,
-  Field,
   Loaded,
   MINUTE_MS,
   Overlays,
@@ -24,6 +24,7 @@ import {
   useRef,
   useState,
 } from "./kit.js";
+import { ClusterChoice } from "./parts/cluster-choice.js";
 import { SCREENS } from "./screens.js";
 import SignIn from "./screens/sign-in.js";
 
@@ -40,8 +41,7 @@ function Menu({ screens, current }) {
   const entry = ({ path, title, section }, i) => html`
     ${section !== entries[i - 1]?.section && html`<small class="quiet">${section}</small>`}
     <a href=${link(path)} aria-current=${path === current && "page"}>${title}</a>`;
-  const slugs = [...new Set([...session.clusters.map(({ slug }) => slug), session.cluster])];
-  const choose = (event) => go(link(current, { cluster: event.target.value }));
+  const isOfCell = screens.find(({ path }) => path === current)?.section === "Cell";
   const leave = () => signOut().catch((error) => notify(error.message));
   return html`
     <aside class=${open ? "open" : null}>
@@ -50,11 +50,7 @@ function Menu({ screens, current }) {
         <div><b>Queen Cell</b><small class="quiet">${session.cluster ?? location.host}</small></div>
         <button aria-expanded=${open} onClick=${() => setOpen(!open)}>Menu</button>
       </div>
-      ${
-        slugs.length > 1 &&
-        html`
-        <${Field} label="Cluster" options=${slugs} value=${session.cluster} onChange=${choose} />`
-      }
+      <${ClusterChoice} screen=${isOfCell ? "overview" : current} />
       <nav aria-label="Screens" onClick=${() => setOpen(false)}>${entries.map(entry)}</nav>
       <footer>
         <span>${session.email ?? "At the broker"}</span>
@@ -123,7 +119,9 @@ async function enter() {
     const again = html`<button onClick=${enter}>Try again</button>`;
     return show(html`<main><${Strip} tone="bad" actions=${again}>${error.message}<//></main>`);
   }
-  if (session.signedIn) go(link(path, { ...query, cluster: session.cluster }), { replace: true });
+  // An operator who asks for no cluster begins with all of them.
+  const screen = !path && !query.cluster && session.hasAllClusters ? "operations" : path;
+  if (session.signedIn) go(link(screen, { ...query, cluster: session.cluster }), { replace: true });
   else askToSignIn();
 }
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Everything that a screen is made of.
 export { html, useEffect, useMemo, useRef, useState } from "./preact.js";
 export * from "./kit/address.js";
@@ -9,4 +10,5 @@ export * from "./kit/format.js";
 export * from "./kit/layout.js";
 export * from "./kit/load.js";
 export * from "./kit/session.js";
+export * from "./kit/sorting.js";
 export * from "./kit/table.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Every screen, in the order of the menu. `path` is its address and its file under screens/.
 // `shown(session, features)` says for whom it exists. A screen `under` another has no entry of its
 // own in the menu. The screens of the section "Cell" need no cluster.
@@ -14,6 +15,7 @@ export const SCREENS = [
   { path: "group", under: "groups" },
   { path: "dead-letters", title: "Dead letters" },
   { path: "messages", title: "Messages" },
+  { path: "message", under: "messages" },
   { path: "traces", title: "Traces", shown: having("traces") },
   { path: "partition", title: "Read by offset", shown: (session) => session.may("consume") },
   { path: "key-values", title: "Key-values", section: "State", shown: having("kv") },
@@ -23,6 +25,7 @@ export const SCREENS = [
   { path: "usage", title: "Usage", section: "Account", shown: atProxy },
   { path: "keys", title: "Keys", section: "Account", shown: admin },
   { path: "members", title: "Members", section: "Account", shown: admin },
+  { path: "operations", title: "Operations", section: "Cell", shown: operator },
   { path: "cell", title: "Cell", section: "Cell", shown: (session) => session.operator },
   { path: "tenants", title: "Tenants", section: "Cell", shown: operator },
   { path: "tenant", under: "tenants", section: "Cell", shown: operator },

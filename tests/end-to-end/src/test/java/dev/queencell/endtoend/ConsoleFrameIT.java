@@ -36,7 +36,13 @@ class ConsoleFrameIT extends ConsoleFixture {
     field("Password").fill(ConsoleCell.PASSWORD);
     page.keyboard().press("Enter");
     assertThat(row("orders")).isVisible();
-    field("Cluster").selectOption(other.slug());
+    if (field("Cluster").isVisible()) {
+      field("Cluster").selectOption(other.slug());
+    } else {
+      // Earlier tests have given the viewer more clusters than the list takes.
+      field("Find a cluster").fill(other.slug());
+      page.keyboard().press("Enter");
+    }
     sees("No queues yet");
     sees("Host: " + other.slug() + ".localhost");
     look("empty");

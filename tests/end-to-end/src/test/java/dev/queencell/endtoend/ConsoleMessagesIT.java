@@ -67,6 +67,27 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
+  void aMessageIsFoundByStatusAndIdAndHasAnAddress() {
+    cluster.push("orders", "eu", "done");
+    cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
+    cluster.push("orders", "eu", "open");
+    open(VIEWER, "messages?status=completed");
+    assertThat(row("")).containsText(new String[] {"done"});
+    assertThat(row("")).hasCount(1);
+    var id = cluster.get("/api/v1/messages").at("/messages/0/transactionId").stringValue();
+    field("Status").selectOption("");
+    field("Transaction id").fill(id);
+    press("Search");
+    assertThat(row("open").locator("[data-title=Offset]")).hasText("1");
+    assertThat(row("")).hasCount(1);
+    row("open").getByRole(AriaRole.BUTTON).click();
+    follow("Open by itself");
+    page.reload();
+    sees(id);
+    look("message-address");
+  }
+
+  @Test
   void aPartitionIsReadByOffset() {
     List.of("first", "second", "third").forEach(word -> cluster.push("orders", "eu", word));
     open(ADMIN, "queue?queue=orders&tab=partitions");

@@ -39,7 +39,37 @@ class ConsoleOperatorIT extends ConsoleFixture {
     }
     assertThat(named(AriaRole.GROUP, "CPU")).containsText("– unknown without a control group");
     sees("0 messages waiting");
+    sees("The newest sample is");
+    assertThat(row("broker").locator(".badge")).hasText("well");
     look("cell");
+  }
+
+  @Test
+  void anOperatorBeginsWithTheTenantsInTroubleAndFindsAnyCluster() {
+    cluster.configure("orders", Map.of("retryDelay", 3_600_000));
+    cluster.deadLetters("orders", 3, "declined");
+    cluster.push("orders", "eu", 1);
+    cluster.ack("workers", cluster.pop("orders", "workers"), "failed", "declined");
+    var standing = "/standings?rows=200&search=" + cluster.slug();
+    Await.until(
+        "the broker is asked anew",
+        () -> read(standing).at("/standings/0/troubled_groups").asInt(0) == 1);
+    open(OPERATOR, "tenants");
+    field("Tenant or cluster").fill(cluster.slug());
+    press("Search");
+    assertThat(row("1 group stuck").locator("[data-title='Dead letters']")).hasText("3");
+    var sorted =
+        page.waitForResponse(
+            "**/standings?*sort=backlog&order=desc*", () -> press("Sort by Backlog"));
+    assertEquals(200, sorted.status());
+
+    page.navigate(cell.processes.proxyUrl() + "/console");
+    assertThat(named(AriaRole.TABLE, "Tenants in trouble")).containsText("group stuck");
+    sees("processes are well");
+    look("operations");
+    field("Find a cluster").fill(cluster.slug());
+    page.keyboard().press("Enter");
+    sees("workers on orders (failing)");
   }
 
   @Test
@@ -173,6 +203,18 @@ class ConsoleOperatorIT extends ConsoleFixture {
   void anOperatorSwitchesTheLimitsOfAllProxies() {
     open(OPERATOR, "tenants?tab=plans");
     sees("Limits are enforced");
+    press("New plan");
+    field("Code").fill("tiny");
+    field("Queues").fill("2");
+    field("Timers").check();
+    look("plan-new");
+    confirm("Create");
+    press("Edit tiny");
+    field("Requests a second").fill("30");
+    confirm("Save");
+    assertThat(row("Carries single messages").locator("[data-title=tiny]")).hasText("10");
+    assertThat(row("Queues").locator("[data-title=tiny]").first()).hasText("2");
+    assertThat(row("Timers").locator("[data-title=tiny]")).hasText("on");
     look("plans");
     choose("Change", "A call over a limit", "false");
     sees("Limits are in shadow mode");

@@ -37,6 +37,11 @@ class ConsoleQueuesIT extends ConsoleFixture {
     look("overview");
     follow("See why");
     assertThat(row("billing")).containsText("failed once. The next attempt is in");
+    assertThat(row("billing")).containsText("card declined");
+    assertThat(row("shipping"))
+        .containsText("The holder is " + ADMIN + " at 127.0.0.1 (Java-http-client");
+    assertThat(row("sender")).containsText("by " + ADMIN);
+    assertThat(button("Send to the dead letters")).hasCount(0);
     assertThat(row("shipping")).containsText("has not acknowledged");
     assertThat(row("archive")).containsText("No consumer asks for messages");
     assertThat(row("latecomer")).containsText("began at the end of the queue");
@@ -46,16 +51,27 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(row("workers")).containsText("dead letters");
     look("groups");
     follow("Queues");
-    assertThat(named(AriaRole.TABLE, "Queues").getByRole(AriaRole.LINK).first()).hasText("orders");
+    assertThat(named(AriaRole.TABLE, "Queues").getByRole(AriaRole.LINK).first())
+        .hasText("webhooks");
     look("queues");
+    press("Sort by Queue");
+    assertThat(row("").first()).containsText("mails");
+    press("Sort by Queue");
+    page.reload();
+    assertThat(row("").nth(1)).containsText("reminders");
     field("Search").pressSequentially("ord");
     assertThat(row("")).hasCount(1);
     page.reload();
     assertThat(row("")).hasCount(1);
     follow("orders");
     sees("billing: Failing");
-    assertThat(page.locator("main button")).hasCount(0);
+    assertThat(page.locator("main button:not(.chart button)")).hasCount(0);
     look("queue");
+    follow("7 days");
+    press("Enlarge Out a minute, 7 days");
+    assertThat(front().locator("figcaption")).containsText("failures");
+    assertThat(front().locator(".series-1 .line")).hasCount(1);
+    look("chart");
   }
 
   @Test
@@ -141,6 +157,30 @@ class ConsoleQueuesIT extends ConsoleFixture {
     open(ADMIN, "groups");
     follow("Show the message");
     assertThat(row("#").first()).containsText("poison");
+
+    follow("Groups");
+    press("Send to the dead letters");
+    sees("\"poison\"");
+    look("poison");
+    confirm("Send it");
+    assertEquals("later", cluster.pop("orders", "billing").at("/0/data").stringValue());
+    follow("billing");
+    assertThat(row("eu")).containsText(ADMIN);
+    look("held-group");
+    press("End this lease");
+    confirm("End the lease");
+    assertEquals("later", cluster.pop("orders", "billing").at("/0/data").stringValue());
+    follow("Members");
+    assertThat(row("/partitions/eu/end-lease")).containsText(ADMIN);
+    assertThat(row("/partitions/eu/dead-letter")).containsText(ADMIN);
+
+    cluster.deadLetters("mails", 1, "no such mailbox");
+    cluster.deadLetters("mails", 2, "timeout");
+    open(ADMIN, "dead-letters?queue=mails");
+    field("Error contains").fill("MAILBOX");
+    press("Search");
+    assertThat(named(AriaRole.TABLE, "Dead letters").locator("tbody tr")).hasCount(1);
+    assertThat(button("Delete these")).hasCount(0);
   }
 
   @Test

@@ -77,8 +77,7 @@ class ConsoleStateIT extends ConsoleFixture {
             Json.bytes(Json.object().put("say", "Grüße")));
     cluster.post("/api/v1/timers", Map.of("operations", List.of(timer)));
     open(ADMIN, "timers");
-    field("Queue").fill("mails");
-    press("Show");
+    follow("mails");
     press("trial/7");
     sees("Grüße");
     press("Close");

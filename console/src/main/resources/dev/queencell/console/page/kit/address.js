@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The address is the state of the page: /console/SCREEN?cluster=…&FILTER=…
 
 /** A query string with its "?", without the values that are null or undefined. */

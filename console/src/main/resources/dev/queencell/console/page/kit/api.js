@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Calls of the HTTP API. A call that fails throws an Error with `status` and `code`.
 import { search } from "./address.js";
 
@@ -18,7 +19,10 @@ export const parseExact = (text) =>
       : value,
   );
 
-/** `body` is a value or JSON text; `exact` is for answers that hold payloads. */
+/**
+ * `body` is a value or JSON text; `exact` is for answers that hold payloads.
+ * @param {{ query?: object, body?: object | string, exact?: boolean }} options
+ */
 export async function call(method, path, { query, body, exact } = {}) {
   const response = await fetch(path + search(query), {
     method,

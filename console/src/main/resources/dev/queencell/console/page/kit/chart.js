@@ -1,5 +1,7 @@
+// @ts-nocheck
 // Lines over time, in SVG that stretches to its box. The scale begins at 0.
 import { html, useState } from "../preact.js";
+import { Dialog, openDialog } from "./dialog.js";
 import { count, dateTime } from "./format.js";
 
 const clock = (time) => dateTime(time).slice(11, 16);
@@ -13,9 +15,11 @@ function runs(values, x, y) {
 
 /**
  * `times` are rising milliseconds and `lines` are { name, values }, where null leaves a gap.
- * `limit` draws a dashed line, such as a cap. The pointer shows the values at a time.
+ * `limit` draws a dashed line, such as a cap. The pointer shows the values at a time. A chart
+ * with a `title` opens a `large` copy of itself on a click.
  */
-export function Chart({ times, lines, format = count, limit, tall, formatTime = clock }) {
+export function Chart(chart) {
+  const { title, times, lines, format = count, limit, large, formatTime = clock } = chart;
   const [pointed, setPointed] = useState(null);
   const values = lines.flatMap((line) => line.values).filter((value) => value != null);
   const peak = values.length > 0 ? Math.max(...values) : null;
@@ -35,15 +39,22 @@ export function Chart({ times, lines, format = count, limit, tall, formatTime = 
   const legend = (line, i) => html`
     <span class="series-${i}">${line.name} ${at != null && format(line.values[at])}</span>`;
   const summary = peak == null ? "no values" : `peak ${format(peak)}`;
+  const ticks = large ? [1, 0.75, 0.5, 0.25, 0].map((share) => share * top) : [];
+  const picture = html`
+    <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img"
+      aria-label="${lines.map((line) => line.name).join(", ")}: ${summary}"
+      onPointerMove=${point} onPointerLeave=${() => setPointed(null)}>
+      ${ticks.map((tick) => html`<path class="grid" d="M0,${y(tick)}H100" />`)}
+      ${lines.map((line, i) => html`<g class="series-${i}">${runs(line.values, x, y).map(draw)}</g>`)}
+      ${limit > 0 && html`<path class="rule" d="M0,${y(limit)}H100" />`}
+      ${at != null && html`<path class="rule" d="M${x(at)},0V100" />`}
+    </svg>`;
+  const enlarge = () =>
+    openDialog(html`<${Dialog} title=${title} wide><${Chart} ...${chart} large /><//>`);
   return html`
-    <figure class="chart ${tall ? "tall" : ""}">
-      <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img"
-        aria-label="${lines.map((line) => line.name).join(", ")}: ${summary}"
-        onPointerMove=${point} onPointerLeave=${() => setPointed(null)}>
-        ${lines.map((line, i) => html`<g class="series-${i}">${runs(line.values, x, y).map(draw)}</g>`)}
-        ${limit > 0 && html`<path class="rule" d="M0,${y(limit)}H100" />`}
-        ${at != null && html`<path class="rule" d="M${x(at)},0V100" />`}
-      </svg>
+    <figure class="chart ${large ? "large" : ""}">
+      ${large && html`<div class="scale">${ticks.map((tick) => html`<span>${format(tick)}</span>`)}</div>`}
+      ${title && !large ? html`<button type="button" aria-label="Enlarge ${title}" onClick=${enlarge}>${picture}</button>` : picture}
       <div class="axis">
         <span>${times.length > 0 && formatTime(times[0])}</span>
         <span>${at == null ? summary : formatTime(times[at])}</span>

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // One dialog and one notice at a time, both above the screen, so that a poll takes neither away.
 import { html, useLayoutEffect, useRef, useState } from "../preact.js";
 import { Form } from "./form.js";
@@ -33,10 +34,10 @@ export const Opens = ({ dialog, of, children, ...rest }) => html`
   </button>`;
 
 /**
- * A modal dialog, at the side with `drawer`. With `onSubmit` it is a `Form`: on success it closes,
+ * A modal dialog, at the side with `drawer`, or `wide`. With `onSubmit` it is a `Form`: on success it closes,
  * the page refreshes, and a text that `onSubmit` returns becomes the notice.
  */
-export function Dialog({ title, drawer, dismiss = "Cancel", onSubmit, children, ...form }) {
+export function Dialog({ title, drawer, wide, dismiss = "Cancel", onSubmit, children, ...form }) {
   const element = useRef();
   useLayoutEffect(() => {
     const dialog = element.current;
@@ -64,7 +65,7 @@ export function Dialog({ title, drawer, dismiss = "Cancel", onSubmit, children, 
     ? html`<${Form} onSubmit=${submit} buttons=${cancel} ...${form}>${children}<//>`
     : html`<div class="stack">${children}</div>`;
   return html`
-    <dialog ref=${element} class=${drawer ? "drawer" : null} aria-label=${title}>
+    <dialog ref=${element} class=${drawer ? "drawer" : wide ? "wide" : null} aria-label=${title}>
       <header>
         <h2>${title}</h2>
         <button type="button" aria-label="Close" onClick=${closeDialog}>×</button>

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Forms keep their values in the browser's own elements, so that a poll disturbs no typing.
 import { html, useState } from "../preact.js";
 import { go, here } from "./address.js";

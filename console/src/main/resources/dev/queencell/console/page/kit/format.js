@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Numbers and times as people read them. What nobody knows is a dash, never 0.
 import { html } from "../preact.js";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The building blocks of a screen. A tone is "good", "warn", "bad" or nothing.
 import { html, useEffect, useState } from "../preact.js";
 import { UNKNOWN, cut } from "./format.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Loading and polling. A load is { data, error }; the last data stays while a repetition fails.
 import { html, useEffect, useState } from "../preact.js";
 import { Strip } from "./layout.js";

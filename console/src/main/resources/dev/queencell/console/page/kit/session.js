@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Who looks at the page, at which cluster, and what they may do there.
 import { get, identity, post } from "./api.js";
 
@@ -14,7 +15,9 @@ export const session = {
   atBroker: false,
   email: null,
   operator: false,
+  /** For an operator only the first few. */
   clusters: [],
+  hasAllClusters: false,
   /** The slug. */
   cluster: null,
   role: null,
@@ -48,8 +51,11 @@ async function openAtBroker(levels) {
   session.role = session.operator ? "admin" : session.may("produce") ? "read-write" : "read-only";
 }
 
+/** An operator has every cluster, and finds the others by a search. */
+export const askWhoIAm = () => get("/auth/me", { operator_clusters: 10 });
+
 async function openAtProxy(wanted) {
-  const { user, operator, host_cluster, clusters: all } = await get("/auth/me");
+  const { user, operator, host_cluster, clusters: all } = await askWhoIAm();
   // A host that names a cluster serves that cluster alone.
   const clusters = all.filter(({ id }) => !host_cluster || id === host_cluster);
   const own = (slug) => clusters.find((each) => each.slug === slug);
@@ -57,6 +63,7 @@ async function openAtProxy(wanted) {
   const role = operator && !host_cluster ? "admin" : own(cluster)?.role;
   const rights = RIGHTS_OF_ROLE[role] ?? [];
   Object.assign(session, { email: user.email, operator, clusters, cluster, role, rights });
+  session.hasAllClusters = operator && !host_cluster;
   session.signedIn = true;
   if (cluster && role) identity["x-queen-act-cluster"] = localStorage.cluster = cluster;
 }

@@ -1,13 +1,16 @@
+// @ts-nocheck
 // Tables, which become lists of cards on a narrow screen.
 import { html, useState } from "../preact.js";
 import { here } from "./address.js";
 import { UNKNOWN, count } from "./format.js";
+import { columnHead, sorted } from "./sorting.js";
 
 const ROWS_MAX = 200;
 
 /**
  * `columns` are { title, cell(row), kind }, or false for none; a kind is "number", "wide" or
  * "buttons". `id(row)` keeps a row and its focus through a refresh. `empty` stands in for no rows.
+ * `dense` keeps each row on one line. sorting.js says which columns can be sorted.
  */
 export function Table({
   label,
@@ -16,6 +19,7 @@ export function Table({
   id = (row) => row.id,
   empty,
   marked,
+  dense,
   size = ROWS_MAX,
 }) {
   const [wanted, setFirst] = useState(0);
@@ -23,7 +27,6 @@ export function Table({
   const first = wanted < rows.length ? wanted : 0;
   const end = Math.min(rows.length, first + size);
   const shown = columns.filter(Boolean);
-  const head = ({ title, kind }) => html`<th scope="col" class=${kind}><span>${title}</span></th>`;
   const line = (row) => html`
     <tr key=${id(row)} aria-current=${marked?.(row)}>
       ${shown.map(
@@ -32,10 +35,10 @@ export function Table({
       )}
     </tr>`;
   return html`
-    <div class="card table">
+    <div class="card table ${dense ? "dense" : ""}">
       <table aria-label=${label}>
-        <thead><tr>${shown.map(head)}</tr></thead>
-        <tbody>${rows.slice(first, end).map(line)}</tbody>
+        <thead><tr>${shown.map(columnHead)}</tr></thead>
+        <tbody>${sorted(rows, shown).slice(first, end).map(line)}</tbody>
       </table>
     </div>
     ${

@@ -1,7 +1,13 @@
+// @ts-nocheck
 // The audit trail in words.
 import { Loaded, Pager, Table, When, cut, get, html, useLoad } from "../kit.js";
 
-const ACTORS = { control_plane: "admin token", system: "the cell", user: "a deleted account" };
+const ACTORS = {
+  api_key: "a key",
+  control_plane: "admin token",
+  system: "the cell",
+  user: "a deleted account",
+};
 const ACTIONS = {
   api_key_issued: "key made",
   member_granted: "role given",
@@ -37,7 +43,11 @@ export function AuditLog({ path, filter, query, withTenant }) {
     html`${row.target_name ?? row.target} <span class="quiet">${cut(details(row), 300)}</span>`;
   const columns = [
     { title: "When", cell: (row) => html`<${When} at=${row.at} />` },
-    { title: "Who", cell: (row) => row.actor_email ?? ACTORS[row.actor] },
+    {
+      title: "Who",
+      cell: (row) =>
+        row.actor_email ?? (row.actor_key ? `key ${row.actor_key}` : ACTORS[row.actor]),
+    },
     withTenant && { title: "Tenant", cell: (row) => row.tenant },
     { title: "Action", cell: action },
     { title: "Subject", kind: "wide", cell: subject },

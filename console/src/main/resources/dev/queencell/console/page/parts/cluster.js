@@ -1,6 +1,7 @@
+// @ts-nocheck
 // The queues and groups of the cluster as they are now, worst first. The broker answers both lists
 // from its cursors, so that polling them scans no messages.
-import { Empty, Field, curl, get, html, link, useLoad, usePoll } from "../kit.js";
+import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
 import { severity, standingOf } from "./standing.js";
 
 export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
@@ -11,6 +12,12 @@ function standingOfQueue({ paused, messages }, [worst]) {
   if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
   if (worst) return worst.standing;
   return messages.pending > 0 ? { tone: "warn", word: "Never read" } : { word: "Empty" };
+}
+
+/** The messages that need a person: dead letters, and those behind a failing or long-held one. */
+function stuck({ messages, groups }) {
+  const held = groups.filter(({ standing }) => standing.isStuck && severity(standing) > 1);
+  return messages.deadLetter + sum(held, (group) => group.totalLag);
 }
 
 async function loadCluster() {
@@ -24,7 +31,9 @@ async function loadCluster() {
     queue.groups = groupsOf.get(queue.name) ?? [];
     queue.standing = standingOfQueue(queue, queue.groups);
   }
-  queues.sort((a, b) => worse(a, b) || b.messages.pending - a.messages.pending);
+  queues.sort(
+    (a, b) => stuck(b) - stuck(a) || worse(a, b) || b.messages.pending - a.messages.pending,
+  );
   return { queues, groups };
 }
 

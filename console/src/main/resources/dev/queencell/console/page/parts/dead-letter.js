@@ -1,3 +1,4 @@
+// @ts-nocheck
 // One dead letter: look at it, replay it, delete it.
 import {
   Dialog,
@@ -66,7 +67,7 @@ export function DeadLetter({ letter }) {
         html`
         <div class="actions">
           <${Opens} class="primary" dialog=${Replay} of=${{ letter }}>Replay this one<//>
-          <${Opens} dialog=${Delete} of=${{ letter }}>Delete this one<//>
+          <${Opens} class="destroys" dialog=${Delete} of=${{ letter }}>Delete this one<//>
         </div>`
       }
     <//>`;

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Dead letters as a file, which the browser puts together page by page.
 import { Dialog, Field, count, getExact, html, some, useEffect, useRef, useState } from "../kit.js";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The keys of one cluster. `calls` are { cluster, list, make, rotate, revoke }: an admin's go to
 // /api/console, an operator's to /api/cp.
 import {
@@ -95,13 +96,22 @@ export function KeyList({ calls }) {
     !row.revoked_at &&
     html`
     ${!row.replaced_by && html`<${Opens} dialog=${Rotate} of=${{ calls, row }}>Rotate<//>`}
-    <${Opens} dialog=${Revoke} of=${{ calls, row }}>Revoke<//>`;
+    <${Opens} class="destroys" dialog=${Revoke} of=${{ calls, row }}>Revoke<//>`;
   const columns = [
-    { title: "Name", cell: (row) => html`<b title=${row.id}>${row.name}</b>` },
-    { title: "Scopes", cell: (row) => row.scopes.join(", ") },
-    { title: "Made", cell: (row) => html`<${When} at=${row.created_at} />` },
+    {
+      title: "Name",
+      by: (row) => row.name,
+      cell: (row) => html`<b title=${row.id}>${row.name}</b>`,
+    },
+    { title: "Scopes", by: (row) => row.scopes.join(), cell: (row) => row.scopes.join(", ") },
+    {
+      title: "Made",
+      by: (row) => row.created_at,
+      cell: (row) => html`<${When} at=${row.created_at} />`,
+    },
     {
       title: "Last used",
+      by: (row) => row.last_used_at,
       cell: (row) => (row.last_used_at ? html`<${When} at=${row.last_used_at} />` : "never"),
     },
     { title: "State", cell: (row) => html`<${State} row=${row} />` },

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The people of one cluster. `calls` are { path, grant }, at /api/console or at /api/cp.
 import {
   Badge,
@@ -53,14 +54,16 @@ export function MemberList({ calls }) {
   const load = useLoad(() => get(calls.path), [calls.path]);
   const buttons = (row) => html`
     <${Opens} dialog=${Grant} of=${{ calls, row }}>Change role<//>
-    <${Opens} dialog=${Remove} of=${{ calls, row }}>Remove<//>`;
+    <${Opens} class="destroys" dialog=${Remove} of=${{ calls, row }}>Remove<//>`;
   const columns = [
     {
       title: "Email",
+      by: (row) => row.email,
       cell: ({ email }) => html`<b>${email}</b> ${email === session.email && "(you)"}`,
     },
     {
       title: "Role",
+      by: (row) => row.role,
       cell: ({ role }) => html`<${Badge}>${role}<//> <span class="quiet">${ROLES[role]}</span>`,
     },
     { title: "Actions", kind: "buttons", cell: buttons },

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The move of a cluster to another cell.
 import {
   Dialog,

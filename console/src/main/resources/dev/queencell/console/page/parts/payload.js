@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Payloads as text and as a tree. Large ones unfold on request.
 import { Copy, Section, count, cut, html, useState } from "../kit.js";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The limits of a plan, and a month's usage.
 import { Empty, Field, Filters, Table, bytes, count, duration, html, sum } from "../kit.js";
 

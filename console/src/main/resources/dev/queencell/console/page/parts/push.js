@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The dialog that pushes a message. It sends the payload as it was typed, digit for digit.
 import { Code, Dialog, Field, Opens, curl, html, post, session, useState } from "../kit.js";
 import { QueueField } from "./cluster.js";

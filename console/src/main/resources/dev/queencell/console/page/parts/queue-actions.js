@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Pause, purge and delete.
 import { Dialog, Field, del, go, html, link, post, route, some } from "../kit.js";
 

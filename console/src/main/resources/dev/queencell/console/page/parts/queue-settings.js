@@ -1,3 +1,4 @@
+// @ts-nocheck
 // A queue's options. Only changes are sent: sending `ttl` or `retryDelay` back would turn them on.
 import {
   Field,

@@ -1,4 +1,16 @@
-import { MINUTE_MS, Table, bytes, count, duration, get, html, link, useLoad } from "../kit.js";
+// @ts-nocheck
+import {
+  MINUTE_MS,
+  Table,
+  bytes,
+  count,
+  duration,
+  get,
+  html,
+  link,
+  numbers,
+  useLoad,
+} from "../kit.js";
 import { QueueLink, oldestUnread } from "./cluster.js";
 import { State } from "./standing.js";
 import { HISTORY_POLL_MS, perMinute, startOfMinute } from "./traffic.js";
@@ -17,21 +29,25 @@ const deadLetters = ({ name, messages: { deadLetter } }) =>
 export function QueueTable({ queues, empty }) {
   const { data, error } = useLoad(loadRecent, [], HISTORY_POLL_MS);
   const rate = (field) => (queue) =>
-    data && !error ? count(perMinute(data.byQueue.get(queue.name) ?? [], field, data.now)) : null;
+    data && !error ? perMinute(data.byQueue.get(queue.name) ?? [], field, data.now) : null;
   const columns = [
-    { title: "Queue", cell: (queue) => html`<${QueueLink} queue=${queue.name} />` },
-    { title: "State", cell: (queue) => html`<${State} of=${queue.standing} />` },
-    { title: "In/min", kind: "number", cell: rate("pushMessages") },
-    { title: "Out/min", kind: "number", cell: rate("popMessages") },
-    { title: "Backlog", kind: "number", cell: (queue) => count(queue.messages.pending) },
-    { title: "Groups", kind: "number", cell: (queue) => count(queue.groups.length) },
     {
-      title: "Oldest unread",
-      kind: "number",
-      cell: (queue) => duration(oldestUnread(queue.groups)),
+      title: "Queue",
+      by: (queue) => queue.name,
+      cell: (queue) => html`<${QueueLink} queue=${queue.name} />`,
     },
-    { title: "Dead letters", kind: "number", cell: deadLetters },
-    { title: "Stored", kind: "number", cell: (queue) => bytes(queue.retainedBytes) },
+    {
+      title: "State",
+      by: (queue) => queue.standing.word,
+      cell: (queue) => html`<${State} of=${queue.standing} />`,
+    },
+    numbers("In/min", rate("pushMessages")),
+    numbers("Out/min", rate("popMessages")),
+    numbers("Backlog", (queue) => queue.messages.pending),
+    numbers("Groups", (queue) => queue.groups.length),
+    numbers("Oldest unread", (queue) => oldestUnread(queue.groups), duration),
+    { ...numbers("Dead letters", (queue) => queue.messages.deadLetter), cell: deadLetters },
+    numbers("Stored", (queue) => queue.retainedBytes, bytes),
   ];
   return html`<${Table} label="Queues" columns=${columns} rows=${queues} empty=${empty} />`;
 }

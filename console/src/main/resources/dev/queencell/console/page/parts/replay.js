@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Replaying many dead letters. The broker does the work; the page starts, shows and stops it.
 import {
   Dialog,

@@ -1,5 +1,7 @@
+// @ts-nocheck
 // Why a group stands still, in a sentence, and what to do about it.
 import { Badge, Strip, duration, html, link, relative, session, some } from "../kit.js";
+import { Interventions, callerText } from "./interventions.js";
 
 export const QUEUE_MODE = "__QUEUE_MODE__";
 export const groupName = (name) => (name === QUEUE_MODE ? "(no group)" : name);
@@ -11,6 +13,9 @@ const times = (n) => (n === 1 ? "once" : some(n, "time"));
 const headOf = ({ head }) => `the first message of partition ${head.partition}`;
 const behind = (group) =>
   `The backlog is ${some(group.totalLag, "message")}; the oldest has waited ${duration(group.maxTimeLag)}.`;
+
+export const pauserText = (pauser) =>
+  pauser ? `Paused ${relative(pauser.at)} by ${callerText(pauser)}.` : "";
 
 function consuming(group) {
   if (group.maxTimeLag < SLOW_SECONDS) {
@@ -25,32 +30,42 @@ function consuming(group) {
 }
 
 function retrying(group) {
-  const { attempts, failures, retryAt } = group.head;
+  const { attempts, failures, retryAt, holder } = group.head;
   const why = [
     `Consumers do not complete ${headOf(group)}, and the rest waits behind it.`,
     failures > 0 ? `It failed ${times(failures)}.` : `It was delivered ${times(attempts)}.`,
     retryAt ? `The next attempt is ${relative(retryAt)}.` : "",
+    holder ? `Now ${callerText(holder)} holds it.` : "",
   ].join(" ");
   const advice =
     failures > 0
-      ? "Read the consumer's log. The partition goes on at the queue's retry limit."
-      : "The consumer may crash on it, or need a longer lease. Read the consumer's log.";
-  return { tone: "bad", word: "Failing", why, advice, showsHead: true };
+      ? "The partition goes on at the queue's retry limit."
+      : "The consumer may crash on it, or need a longer lease.";
+  return {
+    tone: "bad",
+    word: "Failing",
+    why,
+    advice: group.lastError ? advice : `${advice} No error text is known: read the consumer's log.`,
+    showsHead: true,
+    isStuck: true,
+  };
 }
 
 function leased(group) {
   const acknowledges =
     group.lastAckAt && Date.now() - new Date(group.lastAckAt) < SLOW_SECONDS * 1000;
+  const { holder } = group.head;
   const isSlow = group.maxTimeLag >= SLOW_SECONDS;
   if (acknowledges && !isSlow) return consuming(group);
   return {
     tone: isSlow ? "warn" : "",
     word: "Held",
-    why: `A consumer holds ${headOf(group)} and has not acknowledged it. Nobody else gets this partition until the lease ends ${relative(group.head.leaseExpiresAt)}.`,
+    why: `A consumer holds ${headOf(group)} and has not acknowledged it. Nobody else gets this partition until the lease ends ${relative(group.head.leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`,
     advice: acknowledges
       ? "Other messages are acknowledged. If this partition stays here, its consumer hangs; otherwise the consumers are too slow."
       : "Check whether that consumer hangs, has died, or forgets to acknowledge.",
     showsHead: true,
+    isStuck: true,
   };
 }
 
@@ -75,10 +90,10 @@ const BY_REASON = {
   consuming,
   retrying,
   leased,
-  paused: ({ pausedBy, waitingConsumers }) => ({
+  paused: ({ pausedBy, pauser, waitingConsumers }) => ({
     tone: "warn",
     word: "Paused",
-    why: `Pops are paused for ${pausedBy === "cell" ? "the whole cell" : "this queue"}, so consumers get nothing.${pausedBy !== "cell" && waitingConsumers === 0 ? " No consumer waits either." : ""}`,
+    why: `Pops are paused for ${pausedBy === "cell" ? "the whole cell" : "this queue"}, so consumers get nothing.${pausedBy !== "cell" && waitingConsumers === 0 ? " No consumer waits either." : ""} ${pauserText(pauser)}`,
     advice:
       pausedBy === "cell"
         ? "The operator resumes them on the screen Cell."
@@ -119,8 +134,15 @@ export const State = ({ of }) => html`<${Badge} tone=${of.tone}>${of.word}<//>`;
 
 export const groupLink = (group) => link("group", { group: group.name, queue: group.queueName });
 
+/** Names its message only where that is not the head. */
+function LastError({ error: { message, partition, offset }, head }) {
+  const isOfHead = partition === head.partition && offset === head.offset;
+  return html`
+    <pre class="error-text" aria-label="Last error">${!isOfHead && `${partition} #${offset}: `}${message}</pre>`;
+}
+
 export function Why({ group }) {
-  const { why, advice, showsHead } = group.standing;
+  const { why, advice, showsHead, isStuck } = group.standing;
   const { partition, offset } = group.head ?? {};
   const place = { queue: group.queueName, partition };
   const head = session.may("consume")
@@ -128,7 +150,9 @@ export function Why({ group }) {
     : html`<a href=${link("messages", place)}>Show the partition</a>`;
   return html`
     <p>${why}</p>
-    <p class="quiet">${advice} ${showsHead && head}</p>`;
+    ${isStuck && group.lastError && html`<${LastError} error=${group.lastError} head=${group.head} />`}
+    <p class="quiet">${advice} ${showsHead && head}</p>
+    ${isStuck && html`<div class="actions interventions"><${Interventions} group=${group} head=${group.head} /></div>`}`;
 }
 
 export const Standing = ({ group, actions }) => html`

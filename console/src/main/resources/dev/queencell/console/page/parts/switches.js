@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The pauses of the whole cell. `base` is the path under which the broker's /api/v1 is reached.
 import { Badge, Dialog, Opens, Table, get, html, post } from "../kit.js";
 

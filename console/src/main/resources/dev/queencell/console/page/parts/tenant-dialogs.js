@@ -1,8 +1,10 @@
+// @ts-nocheck
 // An operator's changes of tenants and clusters.
 import {
   Badge,
   Dialog,
   Field,
+  askWhoIAm,
   del,
   get,
   go,
@@ -29,7 +31,7 @@ export const Status = ({ of }) => html`<${Badge} tone=${STATUSES[of][0]}>${STATU
 
 /** The menu's list of clusters follows a creation or a deletion. */
 async function rereadClusters() {
-  session.clusters = (await get("/auth/me").catch(() => session)).clusters;
+  session.clusters = (await askWhoIAm().catch(() => session)).clusters;
 }
 
 /** Makes a tenant with its first cluster, or a further cluster of `tenant`. */

@@ -1,12 +1,18 @@
-// The figures of some queues, each with a line of the last hour.
+// @ts-nocheck
+// The figures of some queues, each with a line over the range of time that the address names.
 import {
   Chart,
   MINUTE_MS,
+  Strip,
+  Tabs,
   Tile,
   Tiles,
+  address,
   count,
+  dateTime,
   duration,
   get,
+  here,
   html,
   link,
   sum,
@@ -26,56 +32,99 @@ export function perMinute(series, name, now) {
   return (sum(recent, (row) => row[name]) * MINUTE_MS) / (new Date(now) - since);
 }
 
-async function loadHour(queue) {
-  const { rows, backlog, timeRange } = await get("/api/v1/analytics/workload", {
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+
+/** Up to the 90 days that the broker keeps. */
+const RANGES = {
+  "1 h": HOUR_MS,
+  "6 h": 6 * HOUR_MS,
+  "24 h": DAY_MS,
+  "7 days": 7 * DAY_MS,
+  "30 days": 30 * DAY_MS,
+  "90 days": 90 * DAY_MS,
+};
+const LONG_RANGE_POLL_MS = 5 * MINUTE_MS;
+
+/** The last hour unless `spanMs` is longer. The broker chooses the width of a bucket. */
+async function loadHistory(queue, spanMs = HOUR_MS) {
+  const from = spanMs > HOUR_MS ? new Date(Date.now() - spanMs + MINUTE_MS).toISOString() : null;
+  const { rows, backlog, timeRange, bucketMinutes } = await get("/api/v1/analytics/workload", {
     groupBy: "all",
     queue,
+    from,
   });
-  return { series: rows[0]?.series ?? [], backlog, now: timeRange.to };
+  return { series: rows[0]?.series ?? [], backlog, now: timeRange.to, bucketMinutes };
 }
+
+const rangeTabs = (range) =>
+  Object.keys(RANGES).map((title) => ({
+    title,
+    href: here({ range: title }),
+    current: title === range,
+  }));
 
 /** Of the whole cluster, unless `queue` names one. */
 export function Traffic({ queue, queues, groups }) {
-  const { data, error } = useLoad(() => loadHour(queue), [queue], HISTORY_POLL_MS);
-  const hour = error ? null : data;
-  const end = startOfMinute(hour?.now ?? Date.now());
-  const times = Array.from({ length: 61 }, (_, i) => end - (60 - i) * MINUTE_MS);
-  const byTime = new Map(hour?.series.map((row) => [Date.parse(row.bucket), row]));
-  // A minute in which nothing happened has no row: its counts are 0, its samples unknown.
+  const range = Object.hasOwn(RANGES, address().query.range) ? address().query.range : "1 h";
+  const spanMs = RANGES[range];
+  const isLong = spanMs > HOUR_MS;
+  const known = ({ data, error }) => (error ? null : data);
+  const hour = known(useLoad(() => loadHistory(queue), [queue], HISTORY_POLL_MS));
+  const long = useLoad(
+    () => (isLong ? loadHistory(queue, spanMs) : null),
+    [queue, range],
+    LONG_RANGE_POLL_MS,
+  );
+  const history = isLong ? known(long) : hour;
+  const minutes = history?.bucketMinutes ?? spanMs / HOUR_MS;
+  const bucketMs = minutes * MINUTE_MS;
+  const bucketOf = (time) => Math.floor(new Date(time) / bucketMs) * bucketMs;
+  const steps = Math.floor(spanMs / bucketMs);
+  const end = bucketOf(history?.now ?? Date.now());
+  const times = Array.from({ length: steps + 1 }, (_, i) => end - (steps - i) * bucketMs);
+  const byTime = new Map(history?.series.map((row) => [Date.parse(row.bucket), row]));
+  // A bucket in which nothing happened has no row: its counts are 0, its samples unknown.
   const line = (name, field, idle) => ({
     name,
-    values: times.map((time) => (hour ? (byTime.get(time)?.[field] ?? idle) : null)),
+    values: times.map((time) => (history ? (byTime.get(time)?.[field] ?? idle) : null)),
   });
-  const chart = (lines, format) =>
-    html`<${Chart} times=${times} lines=${lines} format=${format} />`;
+  const formatTime = (time) => dateTime(time).slice(spanMs < DAY_MS ? 11 : 5, 16);
+  const chart = (title, lines, format) =>
+    html`<${Chart} title="${title}, ${range}" times=${times} lines=${lines} format=${format} formatTime=${formatTime} />`;
   const rate = (field) => hour && perMinute(hour.series, field, hour.now);
   const held = (field) => sum(queues, ({ messages }) => messages[field]);
-  // The running minute is not full: its own count would look like a fall.
+  // The running bucket is not full: its own count would look like a fall.
   const endingIn = (now, { name, values }) => ({ name, values: values.with(-1, now) });
-  const flow = (name, field) => chart([endingIn(rate(field), line(name, field, 0))]);
-  const samples = new Map(hour?.backlog.map((row) => [Date.parse(row.bucket), row.pending]));
+  function flow(name, field) {
+    const values = line(name, field, 0).values.map((n) => n && n / minutes);
+    return endingIn(rate(field), { name, values });
+  }
+  const samples = new Map(history?.backlog.map((row) => [bucketOf(row.bucket), row.pending]));
   const backlog = { name: "not completed", values: times.map((time) => samples.get(time)) };
   return html`
+    <${Tabs} label="Range of the charts" tabs=${rangeTabs(range)} />
+    ${long.error && html`<${Strip} tone="warn" title="This range could not be loaded">${long.error.message}<//>`}
     <${Tiles}>
       <${Tile} label="In" value=${count(rate("pushMessages"))} note="a minute">
-        ${flow("pushed", "pushMessages")}
+        ${chart("In a minute", [flow("pushed", "pushMessages")])}
       <//>
       <${Tile} label="Out" value=${count(rate("popMessages"))} note="a minute">
-        ${flow("delivered", "popMessages")}
+        ${chart("Out a minute", [flow("delivered", "popMessages"), flow("failures", "failures")])}
       <//>
       <${Tile} label="Backlog" value=${count(held("pending"))}
         note="with ${count(held("processing"))} under lease">
-        ${chart([endingIn(held("pending"), backlog)])}
+        ${chart("Backlog", [endingIn(held("pending"), backlog)])}
       <//>
       <${Tile} label="Oldest unread" value=${duration(oldestUnread(groups))}>
-        ${chart([line("longest wait at a pop", "maxLagMs")], (ms) => duration(ms && ms / 1000))}
+        ${chart("Oldest unread", [line("longest wait at a pop", "maxLagMs")], (ms) => duration(ms && ms / 1000))}
       <//>
       <${Tile} label="Dead letters" value=${count(held("deadLetter"))} note="kept"
         tone=${held("deadLetter") > 0 ? "bad" : ""} href=${link("dead-letters", { queue })}>
-        ${chart([line("new", "deadLetters", 0)])}
+        ${chart("New dead letters", [line("new", "deadLetters", 0)])}
       <//>
       <${Tile} label="Waiting consumers" value=${count(sum(groups, (group) => group.waitingConsumers))} note="now">
-        ${chart([line(queue ? "waiting" : "most at one queue", "parkedCount")])}
+        ${chart("Waiting consumers", [line(queue ? "waiting" : "most at one queue", "parkedCount")])}
       <//>
     <//>`;
 }

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The whole cell: its last hour as pictures, its switches, its database and spool.
 import {
   Chart,
@@ -28,6 +29,7 @@ import {
   usePoll,
   useRef,
 } from "../kit.js";
+import { ProcessTable, useMachine } from "../parts/processes.js";
 import { FlipButton, Switches, loadSwitches } from "../parts/switches.js";
 
 const HOUR_MS = 60 * MINUTE_MS;
@@ -35,6 +37,9 @@ const HOUR_MS = 60 * MINUTE_MS;
 /** From here on a measured point counts as limited by the cap. */
 const CPU_FULL = 0.9;
 const THROTTLED = 0.2;
+
+/** A sample waits for the broker, so a late one shows a broker that hangs. */
+const LATE_MS = 3_000;
 
 const cpus = (n) => n?.toFixed(2) ?? UNKNOWN;
 const millis = (ms) => (ms == null ? UNKNOWN : duration(ms / 1000));
@@ -97,7 +102,7 @@ function pictures(now) {
   ];
 }
 
-function LastHour({ samples }) {
+function LastHour({ samples, now_ms, interval_ms }) {
   const now = samples.at(-1);
   if (!now)
     return html`<${Empty} title="The cell has just started">The first sample comes in a few seconds.<//>`;
@@ -105,9 +110,17 @@ function LastHour({ samples }) {
   const line = ([key, name]) => ({ name, values: samples.map((sample) => sample[key]) });
   const tile = ({ label, lines, format = count, limit, note, warns }) => html`
     <${Tile} label=${label} value=${format(now[Object.keys(lines)[0]])} note=${warns ? `${note}: high` : note} tone=${warns ? "warn" : ""}>
-      <${Chart} times=${times} lines=${Object.entries(lines).map(line)} format=${format} limit=${limit} />
+      <${Chart} title=${label} times=${times} lines=${Object.entries(lines).map(line)} format=${format} limit=${limit} />
     <//>`;
-  return html`<${Tiles}>${pictures(now).map(tile)}<//>`;
+  const ageMs = Math.max(0, now_ms - now.at_ms);
+  const age = `The newest sample is ${duration(Math.round(ageMs / 1000))} old`;
+  return html`
+    ${
+      ageMs > interval_ms + LATE_MS
+        ? html`<${Strip} tone="warn" title=${age}>The next one is late, so these figures may not hold any more.<//>`
+        : html`<p class="quiet">${age}.</p>`
+    }
+    <${Tiles}>${pictures(now).map(tile)}<//>`;
 }
 
 /** A poll asks only for the samples that are new. */
@@ -115,10 +128,10 @@ function useHistory() {
   const kept = useRef([]);
   return usePoll(async () => {
     const known = kept.current;
-    const { cell, samples } = await get("/api/cp/history", { after_ms: known.at(-1)?.at_ms });
+    const { samples, ...facts } = await get("/api/cp/history", { after_ms: known.at(-1)?.at_ms });
     const all = [...known, ...samples];
     kept.current = all.filter((sample) => sample.at_ms > all.at(-1).at_ms - HOUR_MS);
-    return { cell, samples: kept.current };
+    return { ...facts, samples: kept.current };
   });
 }
 
@@ -154,9 +167,12 @@ function Broker({ base, facts, children }) {
     <//>`;
 }
 
+const Processes = () =>
+  html`<${Loaded} from=${useMachine()}>${(machine) => html`<${ProcessTable} ...${machine} />`}<//>`;
+
 function AtProxy({ cells, query }) {
   const history = useHistory();
-  function show({ cell: sampled, samples }) {
+  function show({ cell: sampled, samples, ...clock }) {
     const cell = cells.find(({ slug }) => slug === (query.cell ?? sampled)) ?? cells[0];
     if (!cell) return html`<${Empty} title="No cell is registered" command="./vm-cell.sh up" />`;
     const isSampled = cell.slug === sampled;
@@ -176,7 +192,8 @@ function AtProxy({ cells, query }) {
       ${cells.length > 1 && html`<${Tabs} label="Cells" tabs=${tabs} />`}
       ${owner === null && html`<${Strip} tone="bad" title="No broker serves the cell"><code>vm-cell.sh status</code> tells why.<//>`}
       <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts}>
-        ${isSampled ? html`<${LastHour} samples=${samples} />` : html`<${Strip}>The console on this cell's own machine shows its last hour.<//>`}
+        ${isSampled && html`<${Processes} />`}
+        ${isSampled ? html`<${LastHour} samples=${samples} ...${clock} />` : html`<${Strip}>The console on this cell's own machine shows its last hour.<//>`}
       <//>`;
   }
   return html`<${Loaded} from=${history}>${show}<//>`;

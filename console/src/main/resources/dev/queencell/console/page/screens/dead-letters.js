@@ -1,6 +1,8 @@
+// @ts-nocheck
 import {
   Empty,
   Field,
+  Filters,
   Loaded,
   Opens,
   Pager,
@@ -18,6 +20,7 @@ import {
   here,
   html,
   link,
+  numbers,
   session,
   setQuery,
   some,
@@ -59,13 +62,17 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
       Replay ${count(n)}
     <//>`;
   const columns = [
-    { title: "Cause", kind: "wide", cell: cause },
-    { title: "Letters", kind: "number", cell: ({ n }) => count(n) },
+    { title: "Cause", kind: "wide", by: ({ text }) => text, cell: cause },
+    numbers("Letters", ({ n }) => n),
     {
       title: "Share",
       cell: ({ share }) => html`<progress class="bad" aria-label="Share" value=${share} />`,
     },
-    { title: "Last seen", cell: ({ newest }) => html`<${When} at=${newest} />` },
+    {
+      title: "Last seen",
+      by: ({ newest }) => newest,
+      cell: ({ newest }) => html`<${When} at=${newest} />`,
+    },
     session.may("admin") && { title: "Actions", kind: "buttons", cell: replay },
   ];
   const only = ({ group, n }) =>
@@ -100,26 +107,31 @@ const LETTER_COLUMNS = [
 
 function Letters({ filter, n, query }) {
   const offset = Number(query.offset ?? 0);
+  const errorContains = query.error;
   const page = useLoad(
-    () => getExact("/api/v1/dlq", { ...filter, limit: PAGE, offset }),
-    [filter, offset],
+    () => getExact("/api/v1/dlq", { ...filter, errorContains, limit: PAGE, offset }),
+    [filter, errorContains, offset],
   );
   const of = { filter, n };
+  // Export, replay and deletion go by cause: beside a search they would take more than is listed.
+  const listsAll = n > 0 && !errorContains;
   const actions = html`
     ${filter.signature != null && html`<a class="button" href=${here({ cause: null })}>All causes</a>`}
-    ${n > 0 && html`<${Opens} dialog=${Export} of=${of}>Export<//>`}
+    ${listsAll && html`<${Opens} dialog=${Export} of=${of}>Export<//>`}
     ${
-      n > 0 &&
+      listsAll &&
       session.may("admin") &&
       html`
       <${Opens} dialog=${ReplayAll} of=${of}>Replay these<//>
-      <${Opens} dialog=${DeleteAll} of=${of}>Delete these<//>`
+      <${Opens} class="destroys" dialog=${DeleteAll} of=${of}>Delete these<//>`
     }`;
   const show = ({ messages }) => html`
     <${Table} label="Dead letters" columns=${LETTER_COLUMNS} rows=${messages} />
-    <${Pager} query=${query} next=${offset + messages.length < n && { offset: offset + messages.length }} />`;
+    <${Pager} query=${query} next=${(errorContains ? messages.length === PAGE : offset + messages.length < n) && { offset: offset + messages.length }} />`;
   return html`
-    <${Section} title=${causeText(filter.signature)} about="${some(n, "letter")}, newest first." actions=${actions}>
+    <${Section} title=${causeText(filter.signature)} actions=${actions}
+      about="${errorContains ? "The letters that match" : some(n, "letter")}, newest first.">
+      <${Filters} action="Search"><${Field} label="Error contains" name="error" value=${errorContains} maxlength="256" /><//>
       <${Loaded} from=${page}>${show}<//>
     <//>`;
 }

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import {
   Dialog,
   Empty,
@@ -11,6 +12,7 @@ import {
   curl,
   get,
   html,
+  numbers,
   route,
   usePoll,
 } from "../kit.js";
@@ -40,13 +42,14 @@ function Depth({ queue, options }) {
 const COLUMNS = [
   {
     title: "Queue",
+    by: (row) => row.queue,
     cell: (row) => html`<${Opens} class="link" dialog=${Depth} of=${row}>${row.queue}<//>`,
   },
-  { title: "Messages", kind: "number", cell: (row) => count(row.depth) },
+  numbers("Messages", (row) => row.depth),
   size,
-  { title: "Dropped: full", kind: "number", cell: (row) => count(row.drops.bounds) },
-  { title: "Dropped: too old", kind: "number", cell: (row) => count(row.drops.ttl) },
-  { title: "Dropped: failed", kind: "number", cell: (row) => count(row.drops.retry) },
+  numbers("Dropped: full", (row) => row.drops.bounds),
+  numbers("Dropped: too old", (row) => row.drops.ttl),
+  numbers("Dropped: failed", (row) => row.drops.retry),
 ];
 
 export default function Ephemeral() {

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // One group on one queue.
 import {
   Dialog,
@@ -19,6 +20,7 @@ import {
   go,
   html,
   link,
+  numbers,
   post,
   relative,
   route,
@@ -28,6 +30,7 @@ import {
   useState,
 } from "../kit.js";
 import { QueueLink, useCluster } from "../parts/cluster.js";
+import { Interventions, callerText } from "../parts/interventions.js";
 import { Standing, groupName } from "../parts/standing.js";
 
 const pathOf = (group) => route`/api/v1/consumer-groups/${group.name}/queues/${group.queueName}`;
@@ -77,19 +80,25 @@ function Partitions({ group }) {
   const detail = useLoad(() => get(route`/api/v1/consumer-groups/${group.name}`), [group.name]);
   const name = ({ partition }) =>
     html`<a href=${link("messages", { queue: group.queueName, partition })}>${partition}</a>`;
-  const move = ({ partition }) =>
-    html`<${Opens} dialog=${Move} of=${{ group, partition }}>Move<//>`;
+  const buttons = (head) => html`
+    <${Opens} dialog=${Move} of=${{ group, partition: head.partition }}>Move<//>
+    <${Interventions} group=${group} head=${head} />`;
+  const lease = (row) => html`
+    ${row.leaseActive ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"}
+    ${row.holder && html`<p class="quiet">${callerText(row.holder)}</p>`}
+    ${row.lastError && html`<pre class="error-text">${row.lastError.message}</pre>`}`;
   const columns = [
-    { title: "Partition", cell: name },
-    { title: "Backlog", kind: "number", cell: (row) => count(row.offsetLag) },
-    { title: "Oldest unread", kind: "number", cell: (row) => duration(row.timeLagSeconds) },
-    { title: "Deliveries", kind: "number", cell: (row) => count(row.attempts) },
-    { title: "Failures", kind: "number", cell: (row) => count(row.failures) },
-    {
-      title: "Lease ends",
-      cell: (row) => (row.leaseActive ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"),
+    { title: "Partition", by: (row) => row.partition, cell: name },
+    numbers("Backlog", (row) => row.offsetLag),
+    numbers("Oldest unread", (row) => row.timeLagSeconds, duration),
+    numbers("Deliveries", (row) => row.attempts),
+    numbers("Failures", (row) => row.failures),
+    { title: "Lease ends", by: (row) => row.leaseExpiresAt, cell: lease },
+    session.may("admin") && {
+      title: "Actions",
+      kind: "wide",
+      cell: (row) => html`<div class="actions interventions">${buttons(row)}</div>`,
     },
-    session.may("admin") && { title: "Actions", kind: "buttons", cell: move },
   ];
   function show(queues) {
     const rows = (queues[group.queueName]?.partitions ?? []).filter((row) => row.offsetLag > 0);
@@ -113,7 +122,7 @@ export default function Group({ query }) {
       session.may("admin") &&
       html`
       <${Opens} dialog=${Move} of=${{ group }}>Move the group<//>
-      <${Opens} dialog=${Delete} of=${{ group }}>Delete<//>`;
+      <${Opens} class="destroys" dialog=${Delete} of=${{ group }}>Delete<//>`;
     return html`
       <${Screen} title=${groupName(group.name)} about=${about} actions=${actions}>
         <${Standing} group=${group} />

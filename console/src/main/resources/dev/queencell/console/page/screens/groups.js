@@ -1,13 +1,14 @@
+// @ts-nocheck
 import {
   Empty,
   Field,
   Loaded,
   Screen,
   Table,
-  count,
   curl,
   duration,
   html,
+  numbers,
   route,
   setQuery,
 } from "../kit.js";
@@ -19,12 +20,16 @@ const name = (group) => html`
   <p class="quiet">on <${QueueLink} queue=${group.queueName} /></p>`;
 
 const COLUMNS = [
-  { title: "Group", cell: name },
-  { title: "State", cell: (group) => html`<${State} of=${group.standing} />` },
+  { title: "Group", by: (group) => groupName(group.name), cell: name },
+  {
+    title: "State",
+    by: (group) => group.standing.word,
+    cell: (group) => html`<${State} of=${group.standing} />`,
+  },
   { title: "Why, and what to do", kind: "wide", cell: (group) => html`<${Why} group=${group} />` },
-  { title: "Backlog", kind: "number", cell: (group) => count(group.totalLag) },
-  { title: "Oldest", kind: "number", cell: (group) => duration(group.maxTimeLag) },
-  { title: "Waiting pops", kind: "number", cell: (group) => count(group.waitingConsumers) },
+  numbers("Backlog", (group) => group.totalLag),
+  numbers("Oldest", (group) => group.maxTimeLag, duration),
+  numbers("Waiting pops", (group) => group.waitingConsumers),
 ];
 
 export const GroupTable = ({ groups, empty }) =>

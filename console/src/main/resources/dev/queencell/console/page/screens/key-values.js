@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Keys may be secret, so that prefix and cursor stay out of the address and out of access logs.
 import {
   Dialog,

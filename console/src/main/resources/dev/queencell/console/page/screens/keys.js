@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The cluster's API keys, for its admins.
 import { Opens, Screen, del, get, html, post, session } from "../kit.js";
 import { KeyList, MakeKey } from "../parts/keys.js";

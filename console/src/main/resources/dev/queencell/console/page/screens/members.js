@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The cluster's people and the log of actions, for its admins.
 import { Opens, Refresh, Screen, Section, html, post } from "../kit.js";
 import { AuditLog } from "../parts/audit.js";

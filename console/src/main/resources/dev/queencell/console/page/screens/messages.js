@@ -1,3 +1,4 @@
+// @ts-nocheck
 import {
   Badge,
   Copy,
@@ -17,6 +18,7 @@ import {
   dateTime,
   getExact,
   html,
+  link,
   route,
   useLoad,
 } from "../kit.js";
@@ -35,11 +37,13 @@ const STATUSES = {
 };
 const TONES = { completed: "good", dead_letter: "bad" };
 
-/** The API's "completed" speaks of pops without a group alone; named groups are counted apart. */
-function status({ status, busStatus: { consumedBy, totalGroups } }) {
-  return status === "pending" && consumedBy > 0
-    ? html`<${Badge} tone=${consumedBy === totalGroups ? "good" : ""}>Done by ${consumedBy} of ${totalGroups}<//>`
-    : html`<${Badge} tone=${TONES[status]}>${STATUSES[status]}<//>`;
+/** A message is completed when every group that reads its partition is past it. */
+function status({ overallStatus, busStatus: { consumedBy, totalGroups } }) {
+  const isPartly = consumedBy > 0 && ["pending", "processing"].includes(overallStatus);
+  return html`
+    <${Badge} tone=${TONES[overallStatus]}>
+      ${STATUSES[overallStatus]}${isPartly && `, done by ${consumedBy} of ${totalGroups}`}
+    <//>`;
 }
 
 function progress({ consumed, leaseExpiresAt }) {
@@ -52,10 +56,14 @@ const GROUP_COLUMNS = [
   { title: "Status", cell: progress },
 ];
 
-export function Message({ partitionId, transactionId }) {
+/** The view of one message. A known `offset` finds the message however old it is. */
+export function MessageView({ partitionId, transactionId, offset }) {
   const place = route`${partitionId}/${transactionId}`;
   const loaded = useLoad(() =>
-    Promise.all([getExact(`/api/v1/messages/${place}`), getExact(`/api/v1/traces/${place}`)]),
+    Promise.all([
+      getExact(`/api/v1/messages/${place}`, { offset }),
+      getExact(`/api/v1/traces/${place}`),
+    ]),
   );
   function show([message, { traces }]) {
     const { queue, partition } = message;
@@ -63,13 +71,16 @@ export function Message({ partitionId, transactionId }) {
     const actions = html`
       <${Copy} text=${pushCurl(copy)}>Copy as curl<//>
       <${PushButton} ...${copy}>Push a copy<//>`;
+    const own = link("message", { partitionId, transactionId, offset: message.offset });
     const facts = {
       Queue: html`<${QueueLink} queue=${queue} />`,
       Partition: partition,
+      Offset: message.offset,
       Pushed: dateTime(message.createdAt),
       "Transaction id": html`<code>${transactionId}</code>`,
       "Message id": html`<code>${message.id}</code>`,
       "Partition id": html`<code>${partitionId}</code>`,
+      Address: html`<a href=${own}>Open by itself</a> <${Copy} text=${location.origin + own}>Copy the address<//>`,
     };
     return html`
       ${message.status === "dead_letter" && html`<${Strip} tone="bad" title="A dead letter">${message.errorMessage}<//>`}
@@ -82,16 +93,20 @@ export function Message({ partitionId, transactionId }) {
       <//>
       ${traces.length > 0 && html`<${Section} title="Traces"><${Steps} traces=${traces} /><//>`}`;
   }
-  return html`<${Dialog} title="Message" drawer><${Loaded} from=${loaded}>${show}<//><//>`;
+  return html`<${Loaded} from=${loaded}>${show}<//>`;
 }
 
-function loadPage({ queue, partition, status, contains, from, to, offset }) {
+const Message = (message) =>
+  html`<${Dialog} title="Message" drawer><${MessageView} ...${message} /><//>`;
+
+function loadPage({ queue, partition, status, contains, id, from, to, offset }) {
   const span = { from: new Date(from ?? 0).toISOString(), to: to && new Date(to).toISOString() };
   return getExact("/api/v1/messages", {
     queue,
     partition,
-    status,
+    overallStatus: status,
     contains,
+    transactionId: id,
     ...span,
     offset,
     limit: PAGE,
@@ -107,6 +122,7 @@ export function MessageList({ queue, query }) {
     { title: "Pushed", cell: open },
     !queue && { title: "Queue", cell: (message) => html`<${QueueLink} queue=${message.queue} />` },
     { title: "Partition", cell: (message) => message.partition },
+    { title: "Offset", kind: "number", cell: (message) => message.offset },
     { title: "Status", cell: status },
     { title: "Payload", kind: "wide", cell: (message) => preview(message.data) },
   ];
@@ -120,7 +136,7 @@ export function MessageList({ queue, query }) {
           The broker stopped looking at one of its bounds. Name a queue, a partition or a shorter time.
         <//>`
       }
-      <${Table} label="Messages" columns=${columns} rows=${messages}
+      <${Table} label="Messages" dense columns=${columns} rows=${messages}
         empty=${html`<${Empty} title="No message found">Widen the filters, or push a message.<//>`} />
       <${Pager} query=${query} next=${goesOn && { offset: Number(query.offset ?? 0) + messages.length }} />`;
   }
@@ -131,6 +147,7 @@ export function MessageList({ queue, query }) {
       <${Field} label="Status" name="status" value=${query.status ?? ""}
         options=${[["", "Any"], ...Object.entries(STATUSES)]} />
       <${Field} label="Payload contains" name="contains" value=${query.contains} />
+      <${Field} label="Transaction id" name="id" value=${query.id} />
       <${Field} label="From" name="from" type="datetime-local" value=${query.from} />
       <${Field} label="To" name="to" type="datetime-local" value=${query.to} />
     <//>

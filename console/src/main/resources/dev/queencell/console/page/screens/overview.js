@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { Loaded, Screen, Section, Strip, html, link, some } from "../kit.js";
 import { NoQueues, useCluster } from "../parts/cluster.js";
 import { PushButton } from "../parts/push.js";
@@ -34,7 +35,7 @@ export default function Overview() {
       <//>`
     }`;
   return html`
-    <${Screen} title="Overview" about="Now, and over the last hour." actions=${html`<${PushButton} />`}>
+    <${Screen} title="Overview" about="Now, and over time." actions=${html`<${PushButton} />`}>
       <${Loaded} from=${useCluster()}>${show}<//>
     <//>`;
 }

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Reads a partition by offset, oldest first. A fetch takes no lease and moves no cursor.
 import {
   Dialog,

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The measured points in the cell's home. The address names two of them, as FOLDER/RUN-ID in `a`
 // and `b`, to compare them.
 import {
@@ -134,17 +135,23 @@ function Folders({ folders, open }) {
   const columns = [
     {
       title: "Folder",
+      by: (row) => row.name,
       cell: ({ name }) =>
         html`<a href=${here({ folder: name })}>${name === "." ? "points/" : name}</a>`,
     },
-    { title: "Measured", cell: (row) => html`<${When} at=${row.at} />` },
+    { title: "Measured", by: (row) => row.at, cell: (row) => html`<${When} at=${row.at} />` },
     {
       title: "Contents",
       kind: "wide",
       cell: (row) =>
         row.problem ?? html`${KINDS[row.kind]}<div class="quiet">${row.ceiling?.text}</div>`,
     },
-    { title: "Points", kind: "number", cell: (row) => (row.problem ? null : row.points) },
+    {
+      title: "Points",
+      by: (row) => row.points,
+      kind: "number",
+      cell: (row) => (row.problem ? null : row.points),
+    },
     { title: "Report", kind: "buttons", cell: report },
   ];
   return html`<${Table} label="Folders" columns=${columns} rows=${folders} id=${(row) => row.name} marked=${(row) => row.name === open} />`;

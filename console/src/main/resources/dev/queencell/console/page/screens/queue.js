@@ -1,3 +1,4 @@
+// @ts-nocheck
 import {
   Empty,
   Field,
@@ -10,10 +11,10 @@ import {
   Tabs,
   When,
   bytes,
-  count,
   get,
   html,
   link,
+  numbers,
   route,
   session,
   some,
@@ -23,7 +24,7 @@ import { matches, useCluster } from "../parts/cluster.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
 import { Settings } from "../parts/queue-settings.js";
-import { Standing, groupLink } from "../parts/standing.js";
+import { Standing, groupLink, pauserText } from "../parts/standing.js";
 import { Traffic } from "../parts/traffic.js";
 import { DeadLettersOf } from "./dead-letters.js";
 import { GroupTable, NoGroups } from "./groups.js";
@@ -49,14 +50,18 @@ function Partitions({ queue: { name: queue }, query }) {
     html`<a href=${link("queue", { queue, tab: "messages", partition })}>${partition}</a>`;
   const buttons = ({ name: partition }) => html`
     <a class="button" href=${link("partition", { queue, partition })}>Read</a>
-    ${session.may("admin") && html`<${Opens} dialog=${Purge} of=${{ queue, partition }}>Purge<//>`}`;
+    ${session.may("admin") && html`<${Opens} class="destroys" dialog=${Purge} of=${{ queue, partition }}>Purge<//>`}`;
   const columns = [
-    { title: "Partition", cell: name },
-    { title: "Backlog", kind: "number", cell: ({ stats }) => count(stats.pending) },
-    { title: "Under lease", kind: "number", cell: ({ stats }) => count(stats.processing) },
-    { title: "Stored", kind: "number", cell: ({ stats }) => count(stats.total) },
-    { title: "Dead letters", kind: "number", cell: ({ stats }) => count(stats.deadLetter) },
-    { title: "Last push", cell: (row) => html`<${When} at=${row.newestMessage} />` },
+    { title: "Partition", by: (row) => row.name, cell: name },
+    numbers("Backlog", ({ stats }) => stats.pending),
+    numbers("Under lease", ({ stats }) => stats.processing),
+    numbers("Stored", ({ stats }) => stats.total),
+    numbers("Dead letters", ({ stats }) => stats.deadLetter),
+    {
+      title: "Last push",
+      by: (row) => row.newestMessage,
+      cell: (row) => html`<${When} at=${row.newestMessage} />`,
+    },
     session.may("consume") && { title: "Actions", kind: "buttons", cell: buttons },
   ];
   function show({ partitions }) {
@@ -104,12 +109,12 @@ function Found({ queue, query }) {
       <${Opens} class=${paused && "primary"} dialog=${paused ? Resume : Pause} of=${of}>
         ${paused ? "Resume" : "Pause"}
       <//>
-      <${Opens} dialog=${Purge} of=${of}>Purge<//>
-      <${Opens} dialog=${Delete} of=${of}>Delete<//>`
+      <${Opens} class="destroys" dialog=${Purge} of=${of}>Purge<//>
+      <${Opens} class="destroys" dialog=${Delete} of=${of}>Delete<//>`
     }`;
   return html`
     <${Screen} title=${queue.name} about=${about.join(" · ")} actions=${actions}>
-      ${paused && html`<${Strip} tone="warn" title="This queue's ${paused} are paused" />`}
+      ${paused && html`<${Strip} tone="warn" title="This queue's ${paused} are paused">${pauserText(queue.pauser)}<//>`}
       <${Tabs} label="Queue" tabs=${tabs} />
       <${chosen.view} queue=${queue} query=${query} />
     <//>`;

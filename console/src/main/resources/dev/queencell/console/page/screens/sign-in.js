@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { Field, Form, html, session, signIn } from "../kit.js";
 
 const Account = () => html`

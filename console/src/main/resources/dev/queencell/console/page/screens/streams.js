@@ -1,3 +1,4 @@
+// @ts-nocheck
 import {
   Empty,
   Loaded,
@@ -5,11 +6,11 @@ import {
   Screen,
   Table,
   When,
-  count,
   curl,
   cut,
   get,
   html,
+  numbers,
   useLoad,
 } from "../kit.js";
 import { QueueLink, useCluster } from "../parts/cluster.js";
@@ -30,16 +31,20 @@ export default function Streams() {
     group && html`<a href=${groupLink(group)}><${State} of=${group.standing} /></a>`;
   const queue = (name) => (name ? html`<${QueueLink} queue=${name} />` : "none");
   const columns = [
-    { title: "Query", cell: (row) => row.name },
-    { title: "Reads", cell: (row) => queue(row.source_queue) },
-    { title: "Writes", cell: (row) => queue(row.sink_queue) },
+    { title: "Query", by: (row) => row.name, cell: (row) => row.name },
+    { title: "Reads", by: (row) => row.source_queue, cell: (row) => queue(row.source_queue) },
+    { title: "Writes", by: (row) => row.sink_queue, cell: (row) => queue(row.sink_queue) },
     { title: "State", cell: (row) => state(groupOf(row)) },
-    { title: "Backlog", kind: "number", cell: (row) => count(groupOf(row)?.totalLag) },
+    numbers("Backlog", (row) => groupOf(row)?.totalLag),
     {
       title: "Config hash",
       cell: (row) => html`<code title=${row.config_hash}>${cut(row.config_hash, 12)}</code>`,
     },
-    { title: "Registered", cell: (row) => html`<${When} at=${row.created_at} />` },
+    {
+      title: "Registered",
+      by: (row) => row.created_at,
+      cell: (row) => html`<${When} at=${row.created_at} />`,
+    },
   ];
   const empty = html`
     <${Empty} title="No stream queries" command=${curl("/streams/v1/queries", EXAMPLE)}>

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // One tenant, for operators. All calls go to the control plane, so that they also work while the
 // tenant is suspended.
 import {
@@ -129,8 +130,8 @@ function Deletion({ path, slug }) {
         ? "The purge is running"
         : "The purge has not begun";
     const actions = html`
-      ${!begun && html`<${Opens} dialog=${Purge} of=${{ path, slug }}>Purge<//>`}
-      <${Opens} dialog=${Forget} of=${{ path, slug, force: !done }}>${done ? "Remove tenant" : "Remove without purge"}<//>`;
+      ${!begun && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Purge<//>`}
+      <${Opens} class="destroys" dialog=${Forget} of=${{ path, slug, force: !done }}>${done ? "Remove tenant" : "Remove without purge"}<//>`;
     return html`
       <${Strip} tone="warn" title=${title} actions=${actions}>
         ${some(
@@ -187,7 +188,7 @@ export default function Tenant({ query }) {
       html`
       <${Opens} dialog=${Create} of=${{ plans, cells, tenant: slug }}>New cluster<//>
       <${Opens} dialog=${SetStatus} of=${{ path, of: tenant, blocked: "grace" }}>Tenant status<//>
-      ${mayDelete && html`<${Opens} dialog=${Purge} of=${{ path, slug }}>Delete<//>`}`;
+      ${mayDelete && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Delete<//>`}`;
     return html`
       <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // All tenants with their warnings, the plans, and the log of all actions.
 import {
   Dialog,
@@ -12,7 +13,6 @@ import {
   Strip,
   Table,
   Tabs,
-  bytes,
   count,
   dateTime,
   del,
@@ -20,72 +20,39 @@ import {
   html,
   link,
   notify,
-  post,
   put,
   refresh,
   useLoad,
   usePoll,
+  useRef,
 } from "../kit.js";
 import { AuditLog } from "../parts/audit.js";
 import { TERMS, planText, termTitle } from "../parts/plan.js";
-import { Create, Status } from "../parts/tenant-dialogs.js";
+import { ChangePlan, NewPlan } from "../parts/plan-dialog.js";
+import { Create } from "../parts/tenant-dialogs.js";
+import { SilentCells, TenantTable } from "../parts/tenant-table.js";
 
 const PAGE_ROWS = 100;
+const SINGLE_MESSAGES = "single_msgs_per_sec";
 const WARNINGS = {
   cluster_monthly_quota_warning: "is near its monthly quota",
   cluster_monthly_quota_blocked: "has used up its monthly quota",
 };
 
-async function everyPage(name, after) {
-  const page = await get(`/api/cp/${name}`, { after });
-  return page.next_after
-    ? [...page[name], ...(await everyPage(name, page.next_after))]
-    : page[name];
-}
-
-async function loadTenants({ search = "", offset = 0 }) {
-  const [tenants, clusters] = await Promise.all([everyPage("tenants"), everyPage("clusters")]);
-  const owned = Map.groupBy(clusters, (cluster) => cluster.tenant_slug);
-  // A row for each cluster, and one for a tenant without any.
-  const found = tenants
-    .flatMap((tenant) =>
-      (owned.get(tenant.slug) ?? [{}]).map((cluster) => ({ ...cluster, tenant })),
-    )
-    .filter(({ tenant, slug }) =>
-      [tenant.slug, tenant.name, slug].join(" ").toLowerCase().includes(search.toLowerCase()),
-    );
-  const end = Number(offset) + PAGE_ROWS;
-  const rows = found.slice(offset, end);
-  const shown = rows.filter((row) => row.slug);
-  if (shown.length > 0) {
-    const activity = await post("/api/cp/activity", { clusters: shown.map(({ slug }) => slug) });
-    shown.forEach((cluster, i) => Object.assign(cluster, activity.clusters[i]));
-  }
-  return { rows, next: end < found.length && { offset: end } };
-}
-
 function TenantList({ query }) {
-  const load = useLoad(() => loadTenants(query), [query.search, query.offset]);
-  const name = ({ tenant, slug }) => html`
-    <a href=${link("tenant", { tenant: tenant.slug, of: slug })} title=${tenant.name}>${tenant.slug}</a>`;
-  function status({ tenant, status = "active" }) {
-    const troubles = [...new Set([tenant.status, status])].filter((each) => each !== "active");
-    return (troubles.length > 0 ? troubles : ["active"]).map((of) => html`<${Status} of=${of} /> `);
-  }
-  const columns = [
-    { title: "Tenant", cell: name },
-    { title: "Cluster", cell: (row) => row.slug },
-    { title: "Status", cell: status },
-    { title: "Plan", cell: (row) => row.plan_code },
-    { title: "Last call", cell: (row) => dateTime(row.last_activity_at).slice(0, 16) },
-    { title: "Stored", kind: "number", cell: (row) => bytes(row.retained_bytes) },
-  ];
+  const { search, sort, order, offset } = query;
+  const wanted = { search, sort, order, offset, rows: PAGE_ROWS };
+  const load = useLoad(() => get("/api/cp/standings", wanted), [wanted]);
+  // The rows stay while the next order loads, so that the pressed head of a column keeps the focus.
+  const last = useRef();
+  last.current = load.data ?? last.current;
   return html`
-    <${Filters} action="Search"><${Field} label="Tenant or cluster" name="search" type="search" value=${query.search} /><//>
-    <${Loaded} from=${load}>${({ rows, next }) => html`
-      <${Table} label="Tenants" columns=${columns} rows=${rows} id=${(row) => row.id ?? row.tenant.slug}
-        empty=${html`<${Empty} title="No tenant matches" />`} />
-      <${Pager} query=${query} next=${next} />`}
+    <${Filters} action="Search"><${Field} label="Tenant or cluster" name="search" type="search" maxlength="200" value=${search} /><//>
+    <${Loaded} from=${{ ...load, data: last.current }}>${(page) => html`
+      <${SilentCells} page=${page} />
+      <${TenantTable} label="Tenants" sortable rows=${page.standings} empty=${html`<${Empty} title="No tenant matches" />`} />
+      <p class="quiet">${count(page.total)} in all${!sort && ", worst first"}. Rates and refusals are of the last whole minute and the running one.</p>
+      <${Pager} query=${query} next=${page.next_offset && { offset: page.next_offset }} />`}
     <//>`;
 }
 
@@ -107,21 +74,33 @@ function Enforce() {
 
 function Plans({ plans }) {
   const proxy = usePoll(() => get("/healthz"));
+  const cell = (plan, name) =>
+    name === SINGLE_MESSAGES
+      ? plan[name] == null
+        ? "unlimited"
+        : count(plan[name])
+      : planText(plan, name);
   const columns = [
-    { title: "Limit", cell: (name) => termTitle(name) },
+    {
+      title: "Limit",
+      cell: (name) =>
+        name === SINGLE_MESSAGES ? "Carries single messages a second" : termTitle(name),
+    },
     ...plans.map((plan) => ({
       title: plan.code,
       kind: "number",
-      cell: (name) => planText(plan, name),
+      cell: (name) => cell(plan, name),
     })),
   ];
+  const edit = (plan) => html`<${Opens} dialog=${ChangePlan} of=${{ plan }}>Edit ${plan.code}<//>`;
   return html`
     <${Loaded} from=${proxy}>${({ enforce }) => html`
       <${Strip} title=${enforce ? "Limits are enforced" : "Limits are in shadow mode"} actions=${html`<${Opens} dialog=${Enforce}>Change<//>`}>
         ${enforce ? "The proxy refuses calls over a limit." : "The proxy counts calls over a rate and lets them pass. Sizes, storage and monthly quotas still hold."}
       <//>`}
     <//>
-    <${Table} label="Plans" columns=${columns} rows=${TERMS} id=${String} />`;
+    <div class="actions"><${Opens} dialog=${NewPlan} of=${{ plans }}>New plan<//>${plans.map(edit)}</div>
+    <${Table} label="Plans" columns=${columns} rows=${[SINGLE_MESSAGES, ...TERMS]} id=${String} />`;
 }
 
 function Warning({ message: { id, kind, payload, created_at } }) {

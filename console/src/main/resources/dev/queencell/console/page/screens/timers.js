@@ -1,3 +1,4 @@
+// @ts-nocheck
 import {
   Dialog,
   Empty,
@@ -14,6 +15,8 @@ import {
   del,
   get,
   html,
+  link,
+  numbers,
   parseExact,
   relative,
   route,
@@ -68,8 +71,9 @@ function Cancel(timer) {
 
 function TimersOf({ query }) {
   const { queue, after } = query;
-  const page = useLoad(() => get(route`/api/v1/timers/${queue}`, { after }), [query]);
-  const cancel = (timer) => html`<${Opens} dialog=${Cancel} of=${timer}>Cancel<//>`;
+  const page = useLoad(() => get(route`/api/v1/timers/${queue}`, { after, order: "due" }), [query]);
+  const cancel = (timer) =>
+    html`<${Opens} class="destroys" dialog=${Cancel} of=${timer}>Cancel<//>`;
   const columns = [
     {
       title: "Key",
@@ -102,10 +106,32 @@ function TimersOf({ query }) {
   return html`<${Loaded} from=${page}>${show}<//>`;
 }
 
+const QUEUE_COLUMNS = [
+  {
+    title: "Queue",
+    by: (row) => row.queue,
+    cell: ({ queue }) => html`<a href=${link("timers", { queue })}>${queue}</a>`,
+  },
+  numbers("Timers", (row) => row.timers),
+  {
+    title: "Next fires",
+    by: (row) => row.nextDueAt,
+    cell: (row) => html`<${When} at=${row.nextDueAt} />`,
+  },
+];
+
+function QueuesWithTimers() {
+  const show = ({ queues, truncated }) => html`
+    <${Table} label="Queues with timers" columns=${QUEUE_COLUMNS} rows=${queues} id=${(row) => row.queue}
+      empty=${html`<${Empty} title="No queue has timers">Name a queue to see how to set one.<//>`} />
+    ${truncated && html`<p class="quiet">More queues have timers. Name one to see its timers.</p>`}`;
+  return html`<${Loaded} from=${useLoad(() => get("/api/v1/timers"))}>${show}<//>`;
+}
+
 export default function Timers({ query }) {
   return html`
-    <${Screen} title="Timers" about="Messages that the broker will push later.">
-      <${Filters}><${QueueField} value=${query.queue} required /><//>
-      ${query.queue ? html`<${TimersOf} query=${query} />` : html`<${Empty} title="Name a queue to see its timers" />`}
+    <${Screen} title="Timers" about="Messages that the broker will push later, next due first.">
+      <${Filters}><${QueueField} value=${query.queue} /><//>
+      ${query.queue ? html`<${TimersOf} query=${query} />` : html`<${QueuesWithTimers} />`}
     <//>`;
 }

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import {
   Badge,
   Dialog,

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The cluster's use against the limits of its plan, and the numbers of a month.
 import {
   Facts,

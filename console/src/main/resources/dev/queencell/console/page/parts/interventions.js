@@ -1,0 +1,83 @@
+// Getting a group past one message: send the message to the dead letters, or end its lease.
+import { Dialog, Loaded, Opens, call, html, post, route, session, useLoad } from "../kit.js";
+import { preview } from "./payload.js";
+
+/** @typedef {{ name: string | null, address: string | null, userAgent: string | null }} Caller */
+
+/**
+ * A group's first open message in a partition, as the API tells it.
+ * @typedef {object} Head
+ * @property {string} partition
+ * @property {number} offset
+ * @property {string | null} workerId the id of the lease
+ * @property {Caller | null} holder
+ * @property {{ message: string, offset: number } | null} lastError
+ */
+
+/** @typedef {{ group: { name: string, queueName: string, conflation: boolean }, head: Head }} Place */
+
+/**
+ * "billing at 10.0.0.7 (curl/8.5)", of the parts that are known.
+ * @param {Caller} caller
+ */
+export const callerText = ({ name, address, userAgent }) =>
+  [name ?? "a client", address && `at ${address}`, userAgent && `(${userAgent})`]
+    .filter(Boolean)
+    .join(" ");
+
+/** @param {Place} place */
+const pathOf = ({ group, head }) =>
+  route`/api/v1/consumer-groups/${group.name}/queues/${group.queueName}/partitions/${head.partition}`;
+
+/** @param {Place} place */
+function SendToDeadLetters(place) {
+  const { group, head } = place;
+  // A conflating group fails on its newest message, not on its first.
+  const offset = (group.conflation ? head.lastError?.offset : null) ?? head.offset;
+  const entries = [{ queue: group.queueName, partition: head.partition, offset, maxBytes: 1 }];
+  const body = { entries, maxWaitMs: 0 };
+  const message = useLoad(() => call("POST", "/api/v1/fetch", { body, exact: true }));
+  /** @param {{ entries: { records?: { payload: unknown }[] }[] }} answer */
+  const show = ({ entries: [{ records }] }) =>
+    records?.[0] && html`<div class="code">${preview(records[0].payload)}</div>`;
+  async function send() {
+    await post(`${pathOf(place)}/dead-letter`, { offset });
+    return `Sent message #${offset} to the dead letters.`;
+  }
+  return html`
+    <${Dialog} title="Send message #${offset} to the dead letters?" action="Send it" danger onSubmit=${send}>
+      <${Loaded} from=${message}>${show}<//>
+      <p>
+        This group goes on with the next message of partition ${head.partition} of ${group.queueName}.
+        Other groups are not affected. You can replay the dead letter later.
+      </p>
+      ${head.workerId && html`<p>The partition's lease ends, so acknowledgements of work under way are refused.</p>`}
+    <//>`;
+}
+
+/** @param {Place} place */
+function EndLease(place) {
+  const { partition, workerId, holder } = place.head;
+  async function end() {
+    await post(`${pathOf(place)}/end-lease`, { leaseId: workerId });
+    return `Ended the lease on partition ${partition}.`;
+  }
+  return html`
+    <${Dialog} title="End the lease on partition ${partition}?" action="End the lease" danger onSubmit=${end}>
+      ${holder && html`<p>The holder is ${callerText(holder)}.</p>`}
+      <p>
+        The next consumer gets the leased messages at once. If the holder still works on them, they
+        are handled twice, and its acknowledgement is refused.
+      </p>
+    <//>`;
+}
+
+/**
+ * The buttons, for admins.
+ * @param {Place} place
+ */
+export const Interventions = ({ group, head }) =>
+  session.may("admin") &&
+  html`
+    ${head.workerId && html`<${Opens} dialog=${EndLease} of=${{ group, head }}>End this lease<//>`}
+    <${Opens} class="destroys" dialog=${SendToDeadLetters} of=${{ group, head }}>Send to the dead letters<//>`;

@@ -1,0 +1,82 @@
+// An operator makes a plan, or changes one for all its clusters.
+import { Dialog, Field, html, put, route, useState } from "../kit.js";
+import { FEATURES, LIMITS } from "./plan.js";
+
+/** @typedef {{ code: string, cell_class: string, features: Record<string, boolean>, [limit: string]: unknown }} Plan */
+
+/**
+ * The values of the form that differ from a plan: somebody else may have changed the others.
+ * @param {Plan} plan
+ * @param {Record<string, string>} values
+ */
+function changesOf(plan, values) {
+  const terms = [
+    ...Object.keys(LIMITS).map((name) => [
+      name,
+      plan[name],
+      values[name] ? Number(values[name]) : null,
+    ]),
+    ...Object.keys(FEATURES).map((name) => [name, Boolean(plan.features[name]), name in values]),
+    ["cell_class", plan.cell_class, values.cell_class],
+  ];
+  const changed = terms.filter(([, before, now]) => before !== now);
+  return Object.fromEntries(changed.map(([name, , now]) => [name, now]));
+}
+
+/** @param {{ plan: Plan }} form */
+const Terms = ({ plan }) => html`
+  <div class="fields">
+    ${Object.entries(LIMITS).map(
+      ([name, [title, , unit]]) => html`
+      <${Field} label=${unit ? `${title} in ${unit}` : title} name=${name} value=${plan[name]}
+        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "two seconds of the rate" : "unlimited"} />`,
+    )}
+    <${Field} label="Class of its cells" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
+  </div>
+  <div class="fields">
+    ${Object.entries(FEATURES).map(
+      ([name, title]) =>
+        html`<${Field} type="checkbox" label=${title} name=${name} value=${plan.features[name]} />`,
+    )}
+  </div>`;
+
+/** @param {{ plan: Plan }} dialog */
+export function ChangePlan({ plan }) {
+  /** @param {Record<string, string>} values */
+  async function save(values) {
+    await put(route`/api/cp/plans/${plan.code}`, changesOf(plan, values));
+    return `Saved the plan ${plan.code}.`;
+  }
+  return html`
+    <${Dialog} title="Plan ${plan.code}" wide action="Save" onSubmit=${save}>
+      <p>A change applies to every cluster of this plan at once. Their overrides stay.</p>
+      <${Terms} plan=${plan} />
+    <//>`;
+}
+
+/** @param {{ plans: Plan[] }} dialog */
+export function NewPlan({ plans }) {
+  const [like, setLike] = useState("free");
+  const model = plans.find(({ code }) => code === like) ?? plans[0];
+  /** @param {Record<string, string>} values */
+  async function create(values) {
+    // The call would change a plan that has the code already.
+    if (plans.some(({ code }) => code === values.code))
+      throw new Error(`The plan ${values.code} exists already.`);
+    await put(route`/api/cp/plans/${values.code}`, {
+      like: model.code,
+      ...changesOf(model, values),
+    });
+    return `Made the plan ${values.code}.`;
+  }
+  /** @param {Record<string, string>} values */
+  const follow = (values) => setLike(values.like);
+  return html`
+    <${Dialog} title="New plan" wide action="Create" onSubmit=${create} onInput=${follow}>
+      <div class="fields">
+        <${Field} label="Code" name="code" required maxlength="63" pattern="[a-z0-9]([a-z0-9\\-]*[a-z0-9])?" hint="Small letters, digits and dashes." />
+        <${Field} label="Start from" name="like" options=${plans.map(({ code }) => code)} value=${model.code} />
+      </div>
+      <${Terms} key=${model.code} plan=${model} />
+    <//>`;
+}

@@ -1,0 +1,65 @@
+// The processes of the cell on this machine, as `vm-cell.sh status` lists them.
+import { Badge, Table, bytes, duration, get, html, numbers, percent, usePoll } from "../kit.js";
+
+/**
+ * @typedef {object} Process
+ * @property {string} name
+ * @property {boolean | null} well null when nobody could be asked
+ * @property {string | null} detail
+ * @property {number | null} restarts
+ * @property {number} [pid]
+ * @property {string} [started_at]
+ * @property {number} [cpus]
+ * @property {number} [memory_bytes]
+ */
+
+/** @typedef {{ processes: Process[], disk_free_bytes: number | null, disk_bytes: number | null, age_ms: number }} Machine */
+
+const DISK_LOW_SHARE = 0.1;
+
+/** @returns {{ data?: Machine, error?: Error }} */
+export const useMachine = () => usePoll(() => get("/api/cp/processes"));
+
+/** @param {Machine} machine */
+export const isDiskLow = ({ disk_free_bytes: free, disk_bytes: all }) =>
+  free != null && all != null && free < DISK_LOW_SHARE * all;
+
+/** @param {Machine} machine */
+export const diskText = (machine) =>
+  machine.disk_free_bytes == null
+    ? "Free disk is unknown"
+    : `${bytes(machine.disk_free_bytes)} of ${bytes(machine.disk_bytes)} of disk free${isDiskLow(machine) ? ": low" : ""}`;
+
+/** @param {Process} process */
+const health = ({ well, detail }) =>
+  well == null
+    ? null
+    : html`<${Badge} tone=${well ? "good" : "bad"}>${well ? "well" : "not well"}<//> <span class="quiet">${detail}</span>`;
+
+/** @param {Process} process */
+const upSeconds = ({ started_at }) =>
+  started_at ? Math.max(0, Math.round((Date.now() - Date.parse(started_at)) / 1000)) : null;
+
+/** @type {import("../kit/sorting.js").Column<Process>[]} */
+const COLUMNS = [
+  { title: "Process", by: (process) => process.name, cell: (process) => process.name },
+  { title: "Health", kind: "wide", cell: health },
+  numbers(
+    "Pid",
+    (process) => process.pid,
+    (pid) => pid,
+  ),
+  numbers("Up", upSeconds, duration),
+  numbers("Restarts", (process) => process.restarts),
+  numbers("CPU", (process) => process.cpus, percent),
+  numbers("Memory", (process) => process.memory_bytes, bytes),
+];
+
+/** @param {Machine} machine */
+export function ProcessTable(machine) {
+  /** @param {Process} process */
+  const id = (process) => process.name;
+  return html`
+    <${Table} label="Processes" dense columns=${COLUMNS} rows=${machine.processes} id=${id} />
+    <p class="quiet">${diskText(machine)}. Read ${duration(Math.round(machine.age_ms / 1000))} before the last poll.</p>`;
+}

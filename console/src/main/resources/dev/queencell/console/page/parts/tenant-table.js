@@ -1,0 +1,102 @@
+// Clusters of all tenants with their traffic and troubles: rows of /api/cp/standings.
+import { Badge, Strip, Table, bytes, count, html, link, some } from "../kit.js";
+import { Status } from "./tenant-dialogs.js";
+
+/**
+ * A number is null while it is unknown; a tenant without a cluster has nulls for it.
+ * @typedef {object} Standing
+ * @property {string} tenant
+ * @property {string} tenant_name
+ * @property {string} tenant_status
+ * @property {string | null} cluster
+ * @property {string | null} status
+ * @property {string | null} plan_code
+ * @property {"storage" | "monthly_quota" | null} push_block
+ * @property {number | null} troubled_groups
+ * @property {number | null} backlog
+ * @property {number} msgs_per_sec
+ * @property {number | null} dead_letters
+ * @property {number} refusals
+ * @property {number | null} retained_bytes
+ */
+
+/** @typedef {{ standings: Standing[], total: number, next_offset: number | null, silent_cells: string[] }} Page */
+
+const BLOCKS = { storage: "storage full", monthly_quota: "monthly quota used up" };
+
+/** @param {Standing} row */
+function state({
+  tenant_status,
+  status,
+  cluster,
+  push_block,
+  troubled_groups,
+  refusals,
+  dead_letters,
+}) {
+  const statuses = [...new Set([tenant_status, status ?? "active"])];
+  const badges = [
+    ...statuses.filter((of) => of !== "active").map((of) => html`<${Status} of=${of} /> `),
+    push_block && html`<${Badge} tone="bad">${BLOCKS[push_block]}<//> `,
+    troubled_groups &&
+      html`<a href=${link("groups", { cluster })}><${Badge} tone="bad">${some(troubled_groups, "group")} stuck<//></a> `,
+    refusals && html`<${Badge} tone="warn">refused<//> `,
+    dead_letters && html`<${Badge} tone="warn">dead letters<//> `,
+  ].filter(Boolean);
+  return badges.length > 0 ? badges : html`<${Status} of="active" />`;
+}
+
+/**
+ * @param {string} title
+ * @param {keyof Standing} sort
+ * @returns {import("../kit/sorting.js").Column<Standing>}
+ */
+const figure = (title, sort, format = count) => ({
+  title,
+  sort,
+  kind: "number",
+  cell: (row) => format(row[sort]),
+});
+
+/** @type {import("../kit/sorting.js").Column<Standing>[]} */
+const COLUMNS = [
+  {
+    title: "Tenant",
+    sort: "tenant",
+    cell: ({ tenant, tenant_name, cluster }) =>
+      html`<a href=${link("tenant", { tenant, of: cluster })} title=${tenant_name}>${tenant}</a>`,
+  },
+  {
+    title: "Cluster",
+    sort: "cluster",
+    cell: ({ cluster }) =>
+      cluster &&
+      html`<a href=${link("overview", { cluster })} aria-label="Open ${cluster}">${cluster}</a>`,
+  },
+  { title: "State", cell: state },
+  { title: "Plan", sort: "plan_code", cell: (row) => row.plan_code },
+  figure("Backlog", "backlog"),
+  figure("Messages/s", "msgs_per_sec"),
+  figure("Dead letters", "dead_letters"),
+  figure("Refusals", "refusals"),
+  figure("Stored", "retained_bytes", bytes),
+];
+
+/**
+ * With `sortable`, the screen passes the address's `sort` and `order` on to the server.
+ * @param {{ label: string, rows: Standing[], sortable?: boolean, empty?: unknown }} table
+ */
+export function TenantTable({ label, rows, sortable, empty }) {
+  const columns = sortable ? COLUMNS : COLUMNS.map((column) => ({ ...column, sort: undefined }));
+  /** @param {Standing} row */
+  const id = (row) => `${row.tenant} ${row.cluster}`;
+  return html`<${Table} label=${label} columns=${columns} rows=${rows} id=${id} empty=${empty} />`;
+}
+
+/** @param {{ page: Page }} of */
+export const SilentCells = ({ page }) =>
+  page.silent_cells.length > 0 &&
+  html`
+    <${Strip} tone="warn" title="Backlogs, dead letters and stuck groups are unknown">
+      No answer from the broker of ${page.silent_cells.join(", ")}.
+    <//>`;
