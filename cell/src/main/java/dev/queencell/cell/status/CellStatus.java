@@ -112,6 +112,22 @@ record CellStatus(
     }
   }
 
-  /** The sizes of three folders and of the whole home, and the room on its file system. */
-  record Disk(long pgBytes, long statepgBytes, long logBytes, long usedBytes, long freeBytes) {}
+  /**
+   * The sizes of three folders and of the whole home, and the room on its file system.
+   *
+   * @param promisedBytes the sum of the storage quotas of the cell's clusters; null when the tenant
+   *     state does not tell, or the messages are on another disk
+   */
+  record Disk(
+      long pgBytes,
+      long statepgBytes,
+      long logBytes,
+      long usedBytes,
+      long freeBytes,
+      Long promisedBytes) {
+    /** What the messages take already, and may take yet. */
+    long roomBytes() {
+      return pgBytes + freeBytes;
+    }
+  }
 }

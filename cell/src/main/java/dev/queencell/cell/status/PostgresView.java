@@ -4,6 +4,7 @@ import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.cell.output.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
@@ -32,17 +33,7 @@ record PostgresView(
    */
   static PostgresView read(
       String jdbcUrl, String user, Path passwordFile, Duration answerDeadline) {
-    var options = new Properties();
-    options.setProperty("user", user);
-    options.setProperty("connectTimeout", Long.toString(answerDeadline.toSeconds()));
-    options.setProperty("socketTimeout", Long.toString(answerDeadline.toSeconds()));
-    options.setProperty("ApplicationName", "vm-cell status");
-    try {
-      options.setProperty("password", PasswordFile.read(passwordFile));
-    } catch (IOException e) {
-      return unwell("can't read " + passwordFile);
-    }
-    try (var connection = new Driver().connect(jdbcUrl, options);
+    try (var connection = connect(jdbcUrl, user, passwordFile, answerDeadline);
         var query = connection.createStatement()) {
       query.setQueryTimeout((int) answerDeadline.toSeconds());
       var settings = new TreeMap<String, String>();
@@ -54,9 +45,22 @@ record PostgresView(
       size.next();
       var version = connection.getMetaData().getDatabaseProductVersion().split(" ", 2)[0];
       return new PostgresView(Health.well(""), version, settings, OptionalLong.of(size.getLong(1)));
+    } catch (IOException e) {
+      return unwell("can't read " + passwordFile);
     } catch (SQLException e) {
       return unwell(e.getMessage().lines().findFirst().orElse("no connection"));
     }
+  }
+
+  static Connection connect(String jdbcUrl, String user, Path passwordFile, Duration answerDeadline)
+      throws IOException, SQLException {
+    var options = new Properties();
+    options.setProperty("user", user);
+    options.setProperty("password", PasswordFile.read(passwordFile));
+    options.setProperty("connectTimeout", Long.toString(answerDeadline.toSeconds()));
+    options.setProperty("socketTimeout", Long.toString(answerDeadline.toSeconds()));
+    options.setProperty("ApplicationName", "vm-cell status");
+    return new Driver().connect(jdbcUrl, options);
   }
 
   private static PostgresView unwell(String why) {

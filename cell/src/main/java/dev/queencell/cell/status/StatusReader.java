@@ -4,12 +4,15 @@ import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.kernel.ProcessStat;
+import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -143,7 +146,27 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         sizeBytes(folder.resolve("statepg")),
         sizeBytes(folder.resolve("log")),
         sizeBytes(folder),
-        freeBytes);
+        freeBytes,
+        home.get("PG_MODE").equals("external") ? null : promisedBytes());
+  }
+
+  /** Null when the tenant state's database does not tell; its health says why. */
+  private Long promisedBytes() {
+    var passwordFile = Path.of(home.get("STATEPG_PASSWORD_FILE"));
+    try (var connection =
+            PostgresView.connect(
+                home.get("STATEPG_JDBC_URL"),
+                home.get("STATEPG_USER"),
+                passwordFile,
+                answerDeadline);
+        var query =
+            connection.prepareStatement(Resource.text(StatusReader.class, "promised-bytes.sql"))) {
+      query.setString(1, home.get("BROKER_URL"));
+      var sum = query.executeQuery();
+      return sum.next() ? sum.getLong(1) : null;
+    } catch (IOException | SQLException e) {
+      return null;
+    }
   }
 
   /** The sum of a folder's files. Files come and go while a database runs: those gone count 0. */

@@ -21,6 +21,7 @@ final class StatusText {
     text.append(processes(status)).append('\n');
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
     text.append("disk   %s%n".formatted(disk(status.disk())));
+    text.append(overPromise(status.disk()));
     text.append(postgres("pg", status.pgMode(), status.pg()));
     text.append(postgres("statepg", "", status.statePg()));
     var console = status.console();
@@ -115,6 +116,14 @@ final class StatusText {
             bytes(disk.statepgBytes()),
             bytes(disk.logBytes()),
             bytes(disk.freeBytes()));
+  }
+
+  private static String overPromise(CellStatus.Disk disk) {
+    if (disk.promisedBytes() == null || disk.promisedBytes() <= disk.roomBytes()) {
+      return "";
+    }
+    return "  *** the tenants' plans promise %s of storage; this disk has room for %s ***%n"
+        .formatted(bytes(disk.promisedBytes()), bytes(disk.roomBytes()));
   }
 
   private static String postgres(String name, String mode, PostgresView view) {

@@ -59,7 +59,7 @@ class StatusOutputTest {
         pg,
         "embedded",
         pg,
-        new Disk(2L << 20, 1L << 20, 1L << 10, 3L << 20, 7 * GIB),
+        new Disk(2L << 20, 1L << 20, 1L << 10, 3L << 20, 7 * GIB, 21 * GIB),
         new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 
@@ -185,5 +185,14 @@ class StatusOutputTest {
     assertTrue(text.contains("pg  PostgreSQL 18.6 (embedded), database 9 MiB"), text);
     assertTrue(text.contains("  shared_buffers=2GB\n"), text);
     assertTrue(text.contains("enforce: what is over a limit is refused"), text);
+  }
+
+  @Test
+  void plansThatPromiseMoreThanTheDiskHasAreTold() {
+    var status = cell(caps(CAPPED), broker(RUNNING, Health.well("")));
+    var text = StatusText.of(status);
+    assertTrue(
+        text.contains("plans promise 21.0 GiB of storage; this disk has room for 7.0 GiB"), text);
+    assertEquals(21 * GIB, StatusJson.of(status).at("/disk/promisedBytes").longValue());
   }
 }
