@@ -13,6 +13,8 @@ import dev.queencell.state.usage.RollUp;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 class MeteringIT {
@@ -266,6 +269,37 @@ class MeteringIT {
     var answer = state.usage(UUID.randomUUID(), List.of(rows));
     assertEquals(400, answer.status(), answer::toString);
     return answer;
+  }
+
+  @Test
+  void anInvoiceShowsRefusalsReadBytesAndStoredBytesOverTime() throws Exception {
+    var cluster = state.tenant("acme");
+    var rows =
+        List.of(
+            RunningState.row(cluster, minute(), "refused_storage", 0).put("reqs", 3),
+            RunningState.row(cluster, minute(), "scanned", 0).put("bytes_out", 900),
+            RunningState.row(cluster, minute(), "delivery", 1).put("bytes_out", 100));
+    var id = UUID.randomUUID();
+    state.usage(id, rows);
+    state.usage(id, rows);
+    state.execute(
+        "INSERT INTO queen_proxy.storage_days VALUES ('%s', '2026-02-27', 0, 50, 10, '2026-02-27 12:00Z')"
+            .formatted(cluster));
+    state.execute("INSERT INTO queen_proxy.storage_states VALUES ('%s', 700)".formatted(cluster));
+    state.execute("UPDATE queen_proxy.storage_states SET retained_bytes = 200");
+
+    var present = invoice(YearMonth.now(ZoneOffset.UTC).toString());
+    assertEquals(3, present.get("refusals").longValue());
+    assertEquals(3, present.at("/refusals_by_limit/storage").longValue());
+    assertEquals(1_000, present.get("bytes_read").longValue());
+    assertEquals(700, present.get("stored_bytes_peak").longValue());
+    assertEquals(1, present.get("classes").size(), "a refusal is no request");
+    assertEquals(10 * (12 + 24), invoice("2026-02").get("stored_byte_hours").longValue());
+    assertEquals(10 * 24 * 31, invoice("2026-03").get("stored_byte_hours").longValue());
+  }
+
+  private JsonNode invoice(String month) {
+    return state.client().get("/api/cp/tenants/acme/usage?month=" + month).body().at("/clusters/0");
   }
 
   private void push(String cluster, long msgs) {

@@ -19,9 +19,13 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
   }
 
   private JsonOut list(ApiRequest request) {
-    return new MessageBrowser(calls, cipher, request.tenant(), request.query())
-        .list()
-        .withPayloads();
+    var browser = new MessageBrowser(calls, cipher, request.tenant(), request.query());
+    var page = browser.list();
+    if (browser.scannedBytes() > 0) {
+      // The proxy adds it to the tenant's usage.
+      request.ctx.header("x-queen-scanned-bytes", Long.toString(browser.scannedBytes()));
+    }
+    return page.withPayloads();
   }
 
   private JsonOut one(ApiRequest request) {

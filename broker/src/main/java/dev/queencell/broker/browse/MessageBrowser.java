@@ -122,6 +122,11 @@ final class MessageBrowser {
         .put("complete", complete);
   }
 
+  /** The bytes that {@link #list} has searched for a text. */
+  long scannedBytes() {
+    return search.readBytes();
+  }
+
   private Candidates candidates(Writer writer) {
     var found = new ArrayList<Partition>();
     var groups = new HashSet<String>();

@@ -49,6 +49,11 @@ final class PayloadSearch {
     this.cipher = cipher;
   }
 
+  /** The unpacked bytes that were searched. */
+  long readBytes() {
+    return readBytes;
+  }
+
   /** Whether no further segment may be searched. */
   boolean isSpent() {
     return searches()

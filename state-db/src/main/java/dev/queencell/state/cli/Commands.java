@@ -5,6 +5,8 @@ import static dev.queencell.state.cli.ControlPlane.part;
 import dev.queencell.http.Json;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -288,6 +290,10 @@ final class Commands {
           "\n\ncluster %s  plan %s  messages %s\n%s"
               .formatted(
                   text(cluster, "slug"), text(cluster, "plan_code"), cluster.get("msgs"), counts));
+      text.append(
+          Stream.of("stored_byte_hours", "stored_bytes_peak", "bytes_read", "refusals")
+              .map(name -> name + " " + cluster.get(name))
+              .collect(Collectors.joining("  ", "\n", "")));
     }
     print(answer, text.toString());
   }

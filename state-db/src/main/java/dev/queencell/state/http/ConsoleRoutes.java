@@ -15,6 +15,7 @@ import dev.queencell.state.control.Target;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
 import dev.queencell.state.session.Sessions;
+import dev.queencell.state.usage.Tallies;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -94,6 +95,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions) {
         .put("over_quota", overQuota)
         .set("max_retained_bytes", limits.get("max_retained_bytes"));
     answer.set("limits", limits);
+    answer.set("recent_refusals", ledger.read(tx -> Tallies.recentRefusals(tx, visit.clusterId())));
     var features = answer.putObject("features");
     for (var feature : Features.NAMES) {
       features.put(feature, cluster.at("/features/" + feature).asBoolean(false));

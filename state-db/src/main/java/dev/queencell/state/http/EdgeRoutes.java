@@ -150,7 +150,7 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
     return new Metering.Sample(
         row.required("cluster_id").uuid(),
         minute(row.required("minute")),
-        row.required("op_class").choice(Metering.OP_CLASSES),
+        row.required("op_class").choice(Metering.ROW_CLASSES),
         row.required("reqs").number(0, Metering.NUMBER_MAX),
         row.required("msgs").number(0, Metering.NUMBER_MAX),
         row.required("bytes_in").number(0, Metering.NUMBER_MAX),

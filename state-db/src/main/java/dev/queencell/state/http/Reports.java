@@ -4,9 +4,11 @@ import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.usage.Metering;
+import dev.queencell.state.usage.Tallies;
 import io.javalin.http.Context;
 import java.sql.SQLException;
 import java.time.YearMonth;
+import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -17,13 +19,18 @@ final class Reports {
   private static final int AUDIT_ROWS_DEFAULT = 50;
   private static final int AUDIT_ROWS_MAX = 200;
 
+  /** The classes whose answers hand out stored data. */
+  private static final Set<String> READING = Set.of("delivery", "read");
+
   private Reports() {}
 
   /** The minutes of the last {@code hours} in which a cluster had any use. */
   static ObjectNode minutes(Ledger ledger, Context ctx, UUID clusterId, int hoursDefault) {
     int hours = Field.query(ctx, "hours").count(hoursDefault, HOURS_MAX);
     return Answers.of(
-        "rows", ledger.rows("usage/minutes_of_cluster", clusterId, hours, MINUTES_MAX));
+            "rows", ledger.rows("usage/minutes_of_cluster", clusterId, hours, MINUTES_MAX))
+        .putPOJO(
+            "refusals", ledger.rows("tallies/refusals_of_cluster", clusterId, hours, MINUTES_MAX));
   }
 
   /**
@@ -33,10 +40,17 @@ final class Reports {
    */
   static ObjectNode month(Tx tx, UUID clusterId, YearMonth month) throws SQLException {
     var first = month.atDay(1).toString();
+    var classes = tx.list("usage/month_by_class", ObjectNode.class, clusterId, first);
+    long answerBytes =
+        classes.stream()
+            .filter(row -> READING.contains(row.get("op_class").stringValue()))
+            .mapToLong(row -> row.get("bytes_out").longValue())
+            .sum();
     return Json.object()
         .put("msgs", tx.number("usage/month_msgs", clusterId, first))
-        .putPOJO("classes", tx.list("usage/month_by_class", ObjectNode.class, clusterId, first))
-        .putPOJO("days", tx.list("usage/days_of_month", ObjectNode.class, clusterId, first));
+        .putPOJO("classes", classes)
+        .putPOJO("days", tx.list("usage/days_of_month", ObjectNode.class, clusterId, first))
+        .setAll(Tallies.ofMonth(tx, clusterId, month, answerBytes));
   }
 
   /**

@@ -52,8 +52,8 @@ public final class Sessions {
   /** The life of a bearer token for a page's scripts. */
   public static final Duration BEARER_LIFE = Duration.ofMinutes(15);
 
-  /** Passwords checked at once: each takes a CPU for some 50 ms. */
-  private static final int CHECKS_MAX = 2;
+  /** Passwords checked at once: each takes a CPU for some 50 ms, which a small cell lacks then. */
+  private static final int CHECKS_MAX = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
 
   private static final int CHECK_WAIT_SECONDS = 5;
   private static final int RETRY_AFTER_SECONDS = (int) LoginThrottle.WINDOW.toSeconds();

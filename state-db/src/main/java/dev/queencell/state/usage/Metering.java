@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Takes in the edge's batches. A batch is one transaction that notes its id and adds its rows to
@@ -44,6 +45,10 @@ public final class Metering {
 
   public static final List<String> OP_CLASSES =
       List.of("push", "txn", "delivery", "configure", "read");
+
+  /** What a row of a batch may count. */
+  public static final List<String> ROW_CLASSES =
+      Stream.concat(OP_CLASSES.stream(), Tallies.CLASSES.stream()).toList();
 
   public static final int ROWS_MAX = 4000;
 
@@ -89,7 +94,13 @@ public final class Metering {
     }
     long nowSeconds = tx.number("usage/now");
     refuseTooOld(sorted, nowSeconds);
-    add(tx, noneAhead(sorted, nowSeconds));
+    var byKind =
+        noneAhead(sorted, nowSeconds).stream()
+            .collect(Collectors.partitioningBy(sample -> OP_CLASSES.contains(sample.opClass())));
+    add(tx, byKind.get(true));
+    if (!byKind.get(false).isEmpty()) {
+      Tallies.add(tx, byKind.get(false));
+    }
     quotas.judge(tx, sorted.stream().map(Sample::clusterId).distinct().toList());
     return true;
   }

@@ -26,6 +26,7 @@ public final class RollUp {
     }
     database.longTransaction(tx -> tx.change("usage/prune_minutes", keepDays));
     database.longTransaction(tx -> tx.change("usage/prune_batches", Metering.BATCH_KEPT_DAYS));
+    database.longTransaction(tx -> tx.change("tallies/prune_refusal_minutes"));
     return days;
   }
 
