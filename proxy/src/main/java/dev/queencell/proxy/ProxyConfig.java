@@ -99,7 +99,7 @@ record ProxyConfig(
             settings.flag("QUEENCELL_PROXY_LINK", true),
             WarmUp.readLimitMs(settings),
             known(settings),
-            policy(settings));
+            policy(settings, tlsCert != null));
     settings.conclude();
     return config;
   }
@@ -121,7 +121,14 @@ record ProxyConfig(
         settings.number("QUEENCELL_PROXY_STATE_RETRY_MS", 2_000, 10, HOUR_MS));
   }
 
-  private static EdgePolicy policy(Settings settings) {
+  /** The limits on connections and waiting pops follow from the heap and the descriptors. */
+  private static EdgePolicy policy(Settings settings, boolean tls) {
+    int connectionsMax =
+        settings.integer(
+            "QUEENCELL_PROXY_MAX_CONNECTIONS",
+            ConnectionBudget.ofThisProcess(tls),
+            ConnectionBudget.CONNECTIONS_MIN,
+            Integer.MAX_VALUE);
     return new EdgePolicy(
         settings.flag("QUEEN_PROXY_ENFORCE", false),
         settings.flag("QUEEN_PROXY_TENANT_HEADER", true),
@@ -130,7 +137,12 @@ record ProxyConfig(
         settings.text("QUEEN_PROXY_DEFAULT_CLUSTER", null),
         settings.number("QUEEN_PROXY_MAX_BODY_BYTES", 16 * MEBIBYTE, 1, GIBIBYTE),
         settings.number("QUEEN_PROXY_MAX_BATCH_ITEMS", 10_000, 1, Integer.MAX_VALUE),
-        settings.number("QUEEN_PROXY_CELL_MAX_PARKED", 5_000, 0, Integer.MAX_VALUE),
+        settings.number(
+            "QUEEN_PROXY_CELL_MAX_PARKED",
+            ConnectionBudget.parkedPops(connectionsMax),
+            0,
+            Integer.MAX_VALUE),
+        connectionsMax,
         settings.number("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", 35_000, 100, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MAX_MS", 90_000, 0, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MARGIN_MS", 10_000, 0, HOUR_MS),

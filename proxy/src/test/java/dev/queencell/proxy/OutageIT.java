@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,6 +85,22 @@ class OutageIT extends ForwardingFixture {
   }
 
   @Test
+  void aRequestUnderWhichTheBrokerBrokeOffTwiceIsNotSentAgain() {
+    start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
+    broker.answerWith(
+        (ctx, seen) -> {
+          if (seen.pathAndQuery().equals("/api/v1/ack")) {
+            HttpServer.cut(ctx);
+          }
+        });
+
+    assertEquals(502, call("POST", "/api/v1/ack").body("{}").send().status());
+
+    assertEquals(2, broker.seen().stream().filter(seen -> seen.method().equals("POST")).count());
+    assertEquals(0, EdgeBench.metric(proxy, "queencell_proxy_broker_waits"));
+  }
+
+  @Test
   void aPushIsNeverSentTwice() throws Exception {
     // The broker takes the request and breaks off without an answer.
     try (var raw = new ScriptedBroker("")) {
@@ -157,7 +174,7 @@ class OutageIT extends ForwardingFixture {
   void keysAreInNoLogAndInNoErrorBody() {
     var key = tenant.key();
     var bodies = new ArrayList<String>();
-    bodies.add(client.get("/x").host("nobody").key(key).send().text());
+    bodies.add(client.get("/x").host("nobody").key(key + "x").send().text());
     bodies.add(client.get("/api/v1/pop").host(tenant.host()).key(key).send().text());
     bodies.add(client.get("/x").host(tenant.host()).key(key + "x").send().text());
     bodies.add(client.get("/x").host(state.tenant("bench").host()).key(key).send().text());

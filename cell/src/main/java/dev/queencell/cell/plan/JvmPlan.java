@@ -68,7 +68,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   static JvmPlan proxy(Budget budget) {
     return new JvmPlan(
         "proxy",
-        budget.growing(64 * MIB, 0.04, 2 * Budget.GIB),
+        budget.growing(64 * MIB, 0.085, 2 * Budget.GIB),
         budget.growing(16 * MIB, 0.01, 256 * MIB),
         budget.growing(32 * MIB, 0.01, 96 * MIB),
         budget.processors());

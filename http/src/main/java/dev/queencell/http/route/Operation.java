@@ -22,6 +22,7 @@ public enum Operation {
   EPHEMERAL_POP,
   /** An action on one message or lease, which the audit trail also holds when a key makes it. */
   INTERVENTION,
+  EPHEMERAL_ACK,
   /** The proxy only forwards it. */
   NONE;
 

@@ -20,6 +20,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.http.MimeTypes;
 import org.eclipse.jetty.http.PreEncodedHttpField;
+import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Request;
@@ -49,8 +50,10 @@ public final class HttpExchange implements AsyncExchange {
   private final Response response;
   private final Callback callback;
 
-  /** The idle timeout before {@link #hurry}; 0 until then. */
-  private long idleTimeoutMs;
+  /** The idle timeout before {@link #shortenIdleTimeout}; 0 until then. */
+  private volatile long idleTimeoutMs;
+
+  private volatile boolean bodyTimedOut;
 
   HttpExchange(Request request, Response response, Callback callback) {
     this.request = request;
@@ -145,12 +148,13 @@ public final class HttpExchange implements AsyncExchange {
         var chunk = request.read();
         if (chunk == null) {
           if (bytes.length > SMALL_BYTES_MAX) {
-            hurry();
+            shortenIdleTimeout(SILENCE_MS_MAX);
           }
           request.demand(this);
           return;
         }
         if (Content.Chunk.isFailure(chunk)) {
+          bodyTimedOut = HttpServer.isTimeout(chunk.getFailure());
           broken();
           return;
         }
@@ -163,23 +167,24 @@ public final class HttpExchange implements AsyncExchange {
           return;
         }
       }
-      hurryNoMore();
+      restoreIdleTimeout();
       whole.accept(bytes);
     }
 
     private void broken() {
-      hurryNoMore();
+      restoreIdleTimeout();
       onBroken.run();
     }
   }
 
   /** The body, unpacked, for a thread that may wait for the client. */
   public InputStream body() {
+    shortenIdleTimeout(SILENCE_MS_MAX);
     return new Sent(Content.Source.asInputStream(request));
   }
 
   /** Reports a malformed chunk as a body that breaks off. */
-  private static final class Sent extends FilterInputStream {
+  private final class Sent extends FilterInputStream {
     Sent(InputStream body) {
       super(body);
     }
@@ -197,23 +202,41 @@ public final class HttpExchange implements AsyncExchange {
     public int read(byte[] into, int offset, int length) throws IOException {
       try {
         return super.read(into, offset, length);
+      } catch (IOException e) {
+        bodyTimedOut = HttpServer.isTimeout(e.getCause());
+        throw e;
       } catch (HttpException.RuntimeException e) {
         throw new IOException(e);
       }
     }
   }
 
-  /** While its body is read the client may be silent only for a moment: others wait for it. */
-  public void hurry() {
+  /**
+   * Lets a read or write that waits for the client fail after a silence: others wait for what the
+   * request holds. A silence while the server itself waits is not held against the client. Lasts
+   * until {@link #restoreIdleTimeout} or the end of the answer.
+   */
+  public void shortenIdleTimeout(long silenceMsMax) {
+    var endPoint = WatchedEndPoint.of(request);
     if (idleTimeoutMs == 0) {
-      var endPoint = WatchedEndPoint.of(request);
       idleTimeoutMs = endPoint.getIdleTimeout();
-      endPoint.setIdleTimeout(Math.min(idleTimeoutMs, SILENCE_MS_MAX));
+      request.addIdleTimeoutListener(_ -> false);
     }
+    endPoint.notIdle();
+    endPoint.setIdleTimeout(Math.min(idleTimeoutMs, silenceMsMax));
+  }
+
+  /** True when reading the body has failed because the client was silent. */
+  public boolean hasBodyTimedOut() {
+    return bodyTimedOut;
+  }
+
+  Connection connection() {
+    return request.getConnectionMetaData().getConnection();
   }
 
   /** The body has been read. */
-  public void hurryNoMore() {
+  public void restoreIdleTimeout() {
     if (idleTimeoutMs > 0) {
       WatchedEndPoint.of(request).setIdleTimeout(idleTimeoutMs);
     }
@@ -253,7 +276,9 @@ public final class HttpExchange implements AsyncExchange {
    * @param onFailed is called instead when the connection has broken, which ends the exchange
    */
   public void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
-    response.write(last, piece, new Written(callback, last ? null : onWritten, onFailed));
+    var ended =
+        last && idleTimeoutMs > 0 ? Callback.from(this::restoreIdleTimeout, callback) : callback;
+    response.write(last, piece, new Written(ended, last ? null : onWritten, onFailed));
   }
 
   @Override

@@ -14,12 +14,14 @@ import io.javalin.http.HandlerType;
 import io.javalin.router.Endpoint;
 import io.javalin.util.JavalinException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.zip.ZipException;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
@@ -229,9 +231,22 @@ public final class HttpServer implements AutoCloseable {
     return HttpProblem.badRequest("bad body: the connection ended inside it");
   }
 
+  /** The refusal of a body that stood still, or came too slowly. */
+  public static HttpProblem bodyTimedOut() {
+    return new HttpProblem(
+        408, "bad body: it timed out; it stood still or came too slowly", "request_timeout");
+  }
+
+  static boolean isTimeout(Throwable failure) {
+    return failure instanceof TimeoutException || failure instanceof SocketTimeoutException;
+  }
+
   /** The refusal of a body that could not be read to its end. */
   public static HttpProblem brokenBody(IOException failure) {
     for (Throwable e = failure; e != null; e = e.getCause()) {
+      if (isTimeout(e)) {
+        return bodyTimedOut();
+      }
       if (e instanceof ZipException) {
         return HttpProblem.badRequest("bad body: " + e.getMessage());
       }

@@ -21,9 +21,14 @@ import org.eclipse.jetty.server.ServerConnector;
  *
  * @param tls null for plain HTTP
  * @param connectionsMax a connection above this waits until another one ends
+ * @param shares closes connections before that number is reached; null for nobody
  */
 public record Listener(
-    ServerSocketChannel socket, Tls tls, ClientProbes probes, int connectionsMax) {
+    ServerSocketChannel socket,
+    Tls tls,
+    ClientProbes probes,
+    int connectionsMax,
+    ConnectionShares shares) {
   /**
    * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
    */
@@ -65,6 +70,17 @@ public record Listener(
     long each = tls == null ? HEAP_PER_CONNECTION_BYTES : HEAP_PER_TLS_CONNECTION_BYTES;
     long fitting = Runtime.getRuntime().maxMemory() / each;
     this(socket, tls, probes, (int) Math.min(CONNECTIONS_MAX, fitting));
+  }
+
+  /** Takes so many connections, first come first served. */
+  public Listener(ServerSocketChannel socket, Tls tls, ClientProbes probes, int connectionsMax) {
+    this(socket, tls, probes, connectionsMax, null);
+  }
+
+  /** Shares its connections among tenants. */
+  public Listener(
+      ServerSocketChannel socket, Tls tls, ClientProbes probes, ConnectionShares shares) {
+    this(socket, tls, probes, shares.connectionsMax(), shares);
   }
 
   /** Opens a port for plain HTTP with the usual probes, see {@link #bind}. */
@@ -127,6 +143,9 @@ public record Listener(
     // What is over the limit waits in the accept queue and is refused by the kernel when that is
     // full.
     connector.addBean(new NetworkConnectionLimit(connectionsMax, connector));
+    if (shares != null) {
+      connector.addBean(shares);
+    }
     return connector;
   }
 }

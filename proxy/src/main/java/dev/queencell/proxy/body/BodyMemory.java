@@ -4,110 +4,190 @@ import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.SocketTimeoutException;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.concurrent.Semaphore;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
  * The memory that request bodies take together. A body takes it as its bytes come, so that a client
- * which announces much and sends little holds little, and keeps it until its request is done. When
- * all is taken, one body at a time may go on without: so there is always one that ends and gives
- * its memory back. One that stands still is given up.
+ * which announces much and sends little holds little, and keeps it until its request is done.
  *
- * <p>Small bodies are not counted: connections bound them. Thread-safe.
+ * <p>The last quarter is for tenants that hold no more than a sixteenth, so that a tenant's stalled
+ * uploads hold up that tenant alone. A body that gets no memory waits. One waiting body at a time
+ * goes on without being counted, tenants in turn: so there is always a body that ends and gives its
+ * memory back. A body that stands still is given up.
+ *
+ * <p>Tiny bodies are not counted: connections bound them. Thread-safe.
  */
 public final class BodyMemory {
-  /** The permits of a semaphore are ints; counted in units, they reach beyond 2 GiB. */
-  private static final int UNIT_BYTES = 256;
+  /** What the estimate of a connection's memory includes. */
+  private static final int UNCOUNTED_BYTES_MAX = 2 * 1024;
 
-  /** What a connection's own buffers hold anyway. */
-  private static final int UNCOUNTED_BYTES_MAX = 16 * 1024;
+  private static final int FIRST_BYTES = 16 * 1024;
 
   /** A body that has come so far is most likely to come whole, and is copied no more. */
   private static final int PROVEN_BYTES = 1024 * 1024;
 
   private static final int GROWTH = 8;
-
-  private static final long WAIT_MS_MAX = 25_000;
+  private static final int RESERVE_PARTS = 4;
+  private static final int MODEST_PARTS = 16;
+  private static final long WAIT_MS_MAX = 20_000;
 
   /** A body has so long, and a second more for each so many bytes. */
   private static final long READ_SECONDS = 15;
 
   private static final long BYTES_PER_SECOND_MIN = 64 * 1024;
 
-  private final Semaphore free;
-  private final Semaphore lastResort = new Semaphore(1, true);
+  private final long totalBytes;
+  private final long waitMsMax;
+
+  // Guarded by this object's monitor.
+  private final Map<String, Long> heldByTenant = new HashMap<>();
+  private long freeBytes;
+  private Share lastResort;
+
+  /** The bodies that wait, by tenant in the order of their turns. No list is empty. */
+  private final SequencedMap<String, List<Share>> waiting = new LinkedHashMap<>();
 
   /**
    * @param bytes for all bodies but one
    */
   public BodyMemory(long bytes) {
-    this.free = new Semaphore((int) Math.min(Integer.MAX_VALUE, bytes / UNIT_BYTES), true);
+    this(bytes, WAIT_MS_MAX);
+  }
+
+  BodyMemory(long bytes, long waitMsMax) {
+    this.totalBytes = bytes;
+    this.freeBytes = bytes;
+    this.waitMsMax = waitMsMax;
   }
 
   /** The memory of one request; for one thread at a time. */
   public final class Share implements AutoCloseable {
-    private int units;
-    private boolean unlimited;
+    private final String tenant;
+    private long heldBytes;
+    private boolean uncounted;
+
+    private Share(String tenant) {
+      this.tenant = tenant;
+    }
 
     /**
      * Takes memory for so many bytes more, without waiting.
      *
-     * @return false when there is none
+     * @return false when the tenant may take none
      */
     public boolean tryTake(long bytes) {
-      int more = units(bytes);
-      boolean taken = more == 0 || free.tryAcquire(more);
-      units += taken ? more : 0;
-      return taken;
+      return bytes <= UNCOUNTED_BYTES_MAX || grant(this, bytes);
     }
 
     /** Whether it is the one that others may have to wait for. */
     public boolean isLastResort() {
-      return unlimited;
+      return uncounted;
     }
 
     private void take(long bytes) {
-      if (unlimited || tryTake(bytes)) {
-        return;
-      }
-      unlimited = Interrupts.await(() -> lastResort.tryAcquire(WAIT_MS_MAX, TimeUnit.MILLISECONDS));
-      if (!unlimited) {
+      if (!uncounted && !tryTake(bytes) && !Interrupts.await(() -> await(this, bytes))) {
         throw HttpProblem.unavailable("too many request bytes in flight", "overloaded", null);
       }
     }
 
-    private void giveBack(long bytes) {
-      int less = Math.min(units, units(bytes));
-      units -= less;
-      free.release(less);
-    }
-
-    /** Gives back what is more than so many bytes take. */
-    private void keep(long bytes) {
-      int less = Math.max(0, units - units(bytes));
-      units -= less;
-      free.release(less);
-    }
-
     @Override
     public void close() {
-      free.release(units);
-      units = 0;
-      if (unlimited) {
-        unlimited = false;
-        lastResort.release();
+      if (heldBytes > 0 || uncounted) {
+        release(this);
       }
     }
   }
 
-  public Share share() {
-    return new Share();
+  /** A request's share, which holds nothing yet. */
+  public Share share(String tenant) {
+    return new Share(tenant);
   }
 
   /** Bytes that are not taken at this moment. */
-  public long freeBytes() {
-    return (long) free.availablePermits() * UNIT_BYTES;
+  public synchronized long freeBytes() {
+    return freeBytes;
+  }
+
+  private synchronized boolean grant(Share share, long bytes) {
+    long left = freeBytes - bytes;
+    boolean granted =
+        left >= totalBytes / RESERVE_PARTS
+            || (left >= 0
+                && heldByTenant.getOrDefault(share.tenant, 0L) + bytes
+                    <= totalBytes / MODEST_PARTS);
+    if (granted) {
+      count(share, bytes);
+    }
+    return granted;
+  }
+
+  /** Waits for memory or for the last resort; false when neither came in time. */
+  private synchronized boolean await(Share share, long bytes) throws InterruptedException {
+    long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMsMax);
+    var line = waiting.computeIfAbsent(share.tenant, _ -> new ArrayList<>());
+    line.add(share);
+    try {
+      while (!grant(share, bytes)) {
+        if (lastResort == null && waiting.firstEntry().getValue().getFirst().equals(share)) {
+          lastResort = share;
+          share.uncounted = true;
+          return true;
+        }
+        long leftNs = endNs - System.nanoTime();
+        if (leftNs <= 0) {
+          return false;
+        }
+        TimeUnit.NANOSECONDS.timedWait(this, leftNs);
+      }
+      return true;
+    } finally {
+      line.remove(share);
+      if (line.isEmpty()) {
+        waiting.remove(share.tenant);
+      }
+      if (lastResort == null) {
+        notifyAll();
+      }
+    }
+  }
+
+  /** Gives back what a share holds beyond so many bytes. */
+  private synchronized void keep(Share share, long bytes) {
+    if (share.heldBytes > bytes) {
+      count(share, bytes - share.heldBytes);
+      notifyAll();
+    }
+  }
+
+  private synchronized void release(Share share) {
+    keep(share, 0);
+    if (share.uncounted) {
+      share.uncounted = false;
+      lastResort = null;
+      if (waiting.containsKey(share.tenant)) {
+        waiting.putLast(share.tenant, waiting.get(share.tenant));
+      }
+      notifyAll();
+    }
+  }
+
+  private void count(Share share, long bytes) {
+    freeBytes -= bytes;
+    share.heldBytes += bytes;
+    heldByTenant.merge(share.tenant, bytes, (held, more) -> held + more == 0 ? null : held + more);
+  }
+
+  /** Waits for the memory of a body that its caller reads; 503 when there is none in time. */
+  public void reserve(Share share, long bytes) {
+    share.take(bytes);
   }
 
   /**
@@ -123,44 +203,41 @@ public final class BodyMemory {
   public byte[] read(InputStream in, long announced, long bytesMax, Share share)
       throws IOException {
     long whole = announced < 0 ? bytesMax + 1 : announced;
-    var body = new byte[(int) Math.min(whole, UNCOUNTED_BYTES_MAX)];
+    var body = new byte[0];
     int length = 0;
-    long startedNanos = System.nanoTime();
+    // Only the time spent reading is the client's; a wait for memory is not.
+    long readingNs = 0;
     while (length < whole) {
       if (length == body.length) {
         body = grown(body, whole, announced >= 0, share);
       }
+      long startedNs = System.nanoTime();
       int read = in.read(body, length, body.length - length);
+      readingNs += System.nanoTime() - startedNs;
       if (read < 0) {
         break;
       }
       length += read;
-      long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNanos);
+      long seconds = TimeUnit.NANOSECONDS.toSeconds(readingNs);
       if (length < whole && seconds > READ_SECONDS + length / BYTES_PER_SECOND_MIN) {
-        throw new IOException("the body comes too slowly");
+        throw new SocketTimeoutException("the body comes too slowly");
       }
     }
     if (length == body.length) {
       return body;
     }
     var exact = Arrays.copyOf(body, length);
-    share.keep(length);
+    keep(share, length);
     return exact;
   }
 
-  private static byte[] grown(byte[] body, long whole, boolean isAnnounced, Share share) {
-    long wanted = Math.min(whole, (long) GROWTH * body.length);
+  private byte[] grown(byte[] body, long whole, boolean isAnnounced, Share share) {
+    long wanted = Math.min(whole, Math.max(FIRST_BYTES, (long) GROWTH * body.length));
     if (body.length >= PROVEN_BYTES) {
       // Without an announcement the whole is what there may be at most.
       wanted = isAnnounced ? whole : Math.min(whole, 2L * body.length);
     }
-    share.take(wanted);
-    var larger = Arrays.copyOf(body, (int) wanted);
-    share.giveBack(body.length);
-    return larger;
-  }
-
-  private static int units(long bytes) {
-    return bytes <= UNCOUNTED_BYTES_MAX ? 0 : (int) ((bytes + UNIT_BYTES - 1) / UNIT_BYTES);
+    share.take(wanted - body.length);
+    return Arrays.copyOf(body, (int) wanted);
   }
 }

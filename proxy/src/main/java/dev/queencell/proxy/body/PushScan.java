@@ -88,6 +88,9 @@ public final class PushScan {
   /** The broker keeps no more of a message's headers. */
   private static final int HEADERS_BYTES_MAX = 4_096;
 
+  /** Five times the largest batch of a plan; the pairs of a whole body would fill the heap. */
+  private static final int PAIRS_MAX = 50_000;
+
   private static final String PARTITION_DEFAULT = "Default";
 
   /** Everything but depth is bounded by the size of the body. */
@@ -331,6 +334,12 @@ public final class PushScan {
       var pair =
           new Pair(queue, partition == null || partition.isEmpty() ? PARTITION_DEFAULT : partition);
       if (pairs.isEmpty() || !pairs.getLast().equals(pair)) {
+        if (pairs.size() == PAIRS_MAX) {
+          throw new HttpProblem(
+              413,
+              "the request changes its partition more than %d times".formatted(PAIRS_MAX),
+              "payload_too_large");
+        }
         pairs.add(pair);
       }
     }

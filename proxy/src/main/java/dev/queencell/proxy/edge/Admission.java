@@ -1,40 +1,48 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Feature;
+import dev.queencell.http.Interrupts;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.proxy.body.PushScan;
+import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
+import dev.queencell.proxy.limit.Allowance;
+import dev.queencell.proxy.limit.Allowance.Purpose;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
- * Judges one request in the contract's order of evaluation and has it forwarded. Refusals are
- * thrown as {@link HttpProblem}.
+ * Judges one request in the contract's order of evaluation and has it forwarded: turns the request
+ * into questions to its cluster's {@link Allowance}. Refusals are thrown, and {@link Reply} words
+ * them.
  *
  * <p>Pushes, pops and acknowledgements are mostly judged on the selector's thread. Everything else
  * takes a thread of its own, which may wait: for the tenant state, for a large body or one of
- * unknown length, for the broker's word about queues.
+ * unknown length, for the broker's word about queues, for the cluster's turn.
  *
  * <p>Serves one request, one step at a time.
  */
 final class Admission {
+  private static final long READ_TURN_WAIT_MS_MAX = 20_000;
+
   private final Edge edge;
   private final HttpExchange http;
   private final Exchange exchange;
   private final Reply reply;
 
+  /** Null until the whole body has been read on the request's own thread. */
+  private byte[] bodyRead;
+
   Admission(Edge edge, HttpExchange http, Route route) {
     this.edge = edge;
     this.http = http;
-    this.exchange = new Exchange(http, route, edge.memory.share());
+    this.exchange = new Exchange(http, route);
     this.reply = new Reply(edge, exchange);
   }
 
@@ -51,17 +59,27 @@ final class Admission {
     } catch (NotRememberedException | HttpProblem e) {
       return false;
     }
-    if (edge.cell.mayAsk(cluster) || !exchange.share.tryTake(exchange.bodyLength)) {
+    if (edge.cell.mayAsk(cluster) || exchange.credential.session() != null) {
+      return false;
+    }
+    enter(cluster);
+    var purpose = purpose();
+    boolean mayPause = purpose != Purpose.SETTLE && exchange.limits.use().bytesPauseMs() > 0;
+    if (mayPause || !exchange.share.tryTake(exchange.bodyLength)) {
       return false;
     }
     edge.directRequests.increment();
     guarded(
         () -> {
-          takeRequest(cluster);
-          if (exchange.route.is(Operation.ACK) || exchange.route.is(Operation.RENEWAL)) {
-            forward(null);
-          } else {
+          claimConnection();
+          long pauseMs = exchange.limits.takeRequest(purpose);
+          exchange.limits.moved(exchange.bodyLength);
+          if (purpose != Purpose.SETTLE) {
             readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
+          } else if (pauseMs > 0) {
+            exchange.after(pauseMs, () -> guarded(() -> forward(null)));
+          } else {
+            forward(null);
           }
         });
     return true;
@@ -71,28 +89,125 @@ final class Admission {
   void serve() {
     forwardAfter(
         () -> {
-          takeRequest(edge.gatekeeper.admit(exchange, true));
-          return inspected();
+          enter(admitted());
+          claimConnection();
+          takeRequest();
+          var body = inspected();
+          awaitReadTurn();
+          return body;
         });
   }
 
-  private void takeRequest(ClusterView cluster) {
-    exchange.limits = new LimitCheck(edge.rules, cluster, edge.cell.of(cluster));
-    exchange.limits.takeRequest();
+  private ClusterView admitted() {
+    try {
+      try {
+        return edge.gatekeeper.admit(exchange, false);
+      } catch (NotRememberedException e) {
+        return edge.visitors.lookUp(edge.client(http), () -> edge.gatekeeper.admit(exchange, true));
+      }
+    } catch (HttpProblem e) {
+      if (Refusals.usageClass(e) != null) {
+        // A push block is told before the key is checked; only the cluster's own refusals count.
+        exchange.refusedCluster =
+            edge.visitors.lookUp(edge.client(http), () -> edge.gatekeeper.clusterOfKey(exchange));
+      }
+      throw e;
+    }
+  }
+
+  private void enter(ClusterView cluster) {
+    exchange.limits = new Allowance(edge.rules, cluster, edge.cell.ofRequest(cluster));
+    exchange.share = edge.memory.share(cluster.id());
+  }
+
+  /** A connection beyond the cluster's limit serves this request, and then ends. */
+  private void claimConnection() {
+    var cluster = exchange.cluster();
+    long limit = cluster.limits().get(PlanLimit.MAX_CONNECTIONS);
+    boolean applies = limit != ClusterLimits.UNLIMITED && edge.enforcement.isOn();
+    if (!edge.connections.claim(http, cluster.id(), applies ? limit : Long.MAX_VALUE)) {
+      edge.notes.blocked(cluster, "connections");
+      http.answerHeader("Connection", "close");
+    }
+  }
+
+  private Purpose purpose() {
+    return switch (exchange.route.operation()) {
+      case ACK, RENEWAL, EPHEMERAL_ACK -> Purpose.SETTLE;
+      case POP, EPHEMERAL_POP -> Purpose.CONSUME;
+      case PUSH, EPHEMERAL_PUSH, TRANSACTION, TIMERS_BATCH -> Purpose.PRODUCE;
+      default -> Purpose.OTHER;
+    };
+  }
+
+  /** Takes the request's token, and pauses for as long as its cluster's rates say. */
+  private void takeRequest() {
+    var limits = exchange.limits;
+    var purpose = purpose();
+    // People have buckets of their own, so that the cluster's programs can't lock them out.
+    boolean isPerson =
+        exchange.credential.session() != null
+            && edge.visitors.tryCall(edge.client(http), exchange.credential.sessionHash());
+    if (isAtLimit() && onlySettles()) {
+      purpose = Purpose.SETTLE;
+    }
+    if (!isPerson) {
+      pause(limits.takeRequest(purpose));
+    }
+    if (purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()))) {
+      pause(limits.bytesPauseMs());
+      limits.resume();
+    }
+    limits.moved(Math.clamp(exchange.bodyLength, 0, exchange.route.bodyBytesMax()));
+  }
+
+  private boolean isAtLimit() {
+    var use = exchange.limits.use();
+    return use.isOutOfRequests() || use.bytesPauseMs() > 0;
+  }
+
+  /** Whether a small body does nothing but acknowledge messages, or renew and release locks. */
+  private boolean onlySettles() {
+    return Inspection.maySettle(exchange.route.operation())
+        && exchange.hasSmallBody()
+        && Inspection.onlySettles(exchange.route.operation(), body());
+  }
+
+  private static void pause(long ms) {
+    if (ms > 0) {
+      Interrupts.sleep(ms);
+    }
+  }
+
+  private boolean isRead() {
+    return exchange.route.routeClass() == RouteClass.READ;
+  }
+
+  private void awaitReadTurn() {
+    if (isRead() && edge.enforcement.isOn() && edge.cell.isShared()) {
+      var turns = exchange.limits.use().readTurns(exchange.credential.session() != null);
+      if (!turns.enter(READ_TURN_WAIT_MS_MAX, edge.cell::isShared)) {
+        throw Refusals.noTurn();
+      }
+      exchange.readTurns = turns;
+    }
   }
 
   private void inspectAtOnce(byte[] body) {
     exchange.bytesIn = body.length;
     var limits = exchange.limits;
-    var found = exchange.route.is(Operation.PUSH) ? limits.look(body, PushScan.Shape.PUSH) : null;
-    if (found == null || limits.partitionsAreKnown(found)) {
-      limits.take(found, true);
+    var messages =
+        exchange.route.is(Operation.PUSH) ? new Inspection(edge, exchange).pushed(body) : null;
+    if (messages == null) {
+      forward(body);
+    } else if (limits.knowsTargets(messages)) {
+      limits.admit(messages, true);
       forward(body);
     } else {
       // The broker may have to be asked about a new partition.
       Supplier<byte[]> asking =
           () -> {
-            limits.take(found, false);
+            limits.admit(messages, false);
             return body;
           };
       Thread.ofVirtual().name("admit").start(() -> forwardAfter(asking));
@@ -118,8 +233,20 @@ final class Admission {
   private void forward(byte[] body) {
     if (body == null && exchange.hasSmallBody()) {
       readSmallBody(this::forward, Refusals::bodyCutShort);
-    } else {
-      new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
+      return;
+    }
+    if (exchange.route.pops() && exchange.limits.limitsBatch()) {
+      limitBatch();
+    }
+    new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
+  }
+
+  /** Lowers the batch of a pop to what the bucket of messages allows. */
+  private void limitBatch() {
+    long wanted = PopQuery.batch(exchange.query, exchange.route.is(Operation.EPHEMERAL_POP));
+    long allowed = exchange.limits.takeBatch(wanted);
+    if (allowed < wanted) {
+      exchange.query = PopQuery.withBatch(exchange.query, allowed);
     }
   }
 
@@ -127,7 +254,7 @@ final class Admission {
     http.readBody(
         (int) exchange.bodyLength,
         body -> guarded(() -> next.accept(body)),
-        () -> reply.refuse(broken.get()));
+        () -> reply.refuse(http.hasBodyTimedOut() ? HttpServer.bodyTimedOut() : broken.get()));
   }
 
   private void guarded(Runnable step) {
@@ -143,108 +270,44 @@ final class Admission {
     if (exchange.bodyLength > exchange.route.bodyBytesMax()) {
       throw tooLarge(bodyBytesMax());
     }
-    var limits = exchange.limits;
-    var read =
-        switch (exchange.route.operation()) {
-          case PUSH -> inspect(body -> limits.take(limits.look(body, PushScan.Shape.PUSH), false));
-          case EPHEMERAL_PUSH -> inspect(limits::takeEphemeral);
-          case TRANSACTION -> inspect(body -> mixed(body, PushScan.Shape.TRANSACTION));
-          case STREAMS_CYCLE -> inspect(body -> mixed(body, PushScan.Shape.CYCLE));
-          case KV_BATCH -> inspect(body -> mixed(body, PushScan.Shape.KV));
-          case TIMERS_BATCH -> inspect(body -> mixed(body, PushScan.Shape.TIMERS));
-          case KV_PUT -> inspect(body -> limits.addState(body.length));
-          case FETCH -> inspect(this::fetch);
-          case CONFIGURE -> inspect(new ManagementBodies(limits)::configure);
-          case DLQ_REPLAY -> inspect(new ManagementBodies(limits)::replay);
-          case DLQ_REPLAY_JOB -> inspect(new ManagementBodies(limits)::replayJob);
-          // Its connection is watched while it waits, so that its body must be out of the way.
-          case EPHEMERAL_POP, POP -> exchange.bodyLength == 0 ? null : body();
-          default -> null;
-        };
+    new Inspection(edge, exchange).check(this::body);
     if (SessionCalls.isAudited(exchange)) {
-      read = read == null ? body() : read;
-      new SessionCalls(edge.state).note(exchange, read);
+      new SessionCalls(edge.state).note(exchange, body());
     }
-    return read;
-  }
-
-  private byte[] inspect(Consumer<byte[]> check) {
-    var body = body();
-    check.accept(body);
-    return body;
-  }
-
-  /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
-  private void mixed(byte[] body, PushScan.Shape shape) {
-    var found = exchange.limits.look(body, shape);
-    var block = edge.gatekeeper.pushBlock(exchange.cluster());
-    if (block != null && !passesBlock(found, shape)) {
-      if (shape == PushScan.Shape.TIMERS) {
-        http.answerHeader(
-            "x-queen-timers-hint", "DELETE /api/v1/timers/:queue/:timerKey cancels a timer");
-      }
-      throw block;
+    if (bodyRead == null && exchange.hasSmallBody()) {
+      edge.memory.reserve(exchange.share, exchange.bodyLength);
     }
-    if (found == null) {
-      if (shape == PushScan.Shape.TRANSACTION && !mayHaveRiders(body)) {
-        return;
-      }
-      // The broker might find riders or schedules where this parser found no JSON.
-      throw Refusals.invalidRequest("bad body: not valid JSON");
-    }
-    var state = found.state();
-    if (state.hasKv()) {
-      Gatekeeper.require(exchange.cluster(), Feature.KV);
-    }
-    if (state.hasTimers()) {
-      Gatekeeper.require(exchange.cluster(), Feature.TIMERS);
-    }
-    if (found.items() > 0) {
-      exchange.limits.take(found, false);
-    }
-    exchange.limits.addState(state.bytes());
-  }
-
-  /** Whether the name of a rider, or an escape that could spell one, stands anywhere in a body. */
-  private static boolean mayHaveRiders(byte[] body) {
-    var text = new String(body, StandardCharsets.ISO_8859_1);
-    return Stream.of("\"kv\"", "\"timers\"", "\\u006", "\\u007").anyMatch(text::contains);
-  }
-
-  private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
-    long capBytes = exchange.cluster().limits().retainedBytes();
-    boolean cyclePasses =
-        shape == PushScan.Shape.CYCLE && !exchange.limits.use.storage().isFarOver(capBytes);
-    return found != null
-        && found.items() == 0
-        && !found.state().grows()
-        && (cyclePasses || found.state().hasKv() || found.state().hasTimers());
-  }
-
-  private void fetch(byte[] body) {
-    exchange.waiting = PopQuery.ofFetch(body);
+    return bodyRead;
   }
 
   /**
-   * Reads the whole body into memory, where it stays until the request is over.
+   * The whole body, which stays in memory until the request is over.
    *
-   * @throws HttpProblem 413 when it is larger than that, 503 when there is no memory for it, 400
-   *     when it breaks off or stands still
+   * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no memory for it,
+   *     400 when it breaks off, 408 when it stands still
    */
   private byte[] body() {
+    if (bodyRead != null) {
+      return bodyRead;
+    }
     long announced = exchange.bodyLength;
     long bytesMax = bodyBytesMax();
     if (announced > bytesMax) {
       throw tooLarge(bytesMax);
     }
     byte[] body;
-    http.hurry();
     try {
-      body = edge.memory.read(http.body(), announced, bytesMax, exchange.share);
+      body =
+          announced == 0
+              ? new byte[0]
+              : edge.memory.read(http.body(), announced, bytesMax, exchange.share);
     } catch (IOException e) {
       throw HttpServer.brokenBody(e);
     } finally {
-      http.hurryNoMore();
+      http.restoreIdleTimeout();
+    }
+    if (announced < 0) {
+      exchange.limits.moved(body.length);
     }
     if (body.length > bytesMax) {
       throw tooLarge(bytesMax);
@@ -253,6 +316,7 @@ final class Admission {
       throw HttpServer.brokenBody();
     }
     exchange.bytesIn = body.length;
+    bodyRead = body;
     return body;
   }
 

@@ -34,6 +34,9 @@ final class Attempts {
 
   private static final int EARLY_SHARE = 10;
 
+  /** A request under which the broker broke off so often may be what ends the broker. */
+  private static final int BREAKS_MAX = 2;
+
   private static final byte[] NOTHING = new byte[0];
 
   private final Edge edge;
@@ -47,6 +50,8 @@ final class Attempts {
   private BrokerAddress owner;
   private boolean again;
   private boolean inDoubt;
+  private int breaks;
+  private boolean tryHasBroken;
 
   /**
    * @param body null when the client still sends it
@@ -99,15 +104,18 @@ final class Attempts {
     }
     if (again && sharesItsWait()) {
       long leftMs = Math.max(1, leftMs(popMs()));
-      return exchange.uri.getPath() + "?" + PopQuery.withTimeout(exchange.uri.getQuery(), leftMs);
+      return exchange.uri.getPath() + "?" + PopQuery.withTimeout(exchange.query, leftMs);
     }
-    return exchange.uri.getPathQuery();
+    return exchange.query == null
+        ? exchange.uri.getPath()
+        : exchange.uri.getPath() + "?" + exchange.query;
   }
 
   /** The next try, to the broker that owns the cell now; the caller sends it. */
   Call call(long timeoutMs, AnswerReceiver receiver) {
     owner = edge.owners.of(cell());
-    boolean repeatable = exchange.reads() && !uploads();
+    tryHasBroken = false;
+    boolean repeatable = exchange.reads() && !uploads() && breaks == 0;
     var call =
         edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
     if (uploads()) {
@@ -153,6 +161,17 @@ final class Attempts {
     return body.length > Exchange.ONE_PIECE_BYTES_MAX;
   }
 
+  /** The broker's connection broke. A try that is repeated at once meets the same broker's end. */
+  void noteBreak() {
+    breaks += tryHasBroken ? 0 : 1;
+    tryHasBroken = true;
+  }
+
+  /** True when the request is not sent again, whatever it is. */
+  boolean hasBrokenTooOften() {
+    return breaks >= BREAKS_MAX;
+  }
+
   /** A call is about to be sent once more, with only the rest of the request's time. */
   void repeat(Call call) {
     again = true;
@@ -192,7 +211,7 @@ final class Attempts {
    * @param trouble null for an answer that is none of these
    */
   boolean mayRepeat(Trouble trouble) {
-    if (trouble == null || policy.brokerWaitMs() == 0) {
+    if (trouble == null || policy.brokerWaitMs() == 0 || hasBrokenTooOften()) {
       return false;
     }
     return switch (trouble) {

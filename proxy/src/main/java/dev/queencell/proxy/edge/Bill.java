@@ -1,11 +1,13 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Numbers;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.meter.UsageClass;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
@@ -17,6 +19,8 @@ import org.eclipse.jetty.http.HttpStatus;
  * <p>Not thread-safe; one use.
  */
 final class Bill {
+  private static final String SCANNED_HEADER = "x-queen-scanned-bytes";
+
   private final Edge edge;
   private final Exchange exchange;
   private final UsageClass usageClass;
@@ -25,6 +29,7 @@ final class Bill {
   private boolean settled;
   private long messagesMetered;
   private long bytesUnmetered;
+  private long answerBytes;
 
   Bill(Edge edge, Exchange exchange, int status) {
     this.edge = edge;
@@ -41,6 +46,15 @@ final class Bill {
   /** True when the count is known only at the end, so that the last piece has to wait for it. */
   boolean needsEnd() {
     return exchange.route.is(Operation.TRANSACTION) || exchange.route.is(Operation.STREAMS_CYCLE);
+  }
+
+  /** Meters the stored bytes that the broker has searched for the answer, if it names any. */
+  void scanned(HttpFields answerHeaders) {
+    var said = exchange.route.operation().isFrequent() ? null : answerHeaders.get(SCANNED_HEADER);
+    long bytes = said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
+    if (bytes > 0) {
+      edge.meter.add(exchange.limits.use().clusterUuid(), UsageClass.SCANNED, 0, 0, 0, bytes);
+    }
   }
 
   /** Counts the next piece; {@link #meter} or {@link #settle} must follow before it goes out. */
@@ -62,11 +76,14 @@ final class Bill {
       edge.notes.spooling(exchange.cluster());
     }
     exchange.limits.stored(messagesMetered);
+    if (answerBytes > Exchange.ONE_PIECE_BYTES_MAX) {
+      exchange.limits.use().noteLargeAnswer(answerBytes);
+    }
   }
 
   /** Meters what was counted since the last time, and the request itself at the first time. */
   void meter() {
-    var cluster = exchange.limits.use.clusterUuid();
+    var cluster = exchange.limits.use().clusterUuid();
     long messages = counter == null ? 0 : counter.count() - messagesMetered;
     messagesMetered += messages;
     var messageClass = messageClass(exchange.route);
@@ -81,6 +98,8 @@ final class Bill {
         requestMetered ? 0 : exchange.bytesIn,
         bytesUnmetered);
     requestMetered = true;
+    answerBytes += bytesUnmetered;
+    exchange.limits.moved(bytesUnmetered);
     bytesUnmetered = 0;
     if (messages != 0 && exchange.route.pops()) {
       exchange.limits.debitDelivered(messages);

@@ -2,8 +2,13 @@ package dev.queencell.proxy.edge;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Queue;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -12,9 +17,12 @@ import java.util.function.LongSupplier;
 /**
  * Bounds the calls that run at the broker at once, parked pops and uploads that their clients pace
  * aside. A broker works no faster for having more of them, and each holds a connection with its
- * buffers; what comes in a burst waits here, where it costs least. First come first served, but
- * pushes come after everything else: what takes messages away is never more than what was brought,
- * and a flood of pushes must not keep the consumers from draining it.
+ * buffers; what comes in a burst waits here, where it costs least.
+ *
+ * <p>A free permit goes to the waiting tenant whose calls have cost least since it became busy. A
+ * few spare permits are for tenants with hardly any calls running, so that they don't wait even for
+ * one slow call to end. Within a tenant pushes come after everything else: a flood of pushes must
+ * not keep the consumers from draining it.
  *
  * <p>A call waits at most 30 s for its permit, also when the broker hangs and none comes free:
  * while anybody waits, one sweep after the other ends the waits that are late.
@@ -23,19 +31,57 @@ import java.util.function.LongSupplier;
  */
 final class CallGate {
   private static final int CALLS_MAX = 256;
+  private static final int SPARE_CALLS = 64;
+
+  /** A tenant with fewer calls running may take a spare permit. */
+  private static final int MODEST_CALLS = 4;
+
+  /** Charged when a permit is handed over, so that permits freed together go round. */
+  private static final long TURN_COST_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** What a byte of a body or an answer costs beside the call's time. */
+  private static final long BYTE_COST_NS = 10;
+
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
   private static final long SWEEP_INTERVAL_MS = 100;
 
   private final LongSupplier nanoTime;
   private final Executor afterInterval;
 
-  private final Queue<Waiter> pushes = new ArrayDeque<>();
-  private final Queue<Waiter> others = new ArrayDeque<>();
+  /** The tenants with a call that runs or waits. */
+  private final Map<String, Line> lines = new HashMap<>();
+
+  /** The tenants with a call that waits, cheapest first. */
+  private final NavigableSet<Line> turns =
+      new TreeSet<>(
+          Comparator.<Line>comparingLong(line -> line.costNs).thenComparing(line -> line.tenant));
+
+  /** The cost of the tenant that was served last. Nobody starts below it: idling saves nothing. */
+  private long floorNs;
+
   private int running;
+  private int waiting;
   private boolean sweeping;
 
   /** A call that waits for a permit. */
   private record Waiter(long sinceNanos, Runnable permitted, Runnable late) {}
+
+  /** One tenant's calls. Its cost changes only while it is out of {@link #turns}. */
+  private static final class Line {
+    final String tenant;
+    final Queue<Waiter> pushes = new ArrayDeque<>(0);
+    final Queue<Waiter> others = new ArrayDeque<>(0);
+    long costNs;
+    int running;
+
+    Line(String tenant) {
+      this.tenant = tenant;
+    }
+
+    boolean waits() {
+      return !pushes.isEmpty() || !others.isEmpty();
+    }
+  }
 
   CallGate() {
     this(
@@ -55,12 +101,19 @@ final class CallGate {
    * @param late is called instead when the longest wait is over
    * @return true when the permit is there, and neither is called
    */
-  synchronized boolean enter(boolean isPush, Runnable permitted, Runnable late) {
-    if (running < CALLS_MAX) {
-      running++;
-      return true;
+  synchronized boolean enter(String tenant, boolean isPush, Runnable permitted, Runnable late) {
+    var line = lines.computeIfAbsent(tenant, Line::new);
+    if (!line.waits()) {
+      if (mayRun(line)) {
+        running++;
+        line.running++;
+        return true;
+      }
+      line.costNs = Math.max(line.costNs, floorNs);
+      turns.add(line);
     }
-    (isPush ? pushes : others).add(new Waiter(nanoTime.getAsLong(), permitted, late));
+    (isPush ? line.pushes : line.others).add(new Waiter(nanoTime.getAsLong(), permitted, late));
+    waiting++;
     if (!sweeping) {
       afterInterval.execute(this::sweep);
       sweeping = true;
@@ -68,34 +121,66 @@ final class CallGate {
     return false;
   }
 
-  /** Gives the permit to who is next. */
-  void leave() {
-    while (true) {
-      Waiter next;
-      synchronized (this) {
-        next = others.isEmpty() ? pushes.poll() : others.poll();
-        if (next == null) {
-          running--;
-          return;
-        }
+  /** Charges a tenant for the time and bytes of its call, and passes the permit on. */
+  void leave(String tenant, long tookNs, long bytes) {
+    Waiter next;
+    synchronized (this) {
+      var line = lines.get(tenant);
+      running--;
+      line.running--;
+      // Only work that has kept somebody waiting counts against its tenant.
+      charge(line, turns.isEmpty() ? 0 : tookNs + bytes * BYTE_COST_NS);
+      next = next();
+    }
+    if (next != null) {
+      next.permitted().run();
+    }
+  }
+
+  private boolean mayRun(Line line) {
+    return running < (line.running < MODEST_CALLS ? CALLS_MAX + SPARE_CALLS : CALLS_MAX);
+  }
+
+  /** Gives a permit to the call whose turn it is; null when none may run. */
+  private Waiter next() {
+    for (var line : turns) {
+      if (mayRun(line)) {
+        var next = line.others.isEmpty() ? line.pushes.remove() : line.others.remove();
+        waiting--;
+        running++;
+        line.running++;
+        floorNs = Math.max(floorNs, line.costNs);
+        charge(line, TURN_COST_NS);
+        return next;
       }
-      if (!isLate(next)) {
-        next.permitted().run();
-        return;
-      }
-      next.late().run();
+    }
+    return null;
+  }
+
+  /** Adds to a tenant's cost, and files the tenant anew. */
+  private void charge(Line line, long costNs) {
+    turns.remove(line);
+    line.costNs += costNs;
+    if (line.waits()) {
+      turns.add(line);
+    } else if (line.running == 0) {
+      lines.remove(line.tenant);
     }
   }
 
   private void sweep() {
     var late = new ArrayList<Waiter>();
     synchronized (this) {
-      for (var line : List.of(others, pushes)) {
-        while (!line.isEmpty() && isLate(line.peek())) {
-          late.add(line.poll());
+      for (var line : List.copyOf(turns)) {
+        for (var calls : List.of(line.others, line.pushes)) {
+          while (!calls.isEmpty() && isLate(calls.peek())) {
+            late.add(calls.remove());
+          }
         }
+        charge(line, 0);
       }
-      sweeping = waiting() > 0;
+      waiting -= late.size();
+      sweeping = waiting > 0;
       if (sweeping) {
         afterInterval.execute(this::sweep);
       }
@@ -114,6 +199,6 @@ final class CallGate {
 
   /** Calls that wait for a permit. */
   synchronized int waiting() {
-    return pushes.size() + others.size();
+    return waiting;
   }
 }

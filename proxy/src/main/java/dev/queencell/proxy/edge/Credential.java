@@ -69,6 +69,11 @@ record Credential(String keyHash, String session) {
     return fits && !token.startsWith(KEY_PREFIX) ? new Credential(null, token) : NONE;
   }
 
+  /** What a session is counted under; null without one. */
+  String sessionHash() {
+    return session == null ? null : Sha256.hex(session);
+  }
+
   @Override
   public String toString() {
     return "Credential";

@@ -1,19 +1,26 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.server.ConnectionShares;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.UsedKeys;
+import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
+import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.Owners;
 import dev.queencell.proxy.upstream.WaitingRoom;
+import io.github.bucket4j.TimeMeter;
+import java.net.InetAddress;
 import java.util.concurrent.atomic.LongAdder;
+import org.eclipse.jetty.http.HttpHeader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,10 +47,13 @@ public final class Edge implements ChangeFollower.Listener {
   final EdgeMetrics metrics;
   final Enforcement enforcement;
   final LimitNotes notes;
-  final LimitCheck.Rules rules;
+  final Allowance.Rules rules;
   final Gatekeeper gatekeeper;
   final ParkedPops parkedPops;
   final WaitingRoom room;
+  final ConnectionShares connections;
+  final Visitors visitors = new Visitors(TimeMeter.SYSTEM_NANOTIME);
+  final LongAdder heldRefusals = new LongAdder();
   final CallGate gate = new CallGate();
   final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
   final LongAdder directRequests = new LongAdder();
@@ -72,8 +82,11 @@ public final class Edge implements ChangeFollower.Listener {
     this.metrics = metrics;
     this.enforcement = enforcement;
     notes = new LimitNotes(metrics);
-    rules = new LimitCheck.Rules(policy, enforcement, inventory, notes);
+    rules =
+        new Allowance.Rules(
+            policy.batchItemsMax(), policy.cellParkedMax(), enforcement::isOn, inventory, notes);
     gatekeeper = new Gatekeeper(directory, usedKeys, cell, policy);
+    connections = new ConnectionShares(policy.connectionsMax());
     parkedPops = new ParkedPops(gatekeeper);
     room = new WaitingRoom(owners, Runtime.getRuntime().maxMemory() / ROOM_SHARE);
     showGauges();
@@ -92,6 +105,17 @@ public final class Edge implements ChangeFollower.Listener {
     }
   }
 
+  /** The address of a request's client, behind the trusted proxies. */
+  InetAddress client(HttpExchange http) {
+    var headers = http.headers();
+    return policy
+        .trustedProxies()
+        .client(
+            http.peer(),
+            headers.getValuesList(HttpHeader.X_FORWARDED_FOR),
+            headers.get("X-Real-IP"));
+  }
+
   private void readSettings() {
     try {
       enforcement.decided(state.enforce());
@@ -101,6 +125,11 @@ public final class Edge implements ChangeFollower.Listener {
   }
 
   private void showGauges() {
+    metrics.gauge("connections", "Open connections of clients", connections::open);
+    metrics.gauge(
+        "connections_max", "The most connections there may be", connections::connectionsMax);
+    metrics.gauge("connections_closed", "Connections closed to make room", connections::closed);
+    metrics.gauge("refusals_held", "Refusals that were answered slowly", heldRefusals::sum);
     metrics.gauge("calls_running", "Calls at a broker, parked pops aside", gate::running);
     metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
     metrics.gauge("direct_requests", "Requests that took no thread", directRequests::sum);

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.console.ConsolePage;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
@@ -8,6 +9,7 @@ import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
+import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -44,7 +46,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
         HttpServer.start(
-            new Listener(Listener.bind(host, port), tls, ClientProbes.DEFAULT),
+            new Listener(Listener.bind(host, port), tls, ClientProbes.DEFAULT, edge.connections),
             STOP_TIMEOUT_MS,
             routes -> routes.before(this::serveOwn),
             new HttpServer.Async(this, null, edge.brokers));
@@ -74,10 +76,35 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   @Override
   public boolean serve(HttpExchange http) {
     if (isOwn(http.path())) {
+      if (!PROBES.contains(http.path())) {
+        pace(http);
+      }
       return false;
     }
     new Admission(edge, http, RouteClassifier.classify(http.method(), http.path())).serve();
     return true;
+  }
+
+  /** Slows down a person's calls and attempts to sign in; refuses those beyond any pause. */
+  private void pace(HttpExchange http) {
+    var client = edge.client(http);
+    long pauseMs;
+    if (http.path().equals("/auth/login") && http.method().equals("POST")) {
+      pauseMs = edge.visitors.signInPauseMs(client);
+    } else {
+      var session =
+          FrontDoor.carries(http.path()) || FrontDoor.isControlPlane(http.path())
+              ? Credential.of(http.headers(), "/", true).sessionHash()
+              : null;
+      pauseMs = edge.visitors.callPauseMs(client, session);
+    }
+    if (pauseMs > 0) {
+      Interrupts.sleep(pauseMs);
+    }
+    if (pauseMs == Visitors.PAUSE_MS_MAX) {
+      edge.metrics.refused("rate_limited");
+      throw Refusals.rateLimited("too many calls from this session or address", 1);
+    }
   }
 
   /** True for the paths that no broker answers. */

@@ -14,6 +14,7 @@ import java.util.Set;
  * @param bodyBytesMax of bodies that have to be looked at
  * @param batchItemsMax where the plan sets no cap
  * @param cellParkedMax parked pops of all clusters together
+ * @param connectionsMax of all clients together
  * @param brokerTimeoutMs how long a broker may take for a call that does not wait
  * @param longPollMaxMs cap of the timeout that a pop asks for
  * @param longPollMarginMs how much longer than that the broker may take
@@ -29,6 +30,7 @@ public record EdgePolicy(
     long bodyBytesMax,
     long batchItemsMax,
     long cellParkedMax,
+    int connectionsMax,
     long brokerTimeoutMs,
     long longPollMaxMs,
     long longPollMarginMs,

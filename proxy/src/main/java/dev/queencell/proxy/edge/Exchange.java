@@ -1,9 +1,14 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.limit.Allowance;
+import dev.queencell.proxy.limit.ReadTurns;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpURI;
@@ -26,11 +31,23 @@ final class Exchange {
   /** 0 for no body, -1 for one that comes in chunks. */
   final long bodyLength;
 
-  /** The request's share of the memory for bodies; {@link Reply} gives it back. */
-  final BodyMemory.Share share;
+  /** The request's share of the memory for bodies, from its admission until {@link Reply}. */
+  BodyMemory.Share share;
+
+  /** The query that the broker gets; null for none. */
+  String query;
+
+  /** Where the request holds a turn, until {@link Reply} ends it; null for none. */
+  ReadTurns readTurns;
+
+  /** For how long the request held a permit of the {@link CallGate}. */
+  long brokerNs;
+
+  /** The id of the cluster whose key was refused before its admission; null for none. */
+  String refusedCluster;
 
   /** Null until the request is admitted. */
-  LimitCheck limits;
+  Allowance limits;
 
   /** The URL-encoded name of the key or person; empty until the request is admitted. */
   String callerName = "";
@@ -44,13 +61,13 @@ final class Exchange {
   /** Bytes of a body that was inspected. */
   long bytesIn;
 
-  Exchange(HttpExchange http, Route route, BodyMemory.Share share) {
+  Exchange(HttpExchange http, Route route) {
     this.http = http;
     this.method = http.method();
     this.uri = http.uri();
     this.headers = http.headers();
     this.route = route;
-    this.share = share;
+    this.query = uri.getQuery();
     this.credential = Credential.of(headers, uri.getPath(), reads());
     this.waiting =
         route.waiting() == Route.Waiting.QUERY ? PopQuery.of(uri.getQuery()) : PopQuery.AT_ONCE;
@@ -59,7 +76,7 @@ final class Exchange {
   }
 
   ClusterView cluster() {
-    return limits.cluster;
+    return limits.cluster();
   }
 
   /** True for GET and HEAD. */
@@ -70,5 +87,16 @@ final class Exchange {
   /** True when the body has a known length and is not worth streaming. */
   boolean hasSmallBody() {
     return bodyLength >= 0 && bodyLength <= ONE_PIECE_BYTES_MAX;
+  }
+
+  /** True for a call that manages queues, groups or the cell. */
+  boolean manages() {
+    return route.routeClass() == RouteClass.QUEUE_ADMIN
+        || route.routeClass() == RouteClass.OPERATOR;
+  }
+
+  /** Runs a step on the selector's thread after a pause. */
+  void after(long pauseMs, Runnable step) {
+    CompletableFuture.delayedExecutor(pauseMs, TimeUnit.MILLISECONDS, http).execute(step);
   }
 }

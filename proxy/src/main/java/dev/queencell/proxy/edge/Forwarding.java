@@ -5,6 +5,7 @@ import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpFields;
@@ -28,6 +29,7 @@ final class Forwarding implements AnswerReceiver {
   private boolean parkedOwn;
   private boolean parked;
   private boolean gated;
+  private long gatedAtNs;
   private ClientWatch watch;
   private ClientWatch glance;
 
@@ -81,13 +83,15 @@ final class Forwarding implements AnswerReceiver {
     } else if (parked || attempts.uploads()) {
       // Whoever waits for messages, or is paced by its client, would keep others from a permit.
       send();
-    } else if (edge.gate.enter(isPush, () -> soon(this::permitted), () -> soon(this::late))) {
+    } else if (edge.gate.enter(
+        exchange.cluster().id(), isPush, () -> soon(this::permitted), () -> soon(this::late))) {
       permitted();
     }
   }
 
   private void permitted() {
     gated = true;
+    gatedAtNs = System.nanoTime();
     send();
   }
 
@@ -110,6 +114,7 @@ final class Forwarding implements AnswerReceiver {
   /** A parked pop that is repeated waits for the rest of its timeout only. */
   @Override
   public void repeats() {
+    attempts.noteBreak();
     if (parked) {
       attempts.repeat(call);
     }
@@ -193,8 +198,9 @@ final class Forwarding implements AnswerReceiver {
 
   @Override
   public void begins(int status, HttpFields headers, long lengthBytes) {
-    leaveGate();
+    leaveGate(Math.max(0, lengthBytes));
     var bill = new Bill(edge, exchange, status);
+    bill.scanned(headers);
     answer = new Relay(exchange.http, status, headers, lengthBytes, bill);
     if (!answer.isInOnePiece()) {
       leave();
@@ -252,11 +258,24 @@ final class Forwarding implements AnswerReceiver {
           switch (failure) {
             case CANCELLED -> cancelled();
             case UNREACHABLE -> failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
-            case BROKEN -> failed(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
-            case CUT_SHORT -> throw Refusals.bodyCutShort();
+            case BROKEN -> brokeOff();
+            case CUT_SHORT ->
+                throw exchange.http.hasBodyTimedOut()
+                    ? HttpServer.bodyTimedOut()
+                    : Refusals.bodyCutShort();
             case TIMED_OUT -> failed(Trouble.SILENT, Refusals.brokerTimedOut());
           }
         });
+  }
+
+  private void brokeOff() {
+    attempts.noteBreak();
+    if (parked && !cut && attempts.hasBrokenTooOften()) {
+      // Most likely the pop only happened to wait there.
+      tooLong(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
+    } else {
+      failed(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
+    }
   }
 
   private void clientLeft() {
@@ -272,7 +291,7 @@ final class Forwarding implements AnswerReceiver {
     if (parked) {
       parked = false;
       edge.parkedPops.remove(exchange);
-      exchange.limits.use.unpark(parkedOwn);
+      exchange.limits.use().unpark(parkedOwn);
     }
   }
 
@@ -306,9 +325,15 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void leaveGate() {
+    leaveGate(0);
+  }
+
+  private void leaveGate(long answerBytes) {
     if (gated) {
       gated = false;
-      edge.gate.leave();
+      long tookNs = System.nanoTime() - gatedAtNs;
+      exchange.brokerNs += tookNs;
+      edge.gate.leave(exchange.cluster().id(), tookNs, exchange.bytesIn + answerBytes);
     }
   }
 

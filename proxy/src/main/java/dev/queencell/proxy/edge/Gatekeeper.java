@@ -74,16 +74,33 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
       return new HttpProblem(
           403, "pushing is blocked for this cluster; consuming still works", "push_blocked");
     }
-    var use = cell.ofKnown(cluster.id());
-    boolean full =
-        cluster.blocks().storage()
-            || (use != null && use.storage().isBlocked(cluster.limits().retainedBytes()));
-    if (full) {
+    if (isFull(cluster)) {
       return Refusals.storageExceeded();
     }
     return cluster.blocks().monthly()
         ? Refusals.monthExceeded(YearMonth.now(ZoneOffset.UTC))
         : null;
+  }
+
+  /** Whether a cluster keeps as much as its plan allows. */
+  boolean isFull(ClusterView cluster) {
+    var use = cell.ofKnown(cluster.id());
+    return cluster.blocks().storage()
+        || (use != null && use.storage().isBlocked(cluster.limits().retainedBytes()));
+  }
+
+  /**
+   * The id of the cluster of a request's key; null without a live key. May ask the tenant state.
+   */
+  String clusterOfKey(Exchange exchange) {
+    var hash = exchange.credential.keyHash();
+    try {
+      return hash == null
+          ? null
+          : directory.keyByHash(hash, true).map(KeyView::clusterId).orElse(null);
+    } catch (StateAwayException e) {
+      return null;
+    }
   }
 
   private ClusterView check(Exchange exchange, boolean mayAsk) {

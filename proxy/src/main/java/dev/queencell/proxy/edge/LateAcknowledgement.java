@@ -71,7 +71,12 @@ final class LateAcknowledgement implements AnswerReceiver {
 
   @Override
   public void fails(AnswerReceiver.Failure failure) {
-    await();
+    if (failure == AnswerReceiver.Failure.BROKEN) {
+      attempts.noteBreak();
+    }
+    if (!attempts.hasBrokenTooOften()) {
+      await();
+    }
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.queencell.proxy.edge;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-final class LimitNotes {
+final class LimitNotes implements Allowance.Notes {
   private record Subject(String clusterId, String limit) {}
 
   /** The name that operators filter by. */
@@ -49,13 +50,13 @@ final class LimitNotes {
     }
   }
 
-  /** A limit refused a request. */
-  void blocked(ClusterView cluster, String limit) {
+  @Override
+  public void blocked(ClusterView cluster, String limit) {
     note(cluster, limit, "blocked=true");
   }
 
-  /** A limit would have refused a request if limits were enforced. */
-  void wouldBlock(ClusterView cluster, String limit) {
+  @Override
+  public void wouldBlock(ClusterView cluster, String limit) {
     metrics.wouldBlock(limit);
     note(cluster, limit, "would_block=true");
   }

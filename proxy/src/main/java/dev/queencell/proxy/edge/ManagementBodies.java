@@ -1,8 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.Json;
-import dev.queencell.proxy.body.PushScan;
+import dev.queencell.proxy.body.Members;
 import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.proxy.limit.Allowance;
+import dev.queencell.proxy.limit.Denial;
+import dev.queencell.proxy.limit.Messages.Target;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Set;
@@ -11,17 +13,26 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The management bodies with limits on what they say: {@code /configure} may not keep messages
- * beyond the plan's ceiling, and it and a dead-letter replay may create a queue. They are rare and
- * small, so that a tree is fine. What is no JSON object passes: the broker says its own 400.
+ * beyond the plan's ceiling, and it and a dead-letter replay may create a queue. What is no JSON
+ * object passes: the broker says its own 400.
  */
-record ManagementBodies(LimitCheck quota) {
+record ManagementBodies(Allowance quota) {
   private static final String PARTITION_DEFAULT = "Default";
   private static final List<String> RETENTION_OPTIONS =
       List.of("retentionSeconds", "completedRetentionSeconds");
 
+  private static final Set<String> READ =
+      Set.of(
+          "queue",
+          "partition",
+          "toQueue",
+          "options",
+          "retentionSeconds",
+          "completedRetentionSeconds");
+
   void configure(byte[] bytes) {
-    var body = Json.readObjectOrEmpty(bytes);
-    long ceiling = quota.cluster.limits().retentionSeconds();
+    var body = Members.pick(bytes, READ);
+    long ceiling = quota.cluster().limits().retentionSeconds();
     if (ceiling != ClusterLimits.UNLIMITED) {
       checkRetention(body, "", ceiling);
       if (body.get("options") instanceof ObjectNode options) {
@@ -29,43 +40,37 @@ record ManagementBodies(LimitCheck quota) {
       }
     }
     var queue = body.path("queue");
-    if (queue.isString() && !pausesExisting(body, queue.stringValue())) {
-      quota.admit(List.of(new PushScan.Pair(queue.stringValue(), PARTITION_DEFAULT)));
+    if (queue.isString()) {
+      quota.admitTargets(List.of(new Target(queue.stringValue(), null)));
     }
   }
 
-  /** A queue at its cap of partitions can still be paused and resumed. */
-  private boolean pausesExisting(ObjectNode body, String queue) {
-    return (body.has("paused") || body.path("options").has("paused"))
-        && !quota.partitionsOf(queue).orElse(Set.of()).isEmpty();
-  }
-
   void replay(byte[] bytes) {
-    var body = Json.readObjectOrEmpty(bytes);
+    var body = Members.pick(bytes, READ);
     var queue = half(body.path("queue"));
     var partition = half(body.path("partition"));
     if (queue == null && partition == null) {
       return;
     }
     if (queue == null || partition == null) {
-      quota.refuse(
-          "replay_dest",
-          Refusals.invalidRequest(
+      quota.deny(
+          new Denial(
+              Denial.Reason.REPLAY_DEST,
               "a replay elsewhere names queue and partition; %s is missing"
                   .formatted(queue == null ? "queue" : "partition")));
       return;
     }
-    quota.admit(List.of(new PushScan.Pair(queue, partition)));
+    quota.admitTargets(List.of(new Target(queue, partition)));
   }
 
   /** A job that replays into another queue keeps the names of the partitions. */
   void replayJob(byte[] bytes) {
-    var body = Json.readObjectOrEmpty(bytes);
+    var body = Members.pick(bytes, READ);
     var toQueue = half(body.path("toQueue"));
     if (toQueue != null && body.path("queue").isString()) {
       var partitions =
           quota.partitionsOf(body.path("queue").stringValue()).orElse(Set.of(PARTITION_DEFAULT));
-      quota.admit(partitions.stream().map(name -> new PushScan.Pair(toQueue, name)).toList());
+      quota.admitTargets(partitions.stream().map(name -> new Target(toQueue, name)).toList());
     }
   }
 
@@ -73,9 +78,10 @@ record ManagementBodies(LimitCheck quota) {
     for (var name : RETENTION_OPTIONS) {
       var wanted = number(options.path(name));
       if (wanted != null && wanted.compareTo(BigDecimal.valueOf(ceiling)) > 0) {
-        quota.refuseQuota(
-            "retention",
-            "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling));
+        quota.deny(
+            new Denial(
+                Denial.Reason.RETENTION,
+                "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling)));
         return;
       }
     }

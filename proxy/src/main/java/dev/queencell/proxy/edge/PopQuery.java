@@ -1,10 +1,11 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.Json;
 import dev.queencell.http.Numbers;
+import dev.queencell.proxy.body.Members;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,6 +20,11 @@ record PopQuery(boolean waits, long timeoutMs) {
   static final long TIMEOUT_DEFAULT_MS = 30_000;
 
   static final PopQuery AT_ONCE = new PopQuery(false, 0);
+
+  // The broker's defaults and bound.
+  private static final long BATCH_DEFAULT = 200;
+  private static final long AUTOPILOT_BATCH_DEFAULT = 100;
+  private static final long BATCH_MAX = 10_000;
 
   static PopQuery of(String query) {
     if (query == null || (!query.contains("wait=") && query.indexOf('%') < 0)) {
@@ -42,7 +48,7 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   /** A fetch says the same in its body. */
   static PopQuery ofFetch(byte[] body) {
-    var fetch = Json.readObjectOrEmpty(body);
+    var fetch = Members.pick(body, Set.of("minBytes", "maxWaitMs"));
     long waitMs = fetch.path("minBytes").asLong(1) == 0 ? 0 : fetch.path("maxWaitMs").asLong(0);
     return waitMs > 0 ? new PopQuery(true, Math.min(waitMs, TIMEOUT_DEFAULT_MS)) : AT_ONCE;
   }
@@ -61,8 +67,33 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   /** The same query with another timeout. */
   static String withTimeout(String query, long timeoutMs) {
-    var others = Stream.of(query.split("&", -1)).filter(pair -> !name(pair).equals("timeout"));
-    return others.collect(Collectors.joining("&")) + "&timeout=" + timeoutMs;
+    return with(query, "timeout", timeoutMs);
+  }
+
+  /** The most messages that a pop with this query may get; null is no query. */
+  static long batch(String query, boolean isEphemeral) {
+    long unsaid = isEphemeral ? 1 : BATCH_DEFAULT;
+    long said = 0;
+    for (var pair : query == null ? new String[0] : query.split("&", -1)) {
+      var name = name(pair);
+      if (name.equals("batch") && !value(pair).isEmpty()) {
+        said = Math.max(said, Numbers.parse(value(pair).strip(), 1, Long.MAX_VALUE).orElse(1));
+      } else if (name.equals("autopilot") && isTrue(value(pair))) {
+        unsaid = Math.min(unsaid, AUTOPILOT_BATCH_DEFAULT);
+      }
+    }
+    return said == 0 ? unsaid : Math.min(said, BATCH_MAX);
+  }
+
+  /** The same query with another batch. */
+  static String withBatch(String query, long batch) {
+    return query == null ? "batch=" + batch : with(query, "batch", batch);
+  }
+
+  private static String with(String query, String parameter, long value) {
+    var others = Stream.of(query.split("&", -1)).filter(pair -> !name(pair).equals(parameter));
+    return Stream.concat(others, Stream.of(parameter + "=" + value))
+        .collect(Collectors.joining("&"));
   }
 
   private static String name(String pair) {

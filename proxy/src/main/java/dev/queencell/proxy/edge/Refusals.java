@@ -1,6 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.proxy.limit.Denial;
+import dev.queencell.proxy.meter.UsageClass;
 import java.time.YearMonth;
 
 /** The contract's refusals, each with its code. */
@@ -32,11 +34,52 @@ final class Refusals {
     return new HttpProblem(401, "a valid API key or session is required", "unauthorized");
   }
 
+  /** A denial in the words of the contract. */
+  static HttpProblem of(Denial denial) {
+    var text = denial.getMessage();
+    return switch (denial.reason()) {
+      case REQUESTS, MESSAGES, BYTES, PARKED_POPS -> rateLimited(text, denial.retrySeconds());
+      case QUEUES, PARTITIONS, RETENTION -> new HttpProblem(403, text, "quota_exceeded");
+      case STORAGE -> new HttpProblem(403, text, "storage_quota_exceeded");
+      case SIZE -> tooLarge(text);
+      case REPLAY_DEST -> invalidRequest(text);
+    };
+  }
+
+  /** Where a denial counts in its cluster's usage; null for nowhere. */
+  static UsageClass usageClass(Denial denial) {
+    return switch (denial.reason()) {
+      case REQUESTS -> UsageClass.REFUSED_REQUESTS;
+      case MESSAGES -> UsageClass.REFUSED_MESSAGES;
+      case BYTES -> UsageClass.REFUSED_BYTES;
+      case PARKED_POPS -> UsageClass.REFUSED_PARKED_POPS;
+      case QUEUES -> UsageClass.REFUSED_QUEUES;
+      case PARTITIONS -> UsageClass.REFUSED_PARTITIONS;
+      case RETENTION -> UsageClass.REFUSED_RETENTION;
+      case STORAGE -> UsageClass.REFUSED_STORAGE;
+      case SIZE -> UsageClass.REFUSED_SIZE;
+      case REPLAY_DEST -> null;
+    };
+  }
+
+  /** The same of a refusal that was no denial. */
+  static UsageClass usageClass(HttpProblem refusal) {
+    return switch (refusal.code()) {
+      case "storage_quota_exceeded" -> UsageClass.REFUSED_STORAGE;
+      case "quota_exceeded" -> UsageClass.REFUSED_MONTHLY;
+      case "payload_too_large" -> UsageClass.REFUSED_SIZE;
+      case "overloaded" -> UsageClass.REFUSED_SHARE;
+      case null, default -> null;
+    };
+  }
+
   static HttpProblem storageExceeded() {
-    return new HttpProblem(
-        403,
-        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work",
-        "storage_quota_exceeded");
+    return of(Denial.storage());
+  }
+
+  static HttpProblem noTurn() {
+    return passing(
+        503, "the cluster's lists and searches have used its share of time", "overloaded");
   }
 
   static HttpProblem monthExceeded(YearMonth now) {

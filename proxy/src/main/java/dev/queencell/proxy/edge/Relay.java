@@ -18,6 +18,9 @@ final class Relay {
 
   private static final int PIECE_BYTES = 32 * 1024;
 
+  /** An answer of which the client takes nothing for so long is cut. */
+  private static final long UNREAD_MS_MAX = 15_000;
+
   private final HttpExchange http;
   private final int status;
   private final HttpFields headers;
@@ -134,6 +137,9 @@ final class Relay {
   private void writeHead() {
     if (!begun) {
       begun = true;
+      if (!inOnePiece) {
+        http.shortenIdleTimeout(UNREAD_MS_MAX);
+      }
       http.answerStatus(status);
       ForwardedHeaders.toClient(headers, http.answerHeaders());
     }

@@ -3,7 +3,10 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.proxy.limit.Denial;
+import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.RouteClassifier;
+import java.util.UUID;
 import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +20,12 @@ final class Reply {
 
   /** A request that broke off before it could be judged has no code in the contract. */
   private static final String CODE_OF_BROKEN_REQUEST = "bad_request";
+
+  /** Reading so much of a refused body costs about as much as the refusal itself. */
+  private static final long REFUSAL_BYTES = 128 * 1024;
+
+  /** No more of a refused body is read. */
+  private static final long REFUSED_BYTES_MAX = 8 * 1024 * 1024;
 
   private final Edge edge;
   private final Exchange exchange;
@@ -36,10 +45,10 @@ final class Reply {
 
   /** Tells the client what is left of its limits, if there are any. The first call counts. */
   void showLimits() {
-    var left = limitsShown || exchange.limits == null ? null : exchange.limits.use.rateLeft();
+    var left = limitsShown || exchange.limits == null ? null : exchange.limits.use().rateLeft();
     limitsShown = true;
     if (left != null) {
-      http.answerHeader("RateLimit-Policy", exchange.limits.use.ratePolicy());
+      http.answerHeader("RateLimit-Policy", exchange.limits.use().ratePolicy());
       http.answerHeader("RateLimit", left);
     }
   }
@@ -56,7 +65,7 @@ final class Reply {
       return;
     }
     if (exchange.route.is(Operation.QUEUE_DELETE) && HttpStatus.isSuccess(answer.status())) {
-      exchange.limits.use.queues().remove(RouteClassifier.deletedQueue(exchange.uri.getPath()));
+      exchange.limits.use().queues().remove(RouteClassifier.deletedQueue(exchange.uri.getPath()));
     }
     count(answer.status());
     answer.end(edge.metrics::clientGone);
@@ -80,16 +89,41 @@ final class Reply {
 
   /** Sends a refusal; anything else that was thrown is logged and answered with 500. */
   void refuse(Throwable why) {
-    if (why instanceof HttpProblem problem) {
-      showLimits();
-      finish();
-      count(problem.status());
-      edge.metrics.refused(problem.code() == null ? CODE_OF_BROKEN_REQUEST : problem.code());
-      http.send(problem);
+    if (why instanceof Denial denial) {
+      send(Refusals.of(denial), Refusals.usageClass(denial));
+    } else if (why instanceof HttpProblem problem) {
+      send(problem, Refusals.usageClass(problem));
     } else {
       LOG.error("{} {} failed", exchange.method, exchange.uri.getPath(), why);
       refuse(new HttpProblem(500, "internal error", "internal"));
     }
+  }
+
+  /** Sends a refusal, and counts it in the cluster's usage unless {@code counted} is null. */
+  private void send(HttpProblem problem, UsageClass counted) {
+    showLimits();
+    finish();
+    count(problem.status());
+    edge.metrics.refused(problem.code() == null ? CODE_OF_BROKEN_REQUEST : problem.code());
+    var clusterId = exchange.limits == null ? exchange.refusedCluster : exchange.cluster().id();
+    if (counted != null && clusterId != null) {
+      edge.meter.add(UUID.fromString(clusterId), counted, 1, 0, 0, 0);
+    }
+    long pauseMs = HttpStatus.isClientError(problem.status()) ? refusalPauseMs() : 0;
+    if (pauseMs == 0) {
+      http.send(problem);
+    } else {
+      edge.heldRefusals.increment();
+      exchange.after(pauseMs, () -> http.send(problem));
+    }
+  }
+
+  /** A flood of refusals is answered slowly: a client that ignores them would fill the CPU cap. */
+  private long refusalPauseMs() {
+    long weight = 1 + Math.clamp(exchange.bodyLength, 0, REFUSED_BYTES_MAX) / REFUSAL_BYTES;
+    return exchange.limits == null
+        ? edge.visitors.refusalPauseMs(edge.client(http), weight)
+        : exchange.limits.use().excessPauseMs(weight);
   }
 
   /** The broker's answer broke off, and must not look complete. */
@@ -122,6 +156,13 @@ final class Reply {
 
   private void finish() {
     over = true;
-    exchange.share.close();
+    if (exchange.limits != null) {
+      exchange.share.close();
+      exchange.limits.end();
+    }
+    if (exchange.readTurns != null) {
+      exchange.readTurns.leave(exchange.brokerNs);
+      exchange.readTurns = null;
+    }
   }
 }

@@ -22,10 +22,10 @@ record SessionCalls(StateClient state) {
 
   /** Whether an admitted request belongs in the audit trail. */
   static boolean isAudited(Exchange exchange) {
-    var routeClass = exchange.route.routeClass();
-    boolean manages = routeClass == RouteClass.QUEUE_ADMIN || routeClass == RouteClass.OPERATOR;
+
     boolean byPerson = exchange.credential.session() != null;
-    return (manages && !exchange.reads() && byPerson) || exchange.route.is(Operation.INTERVENTION);
+    return (exchange.manages() && !exchange.reads() && byPerson)
+        || exchange.route.is(Operation.INTERVENTION);
   }
 
   void note(Exchange exchange, byte[] body) {

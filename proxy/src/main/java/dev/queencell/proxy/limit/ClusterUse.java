@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.UUID;
@@ -15,7 +16,22 @@ public final class ClusterUse {
   /** What {@link #takeRequest} and {@link #takeMessages} answer when they grant. */
   public static final int GRANTED = Limit.GRANTED;
 
+  /** Refusals, and settlements beyond the rate, that are answered without a pause. */
+  private static final long EXCESS_PER_SECOND = 50;
+
+  private static final long EXCESS_BURST = 200;
+
+  /** Settlements leave the bucket of requests at most so many bursts below zero. */
+  private static final long OVERDRAFT_BURSTS = 2;
+
+  /** A cluster with fewer waiting pops may take one of the cell's spare slots. */
+  private static final int MODEST_PARKED = 4;
+
+  /** The spare slots are this part of the cell's slots, and come on top. */
+  private static final int SPARE_PARKED_PARTS = 16;
+
   private final CellUse cell;
+  private final ConsumerCredit credit = new ConsumerCredit();
   private final AtomicInteger parked = new AtomicInteger();
   private final AtomicInteger over = new AtomicInteger();
   private final QueueRegistry queues = new QueueRegistry();
@@ -27,6 +43,13 @@ public final class ClusterUse {
   private volatile Limit messages;
   private volatile String policy;
   private volatile long lastUsedNs;
+  private volatile Pace bytes;
+  private volatile long largeAnswerBytes;
+
+  // Made when they are first needed, which is never for most clusters.
+  private Pace excess;
+  private ReadTurns readsOfPrograms;
+  private ReadTurns readsOfPeople;
 
   ClusterUse(ClusterView cluster, CellUse cell) {
     this.cell = cell;
@@ -52,7 +75,101 @@ public final class ClusterUse {
   /** So many pushed messages; {@link #GRANTED} or the seconds to wait. */
   public int takeMessages(long count) {
     var bucket = messages;
-    return bucket == null ? GRANTED : bucket.take(count);
+    if (bucket == null) {
+      return GRANTED;
+    }
+    int waitSeconds = bucket.take(count);
+    if (waitSeconds == GRANTED) {
+      credit.earnMessages(count, bucket.rate().burst());
+      earnRequests(count - 1);
+    }
+    return waitSeconds;
+  }
+
+  /** A push has taken a request's token. */
+  void notePush() {
+    earnRequests(1);
+  }
+
+  /** A consumer may need a pop for each pushed message. */
+  private void earnRequests(long count) {
+    var bucket = requests;
+    if (bucket != null && count > 0) {
+      credit.earnRequests(count, bucket.rate().burst());
+    }
+  }
+
+  /** Takes a pop's token from an empty bucket, if pushes have emptied it. */
+  boolean takeRequestOnCredit() {
+    var bucket = requests;
+    if (bucket == null || !credit.spendRequest()) {
+      return false;
+    }
+    bucket.takeRegardless(1);
+    return true;
+  }
+
+  /** Takes a settlement's token from an empty bucket. */
+  void overdrawRequest() {
+    var bucket = requests;
+    if (bucket != null && bucket.remaining() / OVERDRAFT_BURSTS > -bucket.rate().burst()) {
+      bucket.takeRegardless(1);
+    }
+  }
+
+  /** True when the next request may find no token. */
+  public boolean isOutOfRequests() {
+    var bucket = requests;
+    return bucket != null && bucket.remaining() < 1;
+  }
+
+  long promiseBatch(long wanted) {
+    var bucket = messages;
+    return credit.promise(
+        wanted, bucket == null ? wanted : bucket.offer(), cell.clock.currentTimeNanos());
+  }
+
+  void releaseBatch(long batch) {
+    credit.release(batch);
+  }
+
+  /** How long the bytes that the cluster has moved hold back its next request. */
+  public long bytesPauseMs() {
+    var pace = bytes;
+    return pace == null ? 0 : pace.pauseMs();
+  }
+
+  void bookBytes(long count) {
+    var pace = bytes;
+    if (pace != null && count != 0) {
+      pace.book(count);
+    }
+  }
+
+  /** Remembers the size of a large answer as the guess for the next one. */
+  public void noteLargeAnswer(long answerBytes) {
+    largeAnswerBytes = answerBytes;
+  }
+
+  long largeAnswerBytes() {
+    return largeAnswerBytes;
+  }
+
+  /** Counts a request beyond the cluster's limits, and answers its pause in milliseconds. */
+  public synchronized long excessPauseMs(long weight) {
+    if (excess == null) {
+      excess = new Pace(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock);
+    }
+    return excess.take(weight, Visitors.PAUSE_MS_MAX);
+  }
+
+  /** The turns of the cluster's lists and searches; people don't wait behind its programs. */
+  public synchronized ReadTurns readTurns(boolean ofPeople) {
+    if (readsOfPeople == null) {
+      readsOfPeople = new ReadTurns(cell.clock);
+      readsOfPrograms = new ReadTurns(cell.clock);
+    }
+    return ofPeople ? readsOfPeople : readsOfPrograms;
   }
 
   /** True when so many messages will never be there at once, however long one waits. */
@@ -66,6 +183,7 @@ public final class ClusterUse {
     var bucket = messages;
     if (bucket != null) {
       bucket.takeRegardless(count);
+      credit.spendMessages(count);
     }
   }
 
@@ -75,7 +193,8 @@ public final class ClusterUse {
     if (!increase(parked, max == ClusterLimits.UNLIMITED ? Integer.MAX_VALUE : max)) {
       return false;
     }
-    if (!increase(cell.parked, cellMax)) {
+    long spare = parked.get() <= MODEST_PARKED ? cellMax / SPARE_PARKED_PARTS : 0;
+    if (!increase(cell.parked, cellMax + spare)) {
       parked.decrementAndGet();
       return false;
     }
@@ -158,6 +277,12 @@ public final class ClusterUse {
     requests = changed(requests, SharedLimits.REQUESTS, ofRequests);
     messages = changed(messages, SharedLimits.MESSAGES, ofMessages);
     policy = header(ClusterUse::appendPolicy);
+    long bytesPerSecond = wanted.get(PlanLimit.MAX_BYTES_PER_SEC);
+    if (bytesPerSecond <= 0) {
+      bytes = null;
+    } else if (limits == null || bytesPerSecond != limits.get(PlanLimit.MAX_BYTES_PER_SEC)) {
+      bytes = new Pace(bytesPerSecond, PlanLimit.defaultBurst(bytesPerSecond), cell.clock);
+    }
     limits = wanted;
   }
 

@@ -35,6 +35,11 @@ interface Limit {
   /** Tokens that are there, as far as this process knows. */
   long remaining();
 
+  /** Tokens that a pop may count on, without asking anybody. */
+  default long offer() {
+    return remaining();
+  }
+
   /** True when forgetting it and making a new one would bring nobody a token. */
   boolean isAtRest();
 

@@ -60,7 +60,7 @@ public final class QueueRegistry {
   /** Gone from the broker, and yet to be taken out of {@link #queues}. */
   private final Deque<String> gone = new ConcurrentLinkedDeque<>();
 
-  /** Records a pair if the caps allow it. */
+  /** Records a pair if the caps allow it; without a partition, the queue alone. */
   public Verdict admit(
       String queueName, String partition, ClusterView cluster, Inventory inventory) {
     var limits = cluster.limits();
@@ -81,6 +81,8 @@ public final class QueueRegistry {
         }
         queue = new Queue();
         queue.namesKnown = true;
+      } else if (partition == null) {
+        return Verdict.ADMITTED;
       } else if (!queue.namesKnown && capsPartitions) {
         inventory.partitions(cluster, queueName).ifPresent(queue::learnNames);
       }
@@ -89,10 +91,10 @@ public final class QueueRegistry {
       }
       // Without all names, the broker's count is a floor.
       long partitionsThen = Math.max(queue.partitions.size(), queue.stored) + 1;
-      if (isOver(partitionsThen, limits.partitionsPerQueue())) {
+      if (partition != null && isOver(partitionsThen, limits.partitionsPerQueue())) {
         return Verdict.TOO_MANY_PARTITIONS;
       }
-      if (capsPartitions) {
+      if (partition != null && capsPartitions) {
         queue.partitions.add(partition);
       }
       queue.admittedAtNs = System.nanoTime();
@@ -115,7 +117,8 @@ public final class QueueRegistry {
       forgetGone();
       var queue = queues.get(queueName);
       return queue != null
-          && (limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
+          && (partition == null
+              || limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
               || queue.partitions.contains(partition));
     } finally {
       lock.unlock();

@@ -133,6 +133,20 @@ final class SharedLimit implements Limit {
     return remaining;
   }
 
+  /** The reserve, or else a second's tokens: deliveries are reported once a second. */
+  @Override
+  public long offer() {
+    if (!lock.tryLock()) {
+      return remaining;
+    }
+    try {
+      takeDelivered();
+      return Math.max(reserve, Math.min(rate.perSecond(), rate.burst())) - debt;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   @Override
   public boolean isAtRest() {
     lock.lock();

@@ -8,7 +8,23 @@ public enum UsageClass {
   TXN(2),
   DELIVERY(3),
   CONFIGURE(4),
-  READ(5);
+  READ(5),
+
+  /** Bytes of stored messages that a search has read through, as bytes out. */
+  SCANNED(6),
+
+  // Refusals, as requests, by what refused them.
+  REFUSED_REQUESTS(7),
+  REFUSED_MESSAGES(8),
+  REFUSED_BYTES(9),
+  REFUSED_PARKED_POPS(10),
+  REFUSED_QUEUES(11),
+  REFUSED_PARTITIONS(12),
+  REFUSED_RETENTION(13),
+  REFUSED_STORAGE(14),
+  REFUSED_SIZE(15),
+  REFUSED_MONTHLY(16),
+  REFUSED_SHARE(17);
 
   private final long code;
 

@@ -3,8 +3,10 @@ package dev.queencell.proxy.body;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.HttpProblem;
 import java.io.ByteArrayInputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
@@ -28,7 +30,7 @@ class BodyMemoryTest {
     for (int length : new int[] {0, 1, 16_384, 16_385, 700_000, 5_000_000}) {
       var body = bytes(length);
       for (long announced : new long[] {length, -1}) {
-        try (var share = memory.share()) {
+        try (var share = memory.share("a")) {
           var in = new ByteArrayInputStream(body);
           assertArrayEquals(body, memory.read(in, announced, 5_000_000, share));
         }
@@ -40,18 +42,18 @@ class BodyMemoryTest {
   @Test
   void aBodyThatWasNotAnnouncedHoldsNoMoreThanItsLength() throws Exception {
     var large = new BodyMemory(8 * BYTES);
-    try (var share = large.share()) {
+    try (var share = large.share("a")) {
       var body = bytes(1_200_000);
       assertArrayEquals(body, large.read(new ByteArrayInputStream(body), -1, 4 * BYTES, share));
       assertFalse(share.isLastResort());
-      assertEquals(8 * BYTES - 1_200_128, large.freeBytes());
+      assertEquals(8 * BYTES - 1_200_000, large.freeBytes());
     }
     assertEquals(8 * BYTES, large.freeBytes());
   }
 
   @Test
   void ofOneThatIsTooLongNoMoreIsReadThanTellsIt() throws Exception {
-    try (var share = memory.share()) {
+    try (var share = memory.share("a")) {
       var in = new ByteArrayInputStream(bytes(100_000));
       assertEquals(50_001, memory.read(in, -1, 50_000, share).length);
       assertEquals(49_999, in.available());
@@ -62,7 +64,7 @@ class BodyMemoryTest {
   void whoAnnouncesMuchAndSendsLittleHoldsLittle() throws Exception {
     try (var out = new PipedOutputStream();
         var in = new PipedInputStream(out, 64 * 1024);
-        var share = memory.share()) {
+        var share = memory.share("a")) {
       var whole = bytes(16 * 1024 * 1024);
       var read = new CompletableFuture<byte[]>();
       Thread.ofVirtual()
@@ -76,7 +78,7 @@ class BodyMemoryTest {
               });
       out.write(whole, 0, 17_000);
       out.flush();
-      try (var other = memory.share()) {
+      try (var other = memory.share("a")) {
         assertTrue(other.tryTake(BYTES / 2));
       }
       out.write(whole, 17_000, whole.length - 17_000);
@@ -86,10 +88,10 @@ class BodyMemoryTest {
 
   @Test
   void whenAllIsTakenOneBodyAtATimeGoesOnAllTheSame() throws Exception {
-    var first = memory.share();
-    try (var all = memory.share();
-        var second = memory.share()) {
-      assertTrue(all.tryTake(BYTES));
+    var first = memory.share("a");
+    try (var all = memory.share("a");
+        var second = memory.share("a")) {
+      assertTrue(all.tryTake(BYTES * 3 / 4));
       assertFalse(second.tryTake(20_000));
       var body = bytes(3_000_000);
       var in = new ByteArrayInputStream(body);
@@ -110,5 +112,30 @@ class BodyMemoryTest {
       assertArrayEquals(body, waiting.get());
     }
     assertEquals(BYTES, memory.freeBytes());
+  }
+
+  @Test
+  void aTenantThatHoldsAllItMayLeavesRoomForAnother() throws Exception {
+    try (var stalled = memory.share("heavy");
+        var more = memory.share("heavy");
+        var quiet = memory.share("quiet")) {
+      assertTrue(stalled.tryTake(BYTES * 3 / 4));
+      assertFalse(more.tryTake(20_000));
+      var body = bytes(60_000);
+      assertArrayEquals(body, memory.read(new ByteArrayInputStream(body), 60_000, BYTES, quiet));
+      assertFalse(quiet.isLastResort());
+    }
+  }
+
+  @Test
+  void aWaitThatEndsIs503WithRetryAfter() {
+    var impatient = new BodyMemory(BYTES, 1);
+    try (var first = impatient.share("a");
+        var second = impatient.share("a")) {
+      impatient.reserve(first, 2 * BYTES);
+      var refusal = assertThrows(HttpProblem.class, () -> impatient.reserve(second, 2 * BYTES));
+      assertEquals(503, refusal.status());
+      assertEquals(1, refusal.retryAfterSeconds());
+    }
   }
 }

@@ -34,7 +34,7 @@ class CallGateTest {
     waits(false, "ack 2");
     assertEquals(4, gate.waiting());
     for (int i = 0; i < 4; i++) {
-      gate.leave();
+      gate.leave("busy", 0, 0);
     }
     assertEquals(List.of("ack 1", "ack 2", "push 1", "push 2"), permitted);
     assertEquals(PERMITS, gate.running());
@@ -51,13 +51,14 @@ class CallGateTest {
         callers.execute(
             () -> {
               var permit = new CompletableFuture<Void>();
-              if (!gate.enter(isPush, () -> permit.complete(null), () -> fail("is not late"))) {
+              if (!gate.enter(
+                  "busy", isPush, () -> permit.complete(null), () -> fail("is not late"))) {
                 permit.join();
               }
               most.accumulateAndGet(running.incrementAndGet(), Math::max);
               LockSupport.parkNanos(1);
               running.decrementAndGet();
-              gate.leave();
+              gate.leave("busy", 0, 0);
             });
       }
     }
@@ -69,9 +70,9 @@ class CallGateTest {
   void aWaitEndsAfterThirtySecondsAlthoughNoPermitComesFree() {
     fill();
     var late = new ArrayList<String>();
-    gate.enter(true, () -> fail("has no permit"), () -> late.add("transaction"));
+    gate.enter("busy", true, () -> fail("has no permit"), () -> late.add("transaction"));
     passSeconds(10);
-    gate.enter(false, () -> fail("has no permit"), () -> late.add("ack"));
+    gate.enter("busy", false, () -> fail("has no permit"), () -> late.add("ack"));
     assertEquals(1, sweeps.size(), "one sweep serves all");
     passSeconds(19);
     assertEquals(List.of(), late);
@@ -81,11 +82,35 @@ class CallGateTest {
     assertEquals(List.of("transaction", "ack"), late);
     assertEquals(List.of(), sweeps, "nobody waits");
 
-    gate.enter(true, () -> fail("has no permit"), () -> late.add("push"));
+    gate.enter("busy", true, () -> fail("has no permit"), () -> late.add("push"));
     passSeconds(30);
     assertEquals(List.of("transaction", "ack", "push"), late);
     assertEquals(0, gate.waiting());
     assertEquals(PERMITS, gate.running());
+  }
+
+  @Test
+  void aTenantWithFewCallsPassesAFullGate() {
+    fill();
+    waits(false, "busy");
+    assertTrue(gate.enter("quiet", true, () -> fail("has its permit"), () -> fail("is not late")));
+  }
+
+  @Test
+  void theTenantWhoseCallsCostLeastGoesFirst() {
+    for (int i = 0; i < PERMITS; i++) {
+      assertTrue(gate.enter(i % 2 == 0 ? "heavy" : "light", false, () -> {}, () -> {}));
+    }
+    for (var tenant : List.of("heavy", "heavy", "light", "light", "light")) {
+      assertFalse(gate.enter(tenant, false, () -> permitted.add(tenant), () -> fail("is late")));
+    }
+
+    gate.leave("heavy", TimeUnit.MILLISECONDS.toNanos(200), 0);
+    for (int i = 0; i < 4; i++) {
+      gate.leave("light", TimeUnit.MILLISECONDS.toNanos(2), 100);
+    }
+
+    assertEquals(List.of("light", "light", "light", "heavy", "heavy"), permitted);
   }
 
   private void passSeconds(int seconds) {
@@ -97,11 +122,13 @@ class CallGateTest {
 
   private void fill() {
     for (int i = 0; i < PERMITS; i++) {
-      assertTrue(gate.enter(true, () -> fail("has its permit already"), () -> fail("is not late")));
+      assertTrue(
+          gate.enter(
+              "busy", true, () -> fail("has its permit already"), () -> fail("is not late")));
     }
   }
 
   private void waits(boolean isPush, String name) {
-    assertFalse(gate.enter(isPush, () -> permitted.add(name), () -> fail("is not late")));
+    assertFalse(gate.enter("busy", isPush, () -> permitted.add(name), () -> fail("is not late")));
   }
 }

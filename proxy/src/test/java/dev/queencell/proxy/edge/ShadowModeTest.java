@@ -3,14 +3,16 @@ package dev.queencell.proxy.edge;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.limit.Allowance;
+import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.CellUse;
+import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.limit.Inventory;
+import dev.queencell.proxy.limit.Messages;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
@@ -63,37 +65,21 @@ class ShadowModeTest {
   private static final class World implements AutoCloseable {
     final EdgeMetrics metrics = new EdgeMetrics();
     final CellUse cell;
-    final LimitCheck.Rules rules;
+    final Allowance.Rules rules;
     final Deque<Boolean> parked = new ArrayDeque<>();
 
     World(boolean enforce, Clock clock) {
       cell = new CellUse(clock, null);
-      var policy =
-          new EdgePolicy(
-              enforce,
-              true,
-              false,
-              Set.of(),
-              null,
-              1,
-              10_000,
-              3,
-              1,
-              1,
-              1,
-              0,
-              TrustedProxies.parse(""));
-      rules =
-          new LimitCheck.Rules(policy, new Enforcement(enforce), NOTHING, new LimitNotes(metrics));
+      rules = new Allowance.Rules(10_000, 3, () -> enforce, NOTHING, new LimitNotes(metrics));
     }
 
     /** True when the request passed every limit. */
     boolean serve(ClusterView cluster, Step step) {
-      var quota = new LimitCheck(rules, cluster, cell.of(cluster));
+      var quota = new Allowance(rules, cluster, cell.of(cluster));
       try {
-        quota.takeRequest();
+        quota.takeRequest(PURPOSES.get(step.kind()));
         switch (step.kind()) {
-          case 0 -> quota.take(quota.look(step.body(), PushScan.Shape.PUSH), false);
+          case 0 -> quota.admit(step.messages(), false);
           case 1 -> {
             boolean own = quota.park();
             if (own || quota.isPassedOver()) {
@@ -103,7 +89,7 @@ class ShadowModeTest {
           case 2 -> quota.debitDelivered(step.count());
           default -> new ManagementBodies(quota).configure(step.body());
         }
-      } catch (HttpProblem e) {
+      } catch (Denial e) {
         return false;
       }
       return !quota.isPassedOver();
@@ -115,19 +101,21 @@ class ShadowModeTest {
     }
   }
 
-  private record Step(int kind, byte[] body, int count, long passNs) {
+  private static final List<Purpose> PURPOSES =
+      List.of(Purpose.PRODUCE, Purpose.CONSUME, Purpose.SETTLE, Purpose.OTHER);
+
+  private record Step(int kind, Messages messages, byte[] body, int count, long passNs) {
     static Step random(Random random) {
       int kind = random.nextInt(4);
       var queue = "q" + random.nextInt(6);
       var partition = "p" + random.nextInt(4);
-      var item =
-          "{\"queue\":\"%s\",\"partition\":\"%s\",\"payload\":1}".formatted(queue, partition);
-      var body =
-          kind == 0
-              ? "{\"items\":[" + (item + ",").repeat(random.nextInt(3)) + item + "]}"
-              : "{\"queue\":\"%s\",\"retentionSeconds\":%d}".formatted(queue, random.nextInt(200));
+      var messages =
+          new Messages(
+              1 + random.nextInt(3), 3, 0, 1, List.of(new Messages.Target(queue, partition)));
+      var body = "{\"queue\":\"%s\",\"retentionSeconds\":%d}".formatted(queue, random.nextInt(200));
       return new Step(
           kind,
+          messages,
           body.getBytes(StandardCharsets.UTF_8),
           random.nextInt(30),
           random.nextInt(400_000_000));

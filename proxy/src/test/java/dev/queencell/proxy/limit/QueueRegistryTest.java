@@ -221,4 +221,14 @@ class QueueRegistryTest {
     known.admit("b", "p", capped, slow);
     assertEquals(2, lists.get());
   }
+
+  @Test
+  void aQueueThatIsMadeWithoutAPartitionTakesNone() {
+    var cluster = TestClusters.of("a", TestClusters.capped(1, 1));
+    assertEquals(ADMITTED, admit("q1", null, cluster));
+    assertEquals(TOO_MANY_QUEUES, admit("q2", null, cluster));
+    assertEquals(ADMITTED, admit("q1", "p1", cluster));
+    assertEquals(ADMITTED, admit("q1", null, cluster), "a full queue can be configured");
+    assertEquals(TOO_MANY_PARTITIONS, admit("q1", "p2", cluster));
+  }
 }

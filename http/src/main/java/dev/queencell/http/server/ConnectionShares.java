@@ -1,0 +1,263 @@
+package dev.queencell.http.server;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.IdleTimeout;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shares a listener's connections among tenants, so that there is always room for one more client,
+ * a probe included. A connection belongs to the tenant of its last request, and to "unknown" until
+ * it has carried one.
+ *
+ * <p>A tenant over its own limit loses idle connections. When the listener is nearly full, the
+ * holders of more than an equal share lose their idle connections first, then anybody does, and
+ * only then the largest holder loses connections with a request under way.
+ *
+ * <p>A request on a connection that keeps its tenant costs one look into a map. Thread-safe.
+ */
+public final class ConnectionShares implements Connection.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionShares.class);
+
+  /** A connection that was used a moment ago is most likely about to be used again. */
+  private static final long IDLE_MS_MIN = 1_000;
+
+  private static final long SWEEP_INTERVAL_MS = 200;
+  private static final long LOG_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
+
+  /** This part of the listener's connections is kept free. */
+  private static final int FREE_PARTS = 16;
+
+  /** Unknown clients may keep this part. */
+  private static final int UNKNOWN_PARTS = 4;
+
+  /** Whose connections count together. Guarded by the monitor of the shares. */
+  private static final class Holder {
+    final String name;
+    final Set<Connection> connections = new HashSet<>();
+    volatile long limit;
+    volatile int count;
+
+    Holder(String name, long limit) {
+      this.name = name;
+      this.limit = limit;
+    }
+
+    boolean isOver() {
+      return count > limit;
+    }
+  }
+
+  /** Which connections are closed first. */
+  private enum Rank {
+    ENDED,
+    IDLE_OVER_SHARE,
+    IDLE,
+    BUSY_OVER_SHARE,
+    KEPT
+  }
+
+  private record Candidate(Connection connection, Rank rank, int holderCount, long idleMs) {}
+
+  private static final Comparator<Candidate> FIRST_TO_GO =
+      Comparator.comparing(Candidate::rank)
+          .thenComparing(Comparator.comparingInt(Candidate::holderCount).reversed())
+          .thenComparing(Comparator.comparingLong(Candidate::idleMs).reversed());
+
+  private final int connectionsMax;
+  private final int crowdedAbove;
+  private final Holder unknown;
+  private final Map<Connection, Holder> holders = new ConcurrentHashMap<>();
+  private final LongAdder closed = new LongAdder();
+
+  // Guarded by this object's monitor.
+  private final Map<String, Holder> tenants = new HashMap<>();
+  private final Set<Holder> overLimit = new HashSet<>();
+  private boolean sweepIsDue;
+  private boolean reliefIsDue;
+  private long loggedAtNs = System.nanoTime() - LOG_INTERVAL_NS;
+
+  public ConnectionShares(int connectionsMax) {
+    this.connectionsMax = connectionsMax;
+    this.crowdedAbove = connectionsMax - Math.max(1, connectionsMax / FREE_PARTS);
+    this.unknown = new Holder("unknown clients", Math.max(1, connectionsMax / UNKNOWN_PARTS));
+  }
+
+  public int connectionsMax() {
+    return connectionsMax;
+  }
+
+  /** Connections of clients that are open. */
+  public int open() {
+    return holders.size();
+  }
+
+  /** Connections that were closed to make room. */
+  public long closed() {
+    return closed.sum();
+  }
+
+  /**
+   * Counts a request's connection for a tenant.
+   *
+   * @return false when the tenant has more connections than its limit
+   */
+  public boolean claim(HttpExchange request, String tenant, long limit) {
+    var connection = request.connection();
+    var holder = holders.get(connection);
+    if (holder == null) {
+      return true;
+    }
+    if (holder.limit != limit || !holder.name.equals(tenant)) {
+      holder = move(connection, tenant, limit);
+    }
+    return holder == null || !holder.isOver();
+  }
+
+  private synchronized Holder move(Connection connection, String tenant, long limit) {
+    var before = holders.get(connection);
+    if (before == null) {
+      return null;
+    }
+    leave(before, connection);
+    var holder = tenants.computeIfAbsent(tenant, name -> new Holder(name, limit));
+    holder.limit = limit;
+    join(holder, connection);
+    return holder;
+  }
+
+  @Override
+  public synchronized void onOpened(Connection connection) {
+    // Under TLS a socket has two of Jetty's connections; the one that speaks HTTP counts.
+    if (connection instanceof ConnectionMetaData) {
+      join(unknown, connection);
+      if (holders.size() > crowdedAbove && !reliefIsDue) {
+        reliefIsDue = true;
+        Thread.ofVirtual().name("connection-relief").start(this::sweep);
+      }
+    }
+  }
+
+  @Override
+  public synchronized void onClosed(Connection connection) {
+    var holder = holders.remove(connection);
+    if (holder != null) {
+      leave(holder, connection);
+    }
+  }
+
+  private void join(Holder holder, Connection connection) {
+    holders.put(connection, holder);
+    holder.connections.add(connection);
+    holder.count = holder.connections.size();
+    if (holder.isOver()) {
+      overLimit.add(holder);
+      sweepLater();
+    }
+  }
+
+  private void leave(Holder holder, Connection connection) {
+    holder.connections.remove(connection);
+    holder.count = holder.connections.size();
+    if (holder.connections.isEmpty()) {
+      tenants.remove(holder.name, holder);
+    }
+  }
+
+  private void sweepLater() {
+    if (!sweepIsDue) {
+      sweepIsDue = true;
+      CompletableFuture.delayedExecutor(
+              SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+          .execute(this::sweepWhenDue);
+    }
+  }
+
+  private void sweepWhenDue() {
+    synchronized (this) {
+      sweepIsDue = false;
+    }
+    sweep();
+  }
+
+  private void sweep() {
+    var going = choose();
+    closed.add(going.size());
+    going.forEach(connection -> socket(connection).close());
+  }
+
+  /** Takes the connections that are to be closed out of the count. */
+  private synchronized List<Connection> choose() {
+    var going = new ArrayList<Connection>();
+    overLimit.removeIf(holder -> !holder.isOver());
+    for (var holder : overLimit) {
+      drop(holder.connections, holder.count - holder.limit, Rank.IDLE, going, holder.name);
+    }
+    if (holders.size() > crowdedAbove) {
+      // Some more than needed, so that not every new connection takes a sweep.
+      long excess = holders.size() - crowdedAbove + (connectionsMax - crowdedAbove) / 2L;
+      drop(holders.keySet(), excess, Rank.BUSY_OVER_SHARE, going, "the listener");
+    }
+    // While nothing can go, sweeps keep their interval instead of following each new connection.
+    reliefIsDue = holders.size() > crowdedAbove;
+    if (reliefIsDue || !overLimit.isEmpty()) {
+      sweepLater();
+    }
+    return going;
+  }
+
+  private void drop(
+      Set<Connection> among, long count, Rank last, List<Connection> going, String whose) {
+    int before = among.size();
+    var chosen =
+        among.stream()
+            .map(this::candidate)
+            .filter(candidate -> candidate.rank.compareTo(last) <= 0)
+            .sorted(FIRST_TO_GO)
+            .limit(count)
+            .map(Candidate::connection)
+            .toList();
+    chosen.forEach(this::onClosed);
+    going.addAll(chosen);
+    if (!chosen.isEmpty() && System.nanoTime() - loggedAtNs >= LOG_INTERVAL_NS) {
+      loggedAtNs = System.nanoTime();
+      LOG.warn("too many connections of {}: closing {} of {}", whose, chosen.size(), before);
+    }
+  }
+
+  private Candidate candidate(Connection connection) {
+    var holder = holders.get(connection);
+    var socket = socket(connection);
+    long idleMs = socket instanceof IdleTimeout timed ? timed.getIdleFor() : 0;
+    boolean isOverShare = holder.count > Math.max(1, crowdedAbove / (tenants.size() + 1));
+    boolean isIdle =
+        connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
+    Rank rank;
+    if (isIdle && socket.isOutputShutdown()) {
+      rank = Rank.ENDED;
+    } else if (isIdle) {
+      rank = isOverShare ? Rank.IDLE_OVER_SHARE : Rank.IDLE;
+    } else {
+      rank = isOverShare ? Rank.BUSY_OVER_SHARE : Rank.KEPT;
+    }
+    return new Candidate(connection, rank, holder.count, idleMs);
+  }
+
+  private static EndPoint socket(Connection connection) {
+    var endPoint = connection.getEndPoint();
+    return endPoint instanceof EndPoint.Wrapper tls ? tls.unwrap() : endPoint;
+  }
+}

@@ -1,0 +1,184 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
+import dev.queencell.http.route.Feature;
+import dev.queencell.http.route.Operation;
+import dev.queencell.proxy.body.PushScan;
+import dev.queencell.proxy.limit.Messages;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Reads from the JSON body of a request what the request would store or make, and asks the
+ * cluster's allowance for that. Serves one request.
+ */
+record Inspection(Edge edge, Exchange exchange) {
+  private static final Set<String> LOCK_SETTLEMENTS = Set.of("renew", "release");
+
+  /** Whether a request of this operation may do nothing but settle, as its body says. */
+  static boolean maySettle(Operation operation) {
+    return operation == Operation.TRANSACTION || operation == Operation.KV_BATCH;
+  }
+
+  /**
+   * Whether every list of a small body holds acknowledgements alone, or renewals and releases of
+   * locks alone.
+   */
+  static boolean onlySettles(Operation operation, byte[] body) {
+    var request = Json.readObjectOrEmpty(body);
+    boolean locks = operation == Operation.KV_BATCH;
+    var operations = request.path("operations");
+    boolean hasRiders = !request.path("kv").isEmpty() || !request.path("timers").isEmpty();
+    return !hasRiders
+        && !operations.isEmpty()
+        && operations.valueStream().allMatch(one -> locks ? settlesLock(one) : acknowledges(one));
+  }
+
+  private static boolean settlesLock(JsonNode operation) {
+    return LOCK_SETTLEMENTS.contains(operation.path("op").stringValue(""));
+  }
+
+  private static boolean acknowledges(JsonNode operation) {
+    return operation.path("type").stringValue("").equals("ack");
+  }
+
+  /**
+   * Applies the limits of the request's operation. May wait for the broker.
+   *
+   * @param body is read only for an operation that has such limits
+   */
+  void check(Supplier<byte[]> body) {
+    var limits = exchange.limits;
+    switch (exchange.route.operation()) {
+      case PUSH -> push(body.get());
+      case EPHEMERAL_PUSH -> pushEphemeral(body.get());
+      case TRANSACTION -> mixed(body.get(), PushScan.Shape.TRANSACTION);
+      case STREAMS_CYCLE -> mixed(body.get(), PushScan.Shape.CYCLE);
+      case KV_BATCH -> mixed(body.get(), PushScan.Shape.KV);
+      case TIMERS_BATCH -> mixed(body.get(), PushScan.Shape.TIMERS);
+      case KV_PUT -> limits.addState(body.get().length);
+      case TRACES_WRITE -> trace(body);
+      case FETCH -> exchange.waiting = PopQuery.ofFetch(body.get());
+      case CONFIGURE -> new ManagementBodies(limits).configure(body.get());
+      case DLQ_REPLAY -> new ManagementBodies(limits).replay(body.get());
+      case DLQ_REPLAY_JOB -> new ManagementBodies(limits).replayJob(body.get());
+      case EPHEMERAL_POP, POP -> {
+        // Its connection is watched while it waits, so that its body must be out of the way.
+        var _ = body.get();
+      }
+      default -> {
+        // The request stores nothing, and its body passes unread.
+      }
+    }
+  }
+
+  /** The messages of a push, if their sizes allow them; null when the broker has to refuse it. */
+  Messages pushed(byte[] body) {
+    var found = scan(body, PushScan.Shape.PUSH);
+    return found == null ? null : checked(found, PushScan.Shape.PUSH);
+  }
+
+  private void push(byte[] body) {
+    var messages = pushed(body);
+    if (messages != null) {
+      exchange.limits.admit(messages, false);
+    }
+  }
+
+  /** Messages that are kept in memory alone take neither queues nor room. */
+  private void pushEphemeral(byte[] body) {
+    var found = scan(body, PushScan.Shape.EPHEMERAL);
+    if (found != null) {
+      exchange.limits.takeMessages(checked(found, PushScan.Shape.EPHEMERAL).count());
+    }
+  }
+
+  /** A trace is no message: of all blocks only that of storage refuses it. */
+  private void trace(Supplier<byte[]> body) {
+    if (edge.gatekeeper.isFull(exchange.cluster())) {
+      throw Refusals.storageExceeded();
+    }
+    exchange.limits.addState(body.get().length);
+  }
+
+  private PushScan.Found scan(byte[] body, PushScan.Shape shape) {
+    var cluster = exchange.cluster();
+    boolean wantsPairs = cluster.limits().capsQueues() && shape != PushScan.Shape.EPHEMERAL;
+    var found = PushScan.scan(body, shape, wantsPairs);
+    if (found == null) {
+      edge.notes.unreadable(cluster);
+    }
+    return found;
+  }
+
+  private Messages checked(PushScan.Found found, PushScan.Shape shape) {
+    List<Messages.Target> targets =
+        found.pairs().isEmpty()
+            ? List.of()
+            : found.pairs().stream()
+                .map(pair -> new Messages.Target(pair.queue(), pair.partition()))
+                .toList();
+    var messages =
+        new Messages(
+            found.items(),
+            found.payloadBytes(),
+            found.largestIndex(),
+            found.largestBytes(),
+            targets);
+    exchange.limits.checkSizes(messages, shape != PushScan.Shape.CYCLE);
+    return messages;
+  }
+
+  /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
+  private void mixed(byte[] body, PushScan.Shape shape) {
+    var found = scan(body, shape);
+    var messages = found == null ? null : checked(found, shape);
+    HttpProblem block = edge.gatekeeper.pushBlock(exchange.cluster());
+    if (block != null && !passesBlock(found, shape)) {
+      if (shape == PushScan.Shape.TIMERS) {
+        exchange.http.answerHeader(
+            "x-queen-timers-hint", "DELETE /api/v1/timers/:queue/:timerKey cancels a timer");
+      }
+      throw block;
+    }
+    if (found == null) {
+      if (shape == PushScan.Shape.TRANSACTION && !mayHaveRiders(body)) {
+        return;
+      }
+      // The broker might find riders or schedules where this parser found no JSON.
+      throw Refusals.invalidRequest("bad body: not valid JSON");
+    }
+    var state = found.state();
+    if (state.hasKv()) {
+      Gatekeeper.require(exchange.cluster(), Feature.KV);
+    }
+    if (state.hasTimers()) {
+      Gatekeeper.require(exchange.cluster(), Feature.TIMERS);
+    }
+    if (found.items() > 0) {
+      exchange.limits.admit(messages, false);
+    }
+    exchange.limits.addState(state.bytes());
+  }
+
+  /** Whether the name of a rider, or an escape that could spell one, stands anywhere in a body. */
+  private static boolean mayHaveRiders(byte[] body) {
+    var text = new String(body, StandardCharsets.ISO_8859_1);
+    return Stream.of("\"kv\"", "\"timers\"", "\\u006", "\\u007").anyMatch(text::contains);
+  }
+
+  private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
+    long capBytes = exchange.cluster().limits().retainedBytes();
+    boolean cyclePasses =
+        shape == PushScan.Shape.CYCLE && !exchange.limits.use().storage().isFarOver(capBytes);
+    return found != null
+        && found.items() == 0
+        && !found.state().grows()
+        && (cyclePasses || found.state().hasKv() || found.state().hasTimers());
+  }
+}

@@ -1,0 +1,318 @@
+package dev.queencell.proxy.limit;
+
+import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.limit.Denial.Reason;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What a cluster's plan allows one request: may it be made, store n messages of b bytes, take m
+ * messages, wait? The questions take plain values and know no wire protocol; a no is a {@link
+ * Denial}. Sizes and storage are always enforced; rates, waiting pops and the number of queues only
+ * when the operator said so, and noted otherwise.
+ *
+ * <p>In shadow mode a request that would have been denied is passed over: it goes on, but takes no
+ * more tokens and counts for no cap. So shadow mode decides as enforcing would.
+ *
+ * <p>Serves one request, one step at a time.
+ */
+public final class Allowance {
+  /**
+   * What the allowances of all requests share.
+   *
+   * @param batchItemsMax where the plan sets no cap
+   * @param cellParkedMax waiting pops of all clusters together
+   */
+  public record Rules(
+      long batchItemsMax,
+      long cellParkedMax,
+      BooleanSupplier enforced,
+      Inventory inventory,
+      Notes notes) {}
+
+  /** Hears of exceeded limits. */
+  public interface Notes {
+    /** A limit has denied a request. */
+    void blocked(ClusterView cluster, String limit);
+
+    /** A limit would have denied a request if limits were enforced. */
+    void wouldBlock(ClusterView cluster, String limit);
+  }
+
+  /** What a request is for, which decides how it fares at an empty bucket. */
+  public enum Purpose {
+    /** Stores messages: denied. */
+    PRODUCE,
+    /** Takes messages: passes on the {@link ConsumerCredit}. */
+    CONSUME,
+    /** Acknowledges, renews or releases: always passes. */
+    SETTLE,
+    /** Anything else: denied. */
+    OTHER
+  }
+
+  private static final int PARKED_RETRY_SECONDS = 5;
+
+  /** Published clients give up after 30 s. */
+  private static final long BYTES_PAUSE_MS_MAX = 20_000;
+
+  private final ClusterView cluster;
+  private final ClusterUse use;
+  private final ClusterLimits limits;
+  private final Rules rules;
+  private boolean passedOver;
+  private long promisedBatch;
+  private long advanceBytes;
+
+  // The messages for which room was taken.
+  private long pushItems;
+  private long pushBytes;
+
+  public Allowance(Rules rules, ClusterView cluster, ClusterUse use) {
+    this.rules = rules;
+    this.cluster = cluster;
+    this.limits = cluster.limits();
+    this.use = use;
+  }
+
+  public ClusterView cluster() {
+    return cluster;
+  }
+
+  public ClusterUse use() {
+    return use;
+  }
+
+  public boolean isPassedOver() {
+    return passedOver;
+  }
+
+  public long pushItems() {
+    return pushItems;
+  }
+
+  /**
+   * Takes the token of a request.
+   *
+   * @return for how many milliseconds the request is to pause; not 0 only in a flood of settlements
+   */
+  public long takeRequest(Purpose purpose) {
+    int waitSeconds = use.takeRequest();
+    if (waitSeconds == ClusterUse.GRANTED) {
+      if (purpose == Purpose.PRODUCE) {
+        use.notePush();
+      }
+    } else if (purpose == Purpose.SETTLE) {
+      use.overdrawRequest();
+      return rules.enforced.getAsBoolean() ? use.excessPauseMs(1) : 0;
+    } else if (purpose != Purpose.CONSUME || !use.takeRequestOnCredit()) {
+      deny(new Denial(Reason.REQUESTS, "request rate limit exceeded", waitSeconds));
+    }
+    return 0;
+  }
+
+  /**
+   * For how many milliseconds the request is to pause because of the bytes that its cluster has
+   * moved before it. {@link #resume} follows the pause.
+   */
+  public long bytesPauseMs() {
+    long pauseMs = passedOver ? 0 : use.bytesPauseMs();
+    if (pauseMs == 0) {
+      return 0;
+    }
+    if (pauseMs > BYTES_PAUSE_MS_MAX) {
+      int seconds = Limit.retrySeconds(pauseMs - BYTES_PAUSE_MS_MAX, 1_000);
+      deny(new Denial(Reason.BYTES, "byte rate limit exceeded", seconds));
+    } else if (rules.enforced.getAsBoolean()) {
+      // Booked ahead, or all requests that pause now would go on at the same instant.
+      advanceBytes = use.largeAnswerBytes();
+      use.bookBytes(advanceBytes);
+      return pauseMs;
+    }
+    return 0;
+  }
+
+  /** The request has paused, and goes on. */
+  public void resume() {
+    use.bookBytes(-advanceBytes);
+    advanceBytes = 0;
+  }
+
+  /** Counts bytes of the request or of its answer. */
+  public void moved(long bytes) {
+    if (!passedOver) {
+      use.bookBytes(bytes);
+    }
+  }
+
+  /**
+   * Checks the sizes of messages. Takes nothing.
+   *
+   * @param isBatch whether the plan's cap on the messages of one push applies
+   */
+  public void checkSizes(Messages messages, boolean isBatch) {
+    long itemsMax =
+        limits.batchItems() == ClusterLimits.UNLIMITED ? rules.batchItemsMax : limits.batchItems();
+    if (isBatch && messages.count() > itemsMax) {
+      throw new Denial(
+          Reason.SIZE,
+          "the request carries %d messages; it takes at most %d"
+              .formatted(messages.count(), itemsMax));
+    }
+    long payloadMax = limits.payloadBytes();
+    if (payloadMax != ClusterLimits.UNLIMITED && messages.largestBytes() > payloadMax) {
+      throw new Denial(
+          Reason.SIZE,
+          "the payload of item %d is %d bytes; it takes at most %d"
+              .formatted(messages.largestIndex(), messages.largestBytes(), payloadMax));
+    }
+  }
+
+  /** True when all targets of the messages are known, so that the broker need not be asked. */
+  public boolean knowsTargets(Messages messages) {
+    for (var target : messages.targets()) {
+      if (!use.queues().isKnown(target.queue(), target.partition(), limits)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Admits messages that are to be stored: takes room, partitions and tokens.
+   *
+   * @param targetsAreKnown from {@link #knowsTargets}; false may wait for the broker
+   */
+  public void admit(Messages messages, boolean targetsAreKnown) {
+    if (messages.count() > 0 && !use.storage().take(messages.bytes(), limits.retainedBytes())) {
+      rules.notes.blocked(cluster, Reason.STORAGE.label());
+      throw Denial.storage();
+    }
+    try {
+      if (!targetsAreKnown) {
+        admitTargets(messages.targets());
+      }
+      takeMessages(messages.count());
+    } catch (Denial e) {
+      use.storage().giveBack(messages.bytes());
+      throw e;
+    }
+    pushItems = messages.count();
+    pushBytes = messages.bytes();
+  }
+
+  /** The broker stored so many messages: gives back the room that was taken for the others. */
+  public void stored(long items) {
+    if (pushBytes > 0 && items < pushItems) {
+      use.storage().giveBack(pushBytes - pushBytes * items / pushItems);
+    }
+  }
+
+  /** Counts values, timers or traces that are on their way to the broker. */
+  public void addState(long bytes) {
+    use.storage().addState(bytes, limits.retainedBytes());
+  }
+
+  /** Takes the tokens of messages, and neither queues nor room. */
+  public void takeMessages(long count) {
+    int waitSeconds = passedOver ? ClusterUse.GRANTED : use.takeMessages(count);
+    if (waitSeconds != ClusterUse.GRANTED) {
+      var text =
+          use.isOverBurst(count)
+              ? "message rate limit exceeded: %d messages at once are more than msgs_burst ever holds; send fewer"
+                  .formatted(count)
+              : "message rate limit exceeded";
+      deny(new Denial(Reason.MESSAGES, text, waitSeconds));
+    }
+  }
+
+  /**
+   * The partitions of a queue; empty when the plan does not cap them, or the broker does not say.
+   */
+  public Optional<Set<String>> partitionsOf(String queue) {
+    return limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
+        ? Optional.empty()
+        : rules.inventory.partitions(cluster, queue);
+  }
+
+  /** Admits queues and partitions that a request is about to make. May wait for the broker. */
+  public void admitTargets(List<Messages.Target> targets) {
+    for (var target : targets) {
+      if (passedOver) {
+        return;
+      }
+      var verdict =
+          use.queues().admit(target.queue(), target.partition(), cluster, rules.inventory);
+      if (verdict == QueueRegistry.Verdict.TOO_MANY_QUEUES) {
+        deny(
+            new Denial(
+                Reason.QUEUES, "one more queue would exceed max_queues = " + limits.queues()));
+      } else if (verdict == QueueRegistry.Verdict.TOO_MANY_PARTITIONS) {
+        deny(
+            new Denial(
+                Reason.PARTITIONS,
+                "one more partition of this queue would exceed max_partitions_per_queue = "
+                    + limits.partitionsPerQueue()));
+      }
+    }
+  }
+
+  /** True when {@link #takeBatch} may answer less than was wanted. */
+  public boolean limitsBatch() {
+    return limits.messagesPerSecond() != ClusterLimits.UNLIMITED && rules.enforced.getAsBoolean();
+  }
+
+  /** How many messages the request may take, from 1 to {@code wanted}. */
+  public long takeBatch(long wanted) {
+    promisedBatch = use.promiseBatch(wanted);
+    return promisedBatch;
+  }
+
+  /**
+   * Takes a slot for a pop that may wait.
+   *
+   * @return true when it is one of the cluster's own slots, false when it is over the cap or was
+   *     passed over before; the caller gives it back, unless this denies
+   */
+  public boolean park() {
+    if (!passedOver) {
+      if (use.park(rules.cellParkedMax)) {
+        return true;
+      }
+      deny(new Denial(Reason.PARKED_POPS, "too many waiting pops", PARKED_RETRY_SECONDS));
+    }
+    use.parkOver();
+    return false;
+  }
+
+  /** Messages were handed out. */
+  public void debitDelivered(long messages) {
+    if (!passedOver) {
+      use.debitDelivered(messages);
+    }
+  }
+
+  /** The request is over. Idempotent. */
+  public void end() {
+    if (promisedBatch > 0) {
+      use.releaseBatch(promisedBatch);
+      promisedBatch = 0;
+    }
+  }
+
+  /** Throws the denial if limits are enforced, and notes it otherwise. */
+  public void deny(Denial denial) {
+    if (passedOver) {
+      return;
+    }
+    if (rules.enforced.getAsBoolean()) {
+      rules.notes.blocked(cluster, denial.reason().label());
+      throw denial;
+    }
+    passedOver = true;
+    rules.notes.wouldBlock(cluster, denial.reason().label());
+  }
+}

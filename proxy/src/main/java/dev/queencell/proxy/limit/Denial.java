@@ -1,0 +1,63 @@
+package dev.queencell.proxy.limit;
+
+import java.io.Serial;
+import java.util.Locale;
+
+/** Why a cluster may not do something. Each wire protocol words it as a refusal of its own. */
+public final class Denial extends RuntimeException {
+  /** The limit that was exceeded. */
+  public enum Reason {
+    REQUESTS,
+    MESSAGES,
+    BYTES,
+    PARKED_POPS,
+    QUEUES,
+    PARTITIONS,
+    RETENTION,
+    /** A replay names only half of its destination, so that no cap can be checked. */
+    REPLAY_DEST,
+    STORAGE,
+    SIZE;
+
+    private final String label = name().toLowerCase(Locale.ROOT);
+
+    /** The name in logs and metrics. */
+    public String label() {
+      return label;
+    }
+  }
+
+  @Serial private static final long serialVersionUID = 1;
+
+  private final Reason reason;
+  private final int retrySeconds;
+
+  /**
+   * @param retrySeconds after which another try may succeed; 0 when waiting does not help
+   */
+  public Denial(Reason reason, String text, int retrySeconds) {
+    // A denial is an answer, not a fault: no stack trace is worth its cost.
+    super(text, null, false, false);
+    this.reason = reason;
+    this.retrySeconds = retrySeconds;
+  }
+
+  public Denial(Reason reason, String text) {
+    this(reason, text, 0);
+  }
+
+  /** The cluster keeps as much as its plan allows. */
+  public static Denial storage() {
+    return new Denial(
+        Reason.STORAGE,
+        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work");
+  }
+
+  public Reason reason() {
+    return reason;
+  }
+
+  public int retrySeconds() {
+    return retrySeconds;
+  }
+}

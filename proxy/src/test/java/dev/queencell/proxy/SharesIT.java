@@ -1,0 +1,135 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A tenant at its limits, beside another one. */
+@Timeout(120)
+class SharesIT extends EdgeFixture {
+  private static final String NO_REQUESTS = "{\"max_req_per_sec\": 0, \"req_burst\": 0}";
+
+  private final List<Socket> sockets = new ArrayList<>();
+
+  @BeforeEach
+  void startProxy() {
+    bench.broker.reset();
+    restart(
+        Map.of(
+            "QUEEN_PROXY_ENFORCE", "true",
+            "QUEENCELL_PROXY_MAX_CONNECTIONS", "32",
+            "QUEEN_PROXY_METER_FLUSH_MS", "50"));
+    tenant = state.tenant("bench");
+  }
+
+  @AfterEach
+  void closeSockets() throws IOException {
+    for (var socket : sockets) {
+      socket.close();
+    }
+  }
+
+  @Test
+  void leakedConnectionsShutNobodyOut() throws IOException {
+    var quiet = state.tenant("bench");
+    for (int i = 0; i < 100; i++) {
+      connect();
+    }
+
+    assertEquals(201, push(quiet, ONE).status());
+    assertEquals(200, client.get("/live").host("x").send().status());
+    assertTrue(EdgeBench.metric(proxy, "queencell_proxy_connections_closed") >= 100 - 32);
+  }
+
+  @Test
+  void aConnectionBeyondThePlanServesItsRequestAndEnds() throws IOException {
+    state.overrides(tenant, "{\"max_connections\": 2}");
+    var kept = List.of(connect(), connect());
+    for (var socket : kept) {
+      assertEquals(null, pop(socket).header("connection"));
+    }
+
+    var third = connect();
+    var answer = pop(third);
+
+    assertTrue(answer.status() < 300, answer::text);
+    assertEquals("close", answer.header("connection"));
+    assertEquals(-1, third.getInputStream().read());
+  }
+
+  @Test
+  void whatOnlySettlesPassesAnEmptyBucketAndRefusalsAreCounted() {
+    state.overrides(tenant, NO_REQUESTS);
+    var ack = "{\"type\":\"ack\",\"transactionId\":\"t\"}";
+    var push = "{\"type\":\"push\",\"queue\":\"q\",\"payload\":1}";
+
+    for (var path : List.of("ack", "ack/batch", "lease/l/extend", "ephemeral/ack")) {
+      assertEquals(200, post(path, "{}").status(), path);
+    }
+    assertEquals(200, post("transaction", operations(ack)).status());
+    assertEquals(
+        200, post("locks", operations("{\"op\":\"renew\"},{\"op\":\"release\"}")).status());
+    assertRefused(429, "rate_limited", post("transaction", operations(ack + "," + push)));
+    assertRefused(429, "rate_limited", post("locks", operations("{\"op\":\"acquire\"}")));
+
+    var counted =
+        "SELECT coalesce(sum(refusals), 0) FROM queen_proxy.refusal_minutes"
+            + " WHERE reason = 'requests' AND cluster_id = '%s'".formatted(tenant.clusterId());
+    Await.until("the refusals are counted", () -> bench.number(counted) == 2);
+  }
+
+  @Test
+  void theBrokerIsToldTheBatchAndTheGroupsThatThePlanAllows() {
+    state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 7, \"max_groups\": 3}");
+
+    call("GET", "/api/v1/pop/queue/q?batch=5000&autoAck=true")
+        .header("x-queen-max-groups", "999")
+        .send();
+
+    var seen = bench.broker.seen().getLast();
+    assertEquals("/api/v1/pop/queue/q?autoAck=true&batch=7", seen.pathAndQuery());
+    assertEquals(List.of("3"), seen.header("x-queen-max-groups"));
+  }
+
+  @Test
+  void aStorageBlockRefusesTraces() {
+    state.overrides(tenant, "{\"max_retained_bytes\": 10}");
+    var trace = "{\"data\":\"more than ten bytes\"}";
+
+    assertTrue(post("traces", trace).status() < 300);
+    assertRefused(403, "storage_quota_exceeded", post("traces", trace));
+  }
+
+  private static String operations(String list) {
+    return "{\"operations\":[" + list + "]}";
+  }
+
+  private EdgeClient.Answer post(String path, String body) {
+    return call("POST", "/api/v1/" + path).body(body).send();
+  }
+
+  private Socket connect() throws IOException {
+    sockets.add(new Socket(InetAddress.getLoopbackAddress(), proxy.port()));
+    return sockets.getLast();
+  }
+
+  private EdgeClient.Answer pop(Socket socket) throws IOException {
+    var request =
+        "GET /api/v1/pop/queue/q HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n\r\n"
+            .formatted(tenant.host(), tenant.key());
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    return EdgeClient.read(socket.getInputStream(), "GET");
+  }
+}

@@ -1,0 +1,166 @@
+package dev.queencell.proxy.limit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.limit.Allowance.Purpose;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A cluster at its limits, on a clock that the test moves. */
+class AllowanceTest implements Allowance.Notes {
+  private static final long MIB = 1 << 20;
+  private static final ClusterView FREE =
+      TestClusters.of(
+          "free",
+          ClusterLimits.NONE
+              .with(PlanLimit.MAX_REQ_PER_SEC, 5)
+              .with(PlanLimit.REQ_BURST, 25)
+              .with(PlanLimit.MAX_MSGS_PER_SEC, 20)
+              .with(PlanLimit.MSGS_BURST, 100)
+              .with(PlanLimit.MAX_BYTES_PER_SEC, MIB));
+
+  private final ManualClock clock = new ManualClock();
+  private final CellUse cell = new CellUse(clock, null);
+  private final List<String> blocked = new ArrayList<>();
+
+  @Override
+  public void blocked(ClusterView cluster, String limit) {
+    blocked.add(limit);
+  }
+
+  @Override
+  public void wouldBlock(ClusterView cluster, String limit) {
+    throw new AssertionError("limits are enforced");
+  }
+
+  @Test
+  void aClusterWhoseProducersNeverPauseStillDrains() {
+    int pushed = 0;
+    int acknowledged = 0;
+    for (int tick = 0; tick < 6_000; tick++) {
+      while (passes(Purpose.PRODUCE)) {
+        pushed++;
+      }
+      if (acknowledged < pushed && passes(Purpose.CONSUME)) {
+        assertTrue(passes(Purpose.SETTLE));
+        acknowledged++;
+      }
+      clock.pass(Duration.ofMillis(10));
+    }
+    assertEquals(pushed, acknowledged, 1);
+    assertEquals(25 + 5 * 60, pushed + 2 * acknowledged, 5, "requests keep the plan's rate");
+  }
+
+  @Test
+  void popsAloneKeepTheBurst() {
+    for (int i = 0; i < 25; i++) {
+      assertTrue(passes(Purpose.CONSUME));
+    }
+    assertFalse(passes(Purpose.CONSUME));
+    assertEquals(List.of("requests"), blocked);
+  }
+
+  @Test
+  void aFloodOfAcknowledgementsIsSlowedAndNeverDenied() {
+    long pauseMs = 0;
+    for (int i = 0; i < 1_000; i++) {
+      pauseMs = request().takeRequest(Purpose.SETTLE);
+    }
+    assertEquals(Visitors.PAUSE_MS_MAX, pauseMs);
+    assertFalse(passes(Purpose.OTHER), "they took their tokens");
+
+    clock.pass(Duration.ofSeconds(11));
+    assertTrue(passes(Purpose.CONSUME), "the debt is bounded");
+  }
+
+  @Test
+  void aPopGetsWhatTheBucketAllowsAndAtLeastOneMessage() {
+    var first = request();
+    assertEquals(100, first.takeBatch(10_000));
+    var beside = request();
+    assertEquals(1, beside.takeBatch(10_000));
+    beside.end();
+    first.debitDelivered(100);
+    first.end();
+    assertEquals(1, request().takeBatch(10_000));
+
+    clock.pass(Duration.ofSeconds(2));
+    assertEquals(40, request().takeBatch(10_000));
+  }
+
+  @Test
+  void aPushLeavesPopsAsManyMessagesAsItTook() {
+    request().takeMessages(100);
+    assertEquals(100, request().takeBatch(10_000));
+  }
+
+  @Test
+  void bytesBeyondTheRatePauseTheNextRequestsInTurn() {
+    request().moved(2 * MIB);
+    assertEquals(0, request().bytesPauseMs());
+
+    request().moved(3 * MIB);
+    cell.of(FREE).noteLargeAnswer(MIB);
+    assertEquals(3_000, (double) request().bytesPauseMs(), 1);
+    assertEquals(4_000, (double) request().bytesPauseMs(), 1);
+
+    request().moved(30 * MIB);
+    assertEquals(Denial.Reason.BYTES, assertThrows(Denial.class, request()::bytesPauseMs).reason());
+  }
+
+  @Test
+  void readsBeyondTheirShareWaitOnlyWhileOthersAreActive() {
+    var turns = cell.ofRequest(FREE).readTurns(false);
+    assertFalse(cell.isShared());
+    cell.ofRequest(TestClusters.of("quiet", ClusterLimits.NONE));
+    assertTrue(cell.isShared());
+
+    assertTrue(turns.enter(0, cell::isShared));
+    turns.leave(Duration.ofSeconds(2).toNanos());
+    assertFalse(turns.enter(0, cell::isShared));
+    assertTrue(cell.of(FREE).readTurns(true).enter(0, cell::isShared), "people have their own");
+    assertTrue(turns.enter(0, () -> false));
+
+    clock.pass(Duration.ofSeconds(11));
+    assertFalse(cell.isShared());
+  }
+
+  @Test
+  void aSessionOrAddressThatFloodsPausesAlone() {
+    var visitors = new Visitors(clock);
+    var one = InetAddress.ofLiteral("2001:db8::1");
+    for (int i = 0; i < 5_000; i++) {
+      visitors.callPauseMs(one, "script");
+      visitors.refusalPauseMs(one, 1);
+    }
+    assertEquals(Visitors.PAUSE_MS_MAX, visitors.callPauseMs(one, "script"));
+    assertFalse(visitors.tryCall(one, "script"));
+    assertEquals(0, visitors.callPauseMs(one, "person"));
+    assertEquals(
+        Visitors.PAUSE_MS_MAX, visitors.refusalPauseMs(InetAddress.ofLiteral("2001:db8::2"), 1));
+    assertEquals(0, visitors.refusalPauseMs(InetAddress.ofLiteral("192.0.2.1"), 1));
+  }
+
+  private Allowance request() {
+    return new Allowance(
+        new Allowance.Rules(1_000, 10, () -> true, null, this), FREE, cell.of(FREE));
+  }
+
+  private boolean passes(Purpose purpose) {
+    try {
+      request().takeRequest(purpose);
+      return true;
+    } catch (Denial e) {
+      return false;
+    }
+  }
+}
