@@ -89,6 +89,10 @@ class BrokerApiTest {
     "earliest, false",
     "new, true",
     "new-only, true",
+    "NEW, true",
+    "New_Only, true",
+    "latest, true",
+    "ALL, false",
     ", true"
   })
   void onlyAWordForNewMessagesSkipsWhatIsThere(String word, boolean fromNew) throws Exception {

@@ -134,12 +134,7 @@ public final class Fields {
 
   /** The transaction id of a message that may come into being. */
   public Slice transactionId(String name, int bytesMax) {
-    var id = Slice.utf8(text(name, bytesMax));
-    var problem = Names.problemOf(id);
-    if (problem != null) {
-      throw wrong(name, problem);
-    }
-    return id;
+    return Slice.utf8(text(name, bytesMax));
   }
 
   private String asText(Slice value, String name, int bytesMax) {

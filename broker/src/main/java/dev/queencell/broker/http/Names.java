@@ -2,14 +2,13 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.json.Utf8;
-import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
 
 /**
- * Checks the names of queues, partitions and groups, and the ids of messages. One rule wherever one
- * comes into being: it must have a place in a path, since that is how it is read and deleted later.
- * Where something is only looked for, or stands in no path, {@link #text} is enough: older versions
- * let in more, and that must still be found.
+ * Checks the names of queues, partitions and groups. One rule wherever one comes into being: it
+ * must have a place in a path, since that is how it is read and deleted later. Where something is
+ * only looked for, or stands in no path, {@link #text} is enough: older versions let in more, and
+ * that must still be found.
  */
 public final class Names {
   /** The partition of pushes that name none. */
@@ -71,22 +70,6 @@ public final class Names {
     return isDots(name, part, name.length())
         ? dots(name, part, name.length())
         : textProblemOf(name, bytesMax);
-  }
-
-  /** What is wrong with the id of a message, in UTF-8; null when nothing is. */
-  public static String problemOf(Slice id) {
-    var bytes = id.array();
-    int end = id.offset() + id.length();
-    boolean partBegins = true;
-    for (int i = id.offset(); i < end; i++) {
-      byte b = bytes[i];
-      if (isControl((char) (b & 0xff)) || (partBegins && b == '.')) {
-        // Rare, and not always wrong.
-        return problemOf(id.text());
-      }
-      partBegins = b == '/' || b == '\\';
-    }
-    return null;
   }
 
   /** What is wrong with a text that stands in no path; null when nothing is. */

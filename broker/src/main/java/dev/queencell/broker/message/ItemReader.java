@@ -293,7 +293,6 @@ final class ItemReader {
           "is %d UTF-8 bytes long; at most %d"
               .formatted(id.length(), Limits.TRANSACTION_ID_BYTES_MAX));
     }
-    refuse(field, Names.problemOf(id));
     return id.length() == 0 ? null : id;
   }
 

@@ -9,6 +9,7 @@ import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.http.HttpProblem;
+import java.util.Locale;
 import java.util.UUID;
 
 /**
@@ -97,13 +98,15 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
   }
 
   private static boolean fromNew(String mode, String from, boolean fallback) {
-    if ("now".equals(from)) {
+    if ("now".equalsIgnoreCase(from)) {
       return true;
     }
-    return switch (mode) {
-      case null -> fallback;
-      // Older clients' word for the same.
-      case "new", "new-only" -> true;
+    if (mode == null) {
+      return fallback;
+    }
+    return switch (mode.toLowerCase(Locale.ROOT)) {
+      // Older clients' and Kafka's words for the same.
+      case "new", "new-only", "new_only", "latest" -> true;
       // "all", and whatever else clients say: none of them means to skip what is there.
       default -> false;
     };

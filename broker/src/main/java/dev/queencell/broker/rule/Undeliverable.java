@@ -6,9 +6,10 @@ import dev.queencell.broker.store.QueueOptions;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Options that together let nothing, or nothing of a quiet partition, ever be delivered: messages
- * would be gone, or too old, before they may be seen. What a queue has from before is left alone
- * until one of the two options is sent again. Pure.
+ * Options that together let nothing ever be delivered: messages would be gone, or too old, before
+ * they may be seen. A long {@code windowBuffer} is no such option, since enough waiting messages
+ * end a window at once. What a queue has from before is left alone until one of the two options is
+ * sent again. Pure.
  */
 final class Undeliverable {
   private Undeliverable() {}
@@ -19,37 +20,33 @@ final class Undeliverable {
    * @throws OptionRefusedException naming both options and what is accepted
    */
   static void check(QueueOptions options, ObjectNode changes) {
-    int kept = options.retentionEnabled() ? options.retentionSeconds() : 0;
-    for (var hiding : new String[] {"delayedProcessing", "windowBuffer"}) {
-      boolean delay = hiding.equals("delayedProcessing");
-      int seconds = delay ? options.delayedProcessing() : options.windowBuffer();
-      boolean sent = changes.hasNonNull(hiding);
-      if (sent && seconds > Limits.DELAY_SECONDS_MAX) {
-        throw new OptionRefusedException(
-            "options.%s must be at most %d seconds".formatted(hiding, Limits.DELAY_SECONDS_MAX));
-      }
-      boolean retentionSent =
-          changes.hasNonNull("retentionSeconds") || changes.hasNonNull("retentionEnabled");
-      if (sent || retentionSent) {
-        check(hiding, seconds, "retentionSeconds", kept, 0);
-      }
-      if (sent || changes.hasNonNull("maxWaitTimeSeconds")) {
-        check(hiding, seconds, "maxWaitTimeSeconds", options.maxWaitTimeSeconds(), 0);
-      }
+    checkAtMostAYear("delayedProcessing", options.delayedProcessing(), changes);
+    checkAtMostAYear("windowBuffer", options.windowBuffer(), changes);
+    int delay = options.delayedProcessing();
+    boolean sent = changes.hasNonNull("delayedProcessing");
+    boolean retentionSent =
+        changes.hasNonNull("retentionSeconds") || changes.hasNonNull("retentionEnabled");
+    if (options.retentionEnabled() && (sent || retentionSent)) {
+      checkDelay(delay, "retentionSeconds", options.retentionSeconds());
     }
-    if (changes.hasNonNull("windowBuffer") || changes.hasNonNull("ttl")) {
-      // This age begins when a message is due, so that no delay is too long for it.
-      int delay = Math.max(0, options.delayedProcessing());
-      check("windowBuffer", options.windowBuffer(), "ttl", options.ttlInForceSeconds(), delay);
+    if (sent || changes.hasNonNull("maxWaitTimeSeconds")) {
+      checkDelay(delay, "maxWaitTimeSeconds", options.maxWaitTimeSeconds());
     }
   }
 
-  private static void check(String hiding, int seconds, String ending, int end, int after) {
-    if (end > 0 && seconds >= (long) end + after) {
+  private static void checkAtMostAYear(String option, int seconds, ObjectNode changes) {
+    if (changes.hasNonNull(option) && seconds > Limits.DELAY_SECONDS_MAX) {
       throw new OptionRefusedException(
-          ("options.%s must be less than %d seconds, or options.%s more than %d: messages would be"
-                  + " too old before they are delivered")
-              .formatted(hiding, (long) end + after, ending, seconds - after));
+          "options.%s must be at most %d seconds".formatted(option, Limits.DELAY_SECONDS_MAX));
+    }
+  }
+
+  private static void checkDelay(int delaySeconds, String ending, int endSeconds) {
+    if (endSeconds > 0 && delaySeconds >= endSeconds) {
+      throw new OptionRefusedException(
+          ("options.delayedProcessing must be less than %d seconds, or options.%s more than %d:"
+                  + " messages would be too old before they are delivered")
+              .formatted(endSeconds, ending, delaySeconds));
     }
   }
 }

@@ -210,8 +210,6 @@ class PushBodyTest {
         "queue|a\\\\..|has the part '..', which has no place in a path",
         "partition|../x|has the part '..', which has no place in a path",
         "partition|p\\t|holds the control character U+0009 at index 1",
-        "transactionId|..|has the part '..', which has no place in a path",
-        "transactionId|id\\r|holds the control character U+000D at index 2",
       },
       delimiter = '|',
       emptyValue = "")

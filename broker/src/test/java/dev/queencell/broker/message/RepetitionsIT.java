@@ -70,4 +70,14 @@ class RepetitionsIT extends PopsOverHttp {
     assertTrue(again.get("error").stringValue().contains("already committed"), again.toString());
     assertEquals(List.of("receipt"), texts(client.pop("receipts", "batch=5")));
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"./in/a.csv", "..", "a\\..\\b", "line\r\n"})
+  void anIdThatIsNoPathIsStoredOnceAndAcknowledged(String id) {
+    client.push(queue, "p", id);
+    assertEquals("duplicate", client.push(queue, "p", id).get(0).get("status").stringValue());
+    var got = client.pop(queue, "batch=2");
+    assertEquals(List.of(id), texts(got));
+    assertTrue(client.ack(got.getFirst(), "completed").get("success").booleanValue());
+  }
 }

@@ -22,10 +22,6 @@ class UndeliverableTest {
       strings = {
         "{'delayedProcessing':60,'retentionEnabled':true,'retentionSeconds':60}",
         "{'delayedProcessing':60,'maxWaitTimeSeconds':30}",
-        "{'windowBuffer':60,'retentionEnabled':true,'retentionSeconds':10}",
-        "{'windowBuffer':60,'maxWaitTimeSeconds':60}",
-        "{'windowBuffer':60,'ttl':60}",
-        "{'windowBuffer':60,'ttl':50,'delayedProcessing':10}",
         "{'delayedProcessing':31536001}",
         "{'windowBuffer':2147483647}",
       })
@@ -46,6 +42,10 @@ class UndeliverableTest {
         "{'delayedProcessing':60,'completedRetentionSeconds':10,'retentionEnabled':true}",
         "{'windowBuffer':60,'ttl':51,'delayedProcessing':10}",
         "{'windowBuffer':7200}",
+        "{'windowBuffer':60,'retentionEnabled':true,'retentionSeconds':10}",
+        "{'windowBuffer':60,'maxWaitTimeSeconds':60}",
+        "{'windowBuffer':60,'ttl':60}",
+        "{'windowBuffer':60,'ttl':50,'delayedProcessing':10}",
         "{'delayedProcessing':-1,'windowBuffer':-1,'maxWaitTimeSeconds':-1}",
       })
   void whatCanBeDeliveredIsTaken(String options) {
