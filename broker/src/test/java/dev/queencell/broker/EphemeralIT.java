@@ -252,4 +252,18 @@ class EphemeralIT {
     assertEquals(0, neighbour.get("ephemeral/queues").get("count").asInt());
     theNeighbourPushes();
   }
+
+  @Test
+  void aFormerHolderDoesNotEndTheLeaseOfTheNext() {
+    push("p", "a");
+    var former = pop("").get(0);
+    assertEquals("redelivered", ack(client, former, "retry"));
+    var next = pop("").get(0);
+
+    assertEquals("unknown", ack(client, former, "retry"));
+    assertEquals("unknown", ack(client, former, "completed"));
+
+    assertEquals(0, pop("").size());
+    assertEquals("acked", ack(client, next, "completed"));
+  }
 }

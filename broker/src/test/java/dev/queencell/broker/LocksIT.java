@@ -94,10 +94,18 @@ class LocksIT {
   @Test
   void anOwnerMayRepeatACallWhoseAnswerWasLost() {
     var mine = HOUR + ",'limit':2,'owner':'a'";
-    var token = ",'token':" + lock(client, "acquire", mine).get("token");
-    assertTrue(lock(client, "acquire", mine).get("already").asBoolean());
+    var first = lock(client, "acquire", mine);
+    var expiry = lock(client, "get", "").at("/holders/0/expiresAt").asString();
+    var again = lock(client, "acquire", mine.replace("3600", "7200"));
+    assertTrue(again.get("already").asBoolean());
+    assertEquals(first.get("token"), again.get("token"));
+    assertTrue(guarded(first));
+    assertTrue(lock(client, "get", "").at("/holders/0/expiresAt").asString().compareTo(expiry) > 0);
+    var token = ",'token':" + first.get("token");
+    var renewed = lock(client, "renew", mine + token);
+    assertEquals(renewed.get("token"), lock(client, "renew", mine + token).get("token"));
     assertFalse(lock(client, "renew", HOUR + token).get("renewed").asBoolean());
-    assertTrue(guarded(lock(client, "renew", mine + token)));
+    assertTrue(guarded(renewed));
     assertEquals("a", each(lock(client, "get", "").get("holders"), "owner"));
   }
 
@@ -123,5 +131,23 @@ class LocksIT {
             "'op':'get','name':'l'},{'op':'get','name':'l'")) {
       assertEquals("400 kv_bad_request", client.refusal("locks", "[{" + bad + "}]"));
     }
+  }
+
+  @Test
+  void aPermitIsFoundByItsTokenWithoutItsSlot() {
+    lock(client, "acquire", HOUR + ",'limit':2,'owner':'a'");
+    var token = ",'token':" + lock(client, "acquire", HOUR + ",'limit':2,'owner':'b'").get("token");
+    assertFalse(lock(neighbour, "release", token).get("released").asBoolean());
+    assertFalse(lock(client, "release", token + ",'slot':0").get("released").asBoolean());
+
+    var renewed = lock(client, "renew", HOUR + token);
+
+    assertEquals(1, renewed.path("slot").asInt(-1));
+    assertEquals(
+        renewed.get("token"), lock(client, "renew", HOUR + token + ",'owner':'b'").get("token"));
+    assertFalse(lock(client, "release", token).get("released").asBoolean());
+    assertTrue(
+        lock(client, "release", ",'token':" + renewed.get("token")).get("released").asBoolean());
+    assertEquals("a", each(lock(client, "get", "").get("holders"), "owner"));
   }
 }

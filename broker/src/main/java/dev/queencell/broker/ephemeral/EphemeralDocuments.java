@@ -31,8 +31,10 @@ final class EphemeralDocuments {
         out.raw(',');
       }
       var message = popped.message();
+      // The id names the lease, so that a former holder can't end a later one.
+      var attempt = popped.attempts() == 1 ? "" : ":" + popped.attempts();
       out.raw(ID)
-          .string("e:" + epoch + ":" + message.number)
+          .string("e:" + epoch + ":" + message.number + attempt)
           .raw(PARTITION)
           .string(message.partition);
       out.raw(ATTEMPTS).number(popped.attempts()).raw(PAYLOAD).raw(message.payload).raw('}');

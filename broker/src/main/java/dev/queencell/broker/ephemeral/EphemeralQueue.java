@@ -211,15 +211,15 @@ final class EphemeralQueue {
     return taken;
   }
 
-  /** Ends a lease; false when the group has none on that message. */
-  boolean acknowledge(String name, long number, boolean completed, long now) {
+  /** Ends the lease of one delivery of a message; false when the group has no such lease. */
+  boolean acknowledge(String name, long number, int attempt, boolean completed, long now) {
     var group = groups.get(name);
     if (group == null) {
       return false;
     }
     use(group, now);
     var delivery = group.leased(number);
-    if (delivery == null) {
+    if (delivery == null || delivery.attempts != attempt) {
       return false;
     }
     if (completed) {

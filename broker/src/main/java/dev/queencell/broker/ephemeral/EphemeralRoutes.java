@@ -29,7 +29,8 @@ import tools.jackson.databind.util.RawValue;
 /** The routes under {@code /api/v1/ephemeral}, and the thread that sweeps their queues. */
 public final class EphemeralRoutes implements AutoCloseable {
   private static final String BASE = "/api/v1/ephemeral/";
-  private static final Pattern ID = Pattern.compile("e:([0-9a-f]+):([0-9]{1,18})");
+  private static final Pattern ID =
+      Pattern.compile("e:([0-9a-f]+):([0-9]{1,18})(?::([0-9]{1,9}))?");
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
   private static final long CELL_BYTES_MAX = Math.min(Options.BYTES_MAX, HEAP_BYTES / 8);
   private static final long SWEEP_MS = 10_000;
@@ -160,8 +161,9 @@ public final class EphemeralRoutes implements AutoCloseable {
       return "stale";
     }
     long number = Long.parseLong(id.group(2));
+    int attempt = id.group(3) == null ? 1 : Integer.parseInt(id.group(3));
     EphemeralQueues.Use<Boolean> endLease =
-        (queue, now, room) -> queue.acknowledge(body.group, number, ack.completed(), now);
+        (queue, now, room) -> queue.acknowledge(body.group, number, attempt, ack.completed(), now);
     if (!queues.find(tenant, body.queue, endLease).orElse(false)) {
       return "unknown";
     }

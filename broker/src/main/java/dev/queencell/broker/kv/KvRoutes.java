@@ -72,7 +72,11 @@ public final class KvRoutes {
     var asked = operationsOf(request.body());
     var batch = new LockBatch(store, request.tenant(), asked);
     var share = request.hold(store.share(request.tenant(), batch.readsHolders()));
-    store.ride(request.tenant(), batch);
+    while (!store.ride(request.tenant(), batch)) {
+      try (var search = store.share(request.tenant(), true)) {
+        batch.searchSlots(search.bytes());
+      }
+    }
     operations.add(asked.size());
     return Document.of("results", batch.results(share.bytes()));
   }

@@ -32,7 +32,11 @@ final class LockBatch implements Rider {
 
   private final EntryStore store;
   private final UUID tenant;
-  private final List<LockOperation> operations;
+  private List<LockOperation> operations;
+
+  /** The operations without a slot whose permit is not the first of its lock. */
+  private List<LockOperation> misplaced;
+
   private List<ObjectNode> results;
   private long nowMicros;
 
@@ -68,25 +72,65 @@ final class LockBatch implements Rider {
         .toList();
   }
 
+  /** Refuses the batch when a permit must be {@linkplain #searchSlots searched for} first. */
+  @Override
+  public boolean decide(Writer writer) {
+    nowMicros = writer.commit.createdAtMicros();
+    misplaced =
+        operations.stream()
+            .filter(one -> one.slotGuessed() && own(held(writer, one), one) == null)
+            .toList();
+    return misplaced.isEmpty();
+  }
+
+  /** Finds the slots that made the batch refuse, among the stored permits of their locks. */
+  void searchSlots(long pageBytesMax) {
+    operations =
+        operations.stream()
+            .map(one -> misplaced.contains(one) ? one.at(storedSlot(one, pageBytesMax)) : one)
+            .toList();
+  }
+
+  private int storedSlot(LockOperation operation, long pageBytesMax) {
+    var range = Range.of(key(operation, ""), "").dueAfter(nowMicros);
+    // Only the owner stands in the value.
+    var page = store.page(range, LockOperation.SLOTS_MAX, operation.owner() != null, pageBytesMax);
+    var own = own(permits(page.entries().stream()), operation);
+    return own == null ? 0 : own.slot();
+  }
+
+  private List<Permit> held(Writer writer, LockOperation operation) {
+    return permits(
+        operation.slots().stream().map(slot -> writer.entries.get(key(operation, slot))));
+  }
+
+  /** The caller's permit, or null. */
+  private static Permit own(List<Permit> held, LockOperation operation) {
+    return held.stream().filter(permit -> permit.isOf(operation)).findFirst().orElse(null);
+  }
+
   @Override
   public void apply(Writer writer) {
-    nowMicros = writer.commit.createdAtMicros();
     results = operations.stream().map(operation -> apply(writer, operation)).toList();
   }
 
   private ObjectNode apply(Writer writer, LockOperation operation) {
-    var held =
-        permits(operation.slots().stream().map(slot -> writer.entries.get(key(operation, slot))));
-    var own = held.stream().filter(permit -> permit.isOf(operation)).findFirst().orElse(null);
+    var held = held(writer, operation);
+    var own = own(held, operation);
     return switch (operation.op()) {
       case "acquire" ->
           own == null
               ? acquire(writer, operation, held)
-              : write(writer, operation, own).put("acquired", true).put("already", true);
-      case "renew" ->
-          own == null
-              ? holders(held).put("renewed", false).put("reason", "lost")
-              : write(writer, operation, own).put("renewed", true);
+              : prolong(writer, operation, own).put("acquired", true).put("already", true);
+      case "renew" -> {
+        if (own == null) {
+          yield holders(held).put("renewed", false).put("reason", "lost");
+        }
+        // An owner with a former token repeats a renewal.
+        boolean repeated = own.entry().version() != operation.token();
+        yield (repeated ? prolong(writer, operation, own) : write(writer, operation, own))
+            .put("renewed", true);
+      }
       case "release" -> {
         if (own == null) {
           yield holders(held).put("released", false).put("reason", "lost");
@@ -118,7 +162,18 @@ final class LockBatch implements Rider {
         Slice.of(
             Json.bytes(Json.object().put("owner", permit.owner()).put("since", permit.since())));
     var stored = writer.commit.sealing.sealedIfPossible(value);
-    long token = writer.entries.put(key, nowMicros + operation.ttlMicros(), "", stored).version();
+    return granted(permit, writer.entries.put(key, nowMicros + operation.ttlMicros(), "", stored));
+  }
+
+  /** Gives a permit a whole new lifetime under its token, which an earlier answer may have told. */
+  private ObjectNode prolong(Writer writer, LockOperation operation, Permit permit) {
+    return granted(
+        permit, writer.entries.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
+  }
+
+  private static ObjectNode granted(Permit permit, Entry entry) {
+    var key = entry.key();
+    long token = entry.version();
     var result =
         Json.object().put("slot", permit.slot()).put("token", token).put("owner", permit.owner());
     result
@@ -163,7 +218,10 @@ final class LockBatch implements Rider {
     for (var entry : entries.filter(one -> one != null && !one.isDue(nowMicros)).toList()) {
       var slot = SLOT.matcher(entry.key().key());
       if (slot.matches()) {
-        var value = Json.readObjectOrEmpty(Json.bytes(store.value(entry)));
+        var value =
+            entry.value() == null
+                ? Json.object()
+                : Json.readObjectOrEmpty(Json.bytes(store.value(entry)));
         permits.add(
             new Permit(
                 Integer.parseInt(slot.group(1)),

@@ -11,9 +11,16 @@ import java.util.stream.IntStream;
  *
  * @param owner null for none
  * @param slots the permits that the writer looks at; none for a get
+ * @param slotGuessed the client has named no slot, and nobody has searched for its permit yet
  */
 record LockOperation(
-    String op, String name, String owner, long ttlMicros, long token, List<Integer> slots) {
+    String op,
+    String name,
+    String owner,
+    long ttlMicros,
+    long token,
+    List<Integer> slots,
+    boolean slotGuessed) {
   static final String NAMESPACE = "queen-locks";
   static final int SLOTS_MAX = 1_024;
 
@@ -28,18 +35,31 @@ record LockOperation(
     }
     var owner = fields.has("owner") ? text(fields, "owner") : null;
     var slot = List.of(fields.has("slot") ? (int) whole(fields, "slot", 0, SLOTS_MAX - 1) : 0);
+    boolean guessed = !fields.has("slot");
     int limit = fields.has("limit") ? (int) whole(fields, "limit", 1, SLOTS_MAX) : 1;
     return switch (op) {
       case "acquire" ->
           new LockOperation(
-              op, name, owner, readTtl(fields), 0, IntStream.range(0, limit).boxed().toList());
-      case "renew" -> new LockOperation(op, name, owner, readTtl(fields), readToken(fields), slot);
-      case "release" -> new LockOperation(op, name, null, 0, readToken(fields), slot);
-      case "get" -> new LockOperation(op, name, null, 0, 0, List.of());
+              op,
+              name,
+              owner,
+              readTtl(fields),
+              0,
+              IntStream.range(0, limit).boxed().toList(),
+              false);
+      case "renew" ->
+          new LockOperation(op, name, owner, readTtl(fields), readToken(fields), slot, guessed);
+      case "release" -> new LockOperation(op, name, null, 0, readToken(fields), slot, guessed);
+      case "get" -> new LockOperation(op, name, null, 0, 0, List.of(), false);
       default ->
           throw Refusal.wrong(
               fields, "kv_unknown_op", "op", "must be acquire, renew, release or get");
     };
+  }
+
+  /** The same operation on the slot that a search has found. */
+  LockOperation at(int slot) {
+    return new LockOperation(op, name, owner, ttlMicros, token, List.of(slot), false);
   }
 
   private static String text(Fields fields, String name) {

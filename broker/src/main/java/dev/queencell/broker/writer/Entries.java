@@ -62,7 +62,9 @@ public final class Entries {
   /** Whether an entry that was read beside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
     var now = get(read.key());
-    return now != null && now.version() == read.version();
+    return now != null
+        && now.version() == read.version()
+        && now.dueAtMicros() == read.dueAtMicros();
   }
 
   /** Makes or replaces an entry. */
@@ -83,6 +85,25 @@ public final class Entries {
     write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
     cache.put(key, entry);
     dueInCommit.merge(key.kind(), dueAtMicros, Math::min);
+    return entry;
+  }
+
+  /** Gives an entry of the key-value state another expiry, and keeps its version. */
+  public Entry prolong(Entry before, long dueAtMicros) {
+    nextVersion();
+    var entry =
+        new Entry(
+            before.key(),
+            before.version(),
+            before.createdAtMicros(),
+            commit.createdAtMicros(),
+            dueAtMicros,
+            before.bytes(),
+            before.attributes(),
+            before.value());
+    write(entry, 0, 0);
+    cache.put(entry.key(), entry);
+    dueInCommit.merge(entry.key().kind(), dueAtMicros, Math::min);
     return entry;
   }
 
