@@ -4,6 +4,7 @@ import static dev.queencell.broker.DocumentedClient.each;
 import static dev.queencell.broker.DocumentedClient.meanwhile;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.crypto.PayloadCipher;
@@ -202,5 +203,37 @@ class FetchIT {
     for (var entries : List.of("{'queue':'q','since':'soon'}", (entry + ",").repeat(64) + entry)) {
       assertEquals("400", client.refusal("partitions/changed", "{'entries':[" + entries + "]}"));
     }
+  }
+
+  @Test
+  void aWaitBeginsBeforeTheFirstMessageOfItsPartitionOrQueue() {
+    var atStart = WAIT_AT_1.replace(":1", ":0");
+    var late = client.post("fetch", atStart.replace("30000", "20"));
+    assertEquals("UNKNOWN_TOPIC_OR_PARTITION", each(late.get("entries"), "error"));
+    for (var partition : List.of("p", "next")) {
+      var waiting =
+          meanwhile(() -> client.post("fetch", atStart.replace("'p'", "'" + partition + "'")));
+      client.awaitMetric(WAITING, 1);
+      new WireClient(api, neighbour.tenant()).push("q", partition, "theirs");
+      wire.push("q", partition, "first");
+      assertEquals(List.of("first"), waiting.join().findValuesAsString("payload"));
+    }
+  }
+
+  @Test
+  void aReaderLearnsThatItsPartitionWasMadeAnew() {
+    wire.push("q", "p", "old 0", "old 1");
+    var id = fetch(client, 0, "").get("partitionId");
+    assertEquals("old 1", each(fetch(client, 1, ",'partitionId':" + id).get("records"), "payload"));
+    client.delete("resources/queues/q");
+    wire.push("q", "p", "new 0", "new 1", "new 2");
+
+    var told = fetch(client, 2, ",'partitionId':" + id);
+
+    assertEquals("PARTITION_RECREATED", told.path("error").asString(""));
+    assertEquals(0, told.get("records").size());
+    assertNotEquals(id, fetch(client, 2, "").get("partitionId"));
+    assertEquals(
+        3, fetch(client, 0, ",'partitionId':" + told.get("partitionId")).get("records").size());
   }
 }

@@ -7,8 +7,24 @@ import java.util.Map;
 
 /** Reads partitions by offset, without a lease and unnoticed by consumer groups. Thread-safe. */
 public final class OffsetReads {
-  /** A place to read from; the read ends behind the segment that reaches {@code maxBytes}. */
-  public record From(String queue, String partition, long offset, int maxBytes) {
+  /**
+   * A place to read from; the read ends behind the segment that reaches {@code maxBytes}.
+   *
+   * @param partitionId of the answer that the offset is from; null for any partition of that name
+   */
+  public record From(
+      String queue, String partition, long offset, int maxBytes, String partitionId) {
+    public From(String queue, String partition, long offset, int maxBytes) {
+      this(queue, partition, offset, maxBytes, null);
+    }
+
+    /**
+     * The same place, with the error {@code PARTITION_RECREATED} if the partition has another id.
+     */
+    public From inPartition(String id) {
+      return new From(queue, partition, offset, maxBytes, id);
+    }
+
     public From(String queue, String partition, long offset) {
       this(queue, partition, offset, 1024 * 1024);
     }
@@ -32,7 +48,9 @@ public final class OffsetReads {
    *
    * @param highWatermark the next offset that the partition will give
    * @param logStartOffset the oldest offset that is kept
-   * @param error null, {@code OFFSET_OUT_OF_RANGE} or {@code UNKNOWN_TOPIC_OR_PARTITION}
+   * @param error null, {@code OFFSET_OUT_OF_RANGE}, {@code PARTITION_RECREATED} or {@code
+   *     UNKNOWN_TOPIC_OR_PARTITION}
+   * @param partitionId changes when the partition is made anew; null without a partition
    */
   public record Fetched(
       String queue,
@@ -40,7 +58,18 @@ public final class OffsetReads {
       List<Message> records,
       long highWatermark,
       long logStartOffset,
-      String error) {}
+      String error,
+      String partitionId) {
+    public Fetched(
+        String queue,
+        String partition,
+        List<Message> records,
+        long highWatermark,
+        long logStartOffset,
+        String error) {
+      this(queue, partition, records, highWatermark, logStartOffset, error, null);
+    }
+  }
 
   /** A partition with its bounds. */
   public record Partition(String name, long lastOffset, long logStart, Instant lastWriteAt) {}

@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -151,12 +152,15 @@ class FamiliesAgainstBrokerIT {
         offsets.fetch(
             List.of(
                 new OffsetReads.From("in", partition.name(), 0),
+                new OffsetReads.From("in", "p", 0).inPartition("of a former partition"),
                 new OffsetReads.From("in", "p", 99)),
             1_000);
     assertEquals(
         VALUES,
         fetched.getFirst().records().stream().map(message -> text(message.payload())).toList());
     assertEquals(partition.lastWriteAt(), fetched.getFirst().records().getLast().ts());
+    assertEquals("PARTITION_RECREATED", fetched.get(1).error());
+    assertNotNull(fetched.get(1).partitionId());
     assertEquals("OFFSET_OUT_OF_RANGE", fetched.getLast().error());
   }
 

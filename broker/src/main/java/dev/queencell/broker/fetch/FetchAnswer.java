@@ -50,6 +50,9 @@ final class FetchAnswer {
       separate();
       out.raw(ascii("{\"queue\":")).string(view.entry().queue());
       out.raw(ascii(",\"partition\":")).string(view.entry().partition());
+      if (view.partitionId() != null) {
+        out.raw(ascii(",\"partitionId\":")).uuid(view.partitionId());
+      }
       out.raw(ascii(",\"records\":["));
       var bounds = view.error() == null ? writeRecords(view) : view;
       out.raw(ascii("],\"highWatermark\":")).number(bounds.end());
@@ -86,7 +89,7 @@ final class FetchAnswer {
       return view;
     }
     // Retention or a deletion took the rows after the writer had looked.
-    var boundsOnly = new FetchRequest(List.of(view.entry()), 0, 0, 0);
+    var boundsOnly = new FetchRequest(List.of(view.entry().of(view.partitionId())), 0, 0, 0);
     return calls
         .onWriter(tenant, writer -> LogView.of(writer, tenant, boundsOnly, null))
         .getFirst();

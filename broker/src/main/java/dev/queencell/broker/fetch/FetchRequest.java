@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Names;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * The body of a fetch.
@@ -17,11 +18,23 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes
   private static final int ENTRY_BYTES_DEFAULT = 1024 * 1024;
   private static final int BYTES_MAX = 8 * 1024 * 1024;
 
-  record Entry(String queue, String partition, long offset, int bytesMax) {
+  /**
+   * One partition to read.
+   *
+   * @param partitionId of the partition that the offset is from; null for any
+   */
+  record Entry(String queue, String partition, String partitionId, long offset, int bytesMax) {
+    /** The same entry, for the partition with this id alone. */
+    Entry of(UUID id) {
+      return new Entry(queue, partition, id.toString(), offset, bytesMax);
+    }
+
     static Entry read(Fields entry) {
+      var partitionId = entry.textOr("", "partitionId", Limits.NAME_BYTES_MAX);
       return new Entry(
           entry.text("queue", Limits.NAME_BYTES_MAX),
           partitionOf(entry),
+          partitionId.isEmpty() ? null : partitionId,
           entry.require("offset").countOr(0, "offset", 0, Long.MAX_VALUE),
           (int) entry.countOr(ENTRY_BYTES_DEFAULT, "maxBytes", 1, BYTES_MAX));
     }

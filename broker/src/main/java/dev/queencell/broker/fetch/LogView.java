@@ -1,8 +1,10 @@
 package dev.queencell.broker.fetch;
 
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.fetch.FetchRequest.Entry;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.writer.AppendWatch;
 import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Writer;
 import java.util.ArrayList;
@@ -15,10 +17,20 @@ import java.util.concurrent.CompletableFuture;
  * after the commit, so everything below {@code end} is durable.
  *
  * @param source null when there is no such partition
+ * @param partitionId null when there is no such partition
+ * @param recreated the entry names another partition of the same name
  * @param cached the segments from the entry's offset on, as far as the tail cache has them
  */
-record LogView(Entry entry, Source source, long start, long end, List<Segment> cached) {
+record LogView(
+    Entry entry,
+    Source source,
+    UUID partitionId,
+    boolean recreated,
+    long start,
+    long end,
+    List<Segment> cached) {
   static final String UNKNOWN = "UNKNOWN_TOPIC_OR_PARTITION";
+  private static final String RECREATED = "PARTITION_RECREATED";
   private static final String OUT_OF_RANGE = "OFFSET_OUT_OF_RANGE";
 
   /**
@@ -29,13 +41,13 @@ record LogView(Entry entry, Source source, long start, long end, List<Segment> c
   static List<LogView> of(
       Writer writer, UUID tenant, FetchRequest request, CompletableFuture<Void> woken) {
     var views = new ArrayList<LogView>();
-    var partitions = new ArrayList<Partition>();
+
     long bytesLeft = request.bytesMax();
     for (var entry : request.entries()) {
       var queue = writer.directory.find(tenant, entry.queue());
       var partition = queue == null ? null : queue.partitions.get(entry.partition());
       if (partition == null) {
-        views.add(new LogView(entry, null, 0, 0, List.of()));
+        views.add(new LogView(entry, null, null, false, 0, 0, List.of()));
         continue;
       }
       var cached = new ArrayList<Segment>();
@@ -46,25 +58,46 @@ record LogView(Entry entry, Source source, long start, long end, List<Segment> c
         cached.add(segment);
         bytesLeft -= segment.frames().length;
       }
-      partitions.add(partition);
+
+      boolean recreated =
+          entry.partitionId() != null && !isNamed(writer, tenant, entry.partitionId(), partition);
       views.add(
           new LogView(
-              entry, partition.source(), partition.firstOffset, partition.sealedEnd(), cached));
+              entry,
+              partition.source(),
+              partition.uuid(),
+              recreated,
+              partition.firstOffset,
+              partition.sealedEnd(),
+              cached));
     }
     if (woken != null && views.stream().allMatch(LogView::isAtEnd)) {
-      writer.appends.watch(partitions, woken);
+      var names =
+          request.entries().stream()
+              .map(entry -> new AppendWatch.Name(tenant, entry.queue(), entry.partition()));
+      writer.appends.watch(names.toList(), woken);
     }
     return views;
   }
 
+  /** Whether an id is that of a partition, also from before its cluster has moved. */
+  private static boolean isNamed(Writer writer, UUID tenant, String id, Partition partition) {
+    var named = PartitionId.parse(id);
+    return named != null && writer.moving.present(tenant, named).toUuid().equals(partition.uuid());
+  }
+
+  /** Whether the entry waits for the next message, which may be the first of a partition. */
   boolean isAtEnd() {
-    return source != null && entry.offset() == end;
+    return entry.offset() == end && (source == null ? entry.partitionId() == null : !recreated);
   }
 
   /** The entry's error, or null. */
   String error() {
     if (source == null) {
       return UNKNOWN;
+    }
+    if (recreated) {
+      return RECREATED;
     }
     return entry.offset() < start || entry.offset() > end ? OUT_OF_RANGE : null;
   }

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -12,14 +13,17 @@ import java.util.concurrent.ConcurrentHashMap;
  * empty map. Thread-safe.
  */
 public final class AppendWatch {
-  private final Map<Partition, Set<Runnable>> readers = new ConcurrentHashMap<>();
+  /** A partition by its name, since a reader may come before the first message. */
+  public record Name(UUID tenant, String queue, String partition) {}
+
+  private final Map<Name, Set<Runnable>> readers = new ConcurrentHashMap<>();
 
   /**
    * Completes {@code woken} at the next append to one of the partitions, at the deletion of its
    * queue, or when the writer ends. A reader leaves by completing {@code woken} itself. Called on
    * the writer's thread.
    */
-  public void watch(List<Partition> partitions, CompletableFuture<Void> woken) {
+  public void watch(List<Name> partitions, CompletableFuture<Void> woken) {
     Runnable wake = () -> woken.complete(null);
     for (var partition : partitions) {
       readers.compute(
@@ -33,26 +37,31 @@ public final class AppendWatch {
     var _ = woken.thenRun(() -> partitions.forEach(partition -> leave(partition, wake)));
   }
 
-  private void leave(Partition partition, Runnable wake) {
+  private void leave(Name partition, Runnable wake) {
     readers.computeIfPresent(
         partition, (key, waiting) -> waiting.remove(wake) && waiting.isEmpty() ? null : waiting);
   }
 
   void appended(Partition partition) {
     if (!readers.isEmpty()) {
-      wake(partition);
+      var queue = partition.queue.key;
+      wake(new Name(queue.tenant(), queue.name(), partition.name));
     }
   }
 
   void drop(Queue queue) {
-    readers.keySet().stream().filter(partition -> partition.queue == queue).forEach(this::wake);
+    readers.keySet().stream()
+        .filter(
+            name ->
+                name.tenant().equals(queue.key.tenant()) && name.queue().equals(queue.key.name()))
+        .forEach(this::wake);
   }
 
   void wakeAll() {
     readers.keySet().forEach(this::wake);
   }
 
-  private void wake(Partition partition) {
+  private void wake(Name partition) {
     readers.getOrDefault(partition, Set.of()).forEach(Runnable::run);
   }
 }

@@ -54,7 +54,7 @@ public final class Writer {
   public final TableSlots slots = new TableSlots();
   public final Entries entries;
   final DedupWindows dedup;
-  final MovingTenants moving;
+  public final MovingTenants moving;
 
   private final Journal journal;
   private final CommitPace pace;
