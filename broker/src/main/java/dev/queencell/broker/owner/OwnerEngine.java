@@ -120,11 +120,13 @@ public final class OwnerEngine implements Engine {
       // The owner's loop is searching; a probe need not wait for a silent host too.
       return false;
     }
+    var roundTrip = loop.nextRoundTrip();
     try (var connection = database.open("health", HEALTH_TIMEOUT_SECONDS);
         var statement = connection.createStatement()) {
       return statement.execute("SELECT 1");
     } catch (SQLException e) {
-      return false;
+      // A database that takes no more connections goes on serving the sessions that it has.
+      return role() != Role.LOADING && roundTrip.join();
     }
   }
 

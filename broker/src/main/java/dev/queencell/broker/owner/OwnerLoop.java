@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +68,10 @@ final class OwnerLoop implements Runnable {
   private int predecessorPolls;
   private volatile Ownership serving;
 
+  /** Completed by the next round trip of the control session; false when that fails. */
+  private final AtomicReference<CompletableFuture<Boolean>> roundTrip =
+      new AtomicReference<>(new CompletableFuture<>());
+
   OwnerLoop(Terms terms, EngineCounters counters, EngineConfig config) {
     this.terms = terms;
     this.counters = counters;
@@ -85,6 +90,7 @@ final class OwnerLoop implements Runnable {
           return;
         } catch (SQLException | RuntimeException e) {
           terms.become(Role.LOADING, null, null);
+          roundTripEnded(false);
           LOG.warn("can't own the database now: {}", e.getMessage());
           LOG.debug("cause", e);
           database.primary().cutSessions();
@@ -105,6 +111,18 @@ final class OwnerLoop implements Runnable {
     if (newerSchema != null) {
       throw newerSchema;
     }
+  }
+
+  /** Whether the next renewal, or a standby's next look at the owner, reaches the database. */
+  CompletableFuture<Boolean> nextRoundTrip() {
+    return roundTrip
+        .get()
+        .copy()
+        .completeOnTimeout(false, 2 * RENEW_INTERVAL_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private void roundTripEnded(boolean answered) {
+    roundTrip.getAndSet(new CompletableFuture<>()).complete(answered);
   }
 
   /** Ends the term in order and gives the ownership up; the thread ends soon after. */
@@ -135,6 +153,7 @@ final class OwnerLoop implements Runnable {
         forgetDoubts();
         repeated.refuse();
         var owner = OwnerRow.read(control).url();
+        roundTripEnded(true);
         boolean predecessor =
             config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
         // What is left of a broker at this place ends soon: requests wait for that.
@@ -234,9 +253,11 @@ final class OwnerLoop implements Runnable {
           onLoss.run();
           return;
         }
+        roundTripEnded(true);
         database.primary().inspect(control);
       }
     } catch (SQLException e) {
+      roundTripEnded(false);
       if (over.getCount() > 0) {
         LOG.warn("can't renew the ownership: {}", e.getMessage());
         database.primary().cutSessions();

@@ -1,0 +1,48 @@
+package dev.queencell.broker.system;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.WireClient;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What {@code /health} says of a database that takes no new connection. */
+class HealthIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  @Test
+  void aBrokerIsHealthyForAsLongAsItStoresPushes() throws SQLException {
+    try (var engine = ApiFixture.engineOn(DATABASE);
+        var api = new ApiFixture(engine, true)) {
+      var client = new WireClient(api, UUID.randomUUID());
+      // Sessions that open late must be there before the door closes.
+      client.push("q", "p", "before");
+      onServer("ALTER DATABASE %s ALLOW_CONNECTIONS false");
+      try {
+        Await.until("the broker is healthy", () -> client.get("/health").status() == 200);
+        assertEquals("queued", client.push("q", "p", "a").get(0).get("status").stringValue());
+
+        onServer("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '%s'");
+
+        Await.until("the broker is unhealthy", () -> client.get("/health").status() == 503);
+      } finally {
+        onServer("ALTER DATABASE %s ALLOW_CONNECTIONS true");
+      }
+    }
+  }
+
+  /** Runs a statement about the test's database from another one. */
+  private static void onServer(String sql) throws SQLException {
+    var url = DATABASE.jdbcUrl().replace("/" + DATABASE.database(), "/postgres");
+    try (var session = DriverManager.getConnection(url, DATABASE.user(), DATABASE.password());
+        var statement = session.createStatement()) {
+      statement.execute(sql.replace("%s", DATABASE.database()));
+    }
+  }
+}
