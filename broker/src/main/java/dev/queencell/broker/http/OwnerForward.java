@@ -100,6 +100,10 @@ public record OwnerForward(
     try (var body = bodies.readAgain(ctx)) {
       var call = new Call(ctx, body);
       while (true) {
+        if (call.route.pops() && ClientWatch.hasEnded(ctx)) {
+          call.answerNoMessages();
+          return;
+        }
         if (call.isLate()) {
           call.giveUp();
           return;
@@ -110,6 +114,9 @@ public record OwnerForward(
           return;
         }
         if (call.isGone) {
+          if (call.route.pops()) {
+            call.answerNoMessages();
+          }
           return;
         }
         if (!Interrupts.sleep(PAUSE_MS)) {
@@ -180,6 +187,10 @@ public record OwnerForward(
         var done = inDoubt ? Done.UNKNOWN : Done.NO;
         throw HttpProblem.unavailable("no broker owns the database", "standby", done);
       }
+      answerNoMessages();
+    }
+
+    void answerNoMessages() throws IOException {
       if (route.is(Operation.EPHEMERAL_POP)) {
         var empty = Json.object().put("queue", Query.of(ctx).text("queue"));
         empty.putArray("messages");
