@@ -202,4 +202,48 @@ class EncryptionIT {
     push("q", foreign);
     assertTrue(popped("q").contains("\"data\":" + foreign + ","));
   }
+
+  @Test
+  void whatWasEncryptedStaysSoInANewQueueAndInAPlainOne() throws SQLException {
+    var encrypted = "{\"encryptionEnabled\":true}";
+    ann.configure("q", encrypted);
+    ann.configure("plain", "{}");
+    for (var to : List.of("plain", "by-job")) {
+      bury();
+      ann.post("/api/v1/dlq/replay", Json.object().put("queue", "q").put("toQueue", to));
+      Await.until("the job has moved the letter", () -> popped(to).contains(PLAIN));
+    }
+    for (var to : List.of("plain", "by-row")) {
+      ann.post("/api/v1/dlq/" + bury() + "/replay", Json.object().put("queue", to));
+      assertTrue(popped(to).contains(PLAIN));
+    }
+    ann.configure("by-timer", encrypted);
+    var timers = Json.object();
+    timers
+        .putArray("operations")
+        .addObject()
+        .put("op", "schedule")
+        .put("queue", "by-timer")
+        .put("timerKey", "t")
+        .put("txn", "t")
+        .put("delayMs", 0)
+        .put("payload", PLAIN.getBytes(StandardCharsets.UTF_8));
+    ann.post("/api/v1/system/kv-timers", Json.object().put("timersFire", false));
+    ann.post("/api/v1/timers", timers);
+    ann.delete("/api/v1/resources/queues/by-timer");
+    ann.post("/api/v1/system/kv-timers", Json.object().put("timersFire", true));
+    Await.until("the timer has fired", () -> popped("by-timer").contains(PLAIN));
+
+    assertEquals("0", column(COUNT + " AND position('of ann'::bytea IN s.frames) > 0"));
+    for (var made : List.of("by-job", "by-row", "by-timer")) {
+      assertTrue(engine.queue(ANN, made, null).orElseThrow().options().encryptionEnabled(), made);
+    }
+  }
+
+  /** Makes a dead letter, and returns its id. */
+  private String bury() {
+    push("q", PLAIN);
+    ann.ack(ann.pop("q", "batch=1").getFirst(), "dlq");
+    return ann.get("/api/v1/dlq").json().at("/messages/0/id").stringValue();
+  }
 }

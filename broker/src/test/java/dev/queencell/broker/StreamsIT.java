@@ -193,4 +193,27 @@ class StreamsIT {
         "false null", fields(other.post("/streams/v1/cycle", stolen), "success", "queueName"));
     assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
   }
+
+  @Test
+  void anOutputWithoutAQueueUndoesItsCycle() {
+    for (var output : List.of("{'payload':1}", "{'queue':'','data':1}")) {
+      var answer =
+          cycle("'push_items':[%s],'ack':{'leaseId':'%s'}".formatted(output, first.leaseId()));
+      assertEquals(
+          "false push_items[0].queue is missing; each output names its queue",
+          fields(answer, "success", "error"));
+    }
+    assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
+  }
+
+  @Test
+  void aSinkThatAnEncryptedSourceMakesIsEncrypted() {
+    step("x", "'count':3", true);
+    assertTrue(
+        cell.engine
+            .queue(client.tenant(), "out", null)
+            .orElseThrow()
+            .options()
+            .encryptionEnabled());
+  }
 }

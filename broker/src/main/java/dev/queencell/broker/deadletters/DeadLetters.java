@@ -208,7 +208,8 @@ public record DeadLetters(WriterCalls calls) {
     var item =
         new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload)
             .withHeaders(term.writer.commit.sealing.openedHeaders(row.headers));
-    var request = new Request(tenant, List.of(new Push(item, row.traceId)), List.of());
+    var push = new Push(item, row.traceId, !payload.equals(row.payload));
+    var request = new Request(tenant, List.of(push), List.of());
     var removal =
         new DeadLetterRemoval(
             row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);

@@ -8,6 +8,7 @@ import dev.queencell.broker.store.ReplayJob.Extent;
 import dev.queencell.broker.store.ReplayJob.Order;
 import dev.queencell.broker.store.ReplayJob.State;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.DeadLetterRemoval;
 import dev.queencell.broker.writer.ReplayWork;
 import dev.queencell.broker.writer.ReplayWork.Letter;
 import dev.queencell.broker.writer.ReplayWork.Step;
@@ -18,6 +19,7 @@ import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -160,6 +162,8 @@ record ReplayJobs(WriterCalls calls) {
   private static Letter letter(Term term, String queue, ResultSet row) throws SQLException {
     var mark = ReplayJob.Mark.of(row, "");
     var producer = row.getBytes("producer");
+    var stored = Slice.of(row.getBytes("payload"));
+    var payload = term.writer.commit.sealing.opened(stored);
     var item =
         new PushItem(
                 queue,
@@ -167,14 +171,28 @@ record ReplayJobs(WriterCalls calls) {
                     row.getString("partition_name"), Names.DEFAULT_PARTITION),
                 Slice.utf8(DeadLetters.replayedId(mark.id())),
                 producer == null ? null : Slice.of(producer),
-                term.writer.commit.sealing.opened(Slice.of(row.getBytes("payload"))))
+                payload)
             .withHeaders(term.writer.commit.sealing.openedHeaders(DeadLetters.headersOf(row)));
     return new Letter(
         mark,
         row.getLong("partition_id"),
         item,
         row.getObject("trace_id", UUID.class),
-        row.getLong("stored_bytes"));
+        row.getLong("stored_bytes"),
+        !payload.equals(stored),
+        siblings(row));
+  }
+
+  private static List<DeadLetterRemoval> siblings(ResultSet row) throws SQLException {
+    var ids = (UUID[]) row.getArray("sibling_ids").getArray();
+    var bytes = (Long[]) row.getArray("sibling_bytes").getArray();
+    var siblings = new ArrayList<DeadLetterRemoval>(ids.length);
+    for (int i = 0; i < ids.length; i++) {
+      siblings.add(
+          new DeadLetterRemoval(
+              row.getLong("queue_id"), row.getLong("partition_id"), ids[i], bytes[i]));
+    }
+    return siblings;
   }
 
   private <T> T inTurn(UUID tenant, Function<Term, T> change) {

@@ -19,8 +19,13 @@ public interface Transactions {
    * Appends a message.
    *
    * @param traceId stored with it; null for none
+   * @param wasEncrypted the message was stored encrypted before, and stays so in any queue
    */
-  record Push(PushItem item, UUID traceId) implements Operation {}
+  record Push(PushItem item, UUID traceId, boolean wasEncrypted) implements Operation {
+    public Push(PushItem item, UUID traceId) {
+      this(item, traceId, false);
+    }
+  }
 
   /** Acknowledges a message for a group. */
   record Ack(String group, AckItem item) implements Operation {}

@@ -125,7 +125,7 @@ public final class TransactionRoutes {
   private static void result(JsonOut out, int index, Operation operation, Result result) {
     out.comma().raw('{').field("index").number(index);
     switch (operation) {
-      case Push(var item, _) -> {
+      case Push(var item, _, _) -> {
         out.field("type").string("push").field("success").bool(result.success());
         if (item.transactionId() == null) {
           out.field("transactionId").uuid(result.messageId());

@@ -122,6 +122,12 @@ public final class OptionsJson {
     return Json.mapper().treeToValue(result.put(DELAYS, true), QueueOptions.class);
   }
 
+  /** The same options with {@code encryptionEnabled}. */
+  public static QueueOptions encrypting(QueueOptions options) {
+    ObjectNode result = Json.mapper().valueToTree(options);
+    return Json.mapper().treeToValue(result.put("encryptionEnabled", true), QueueOptions.class);
+  }
+
   private static ObjectNode defaults() {
     return Json.mapper()
         .valueToTree(QueueOptions.defaults(QueueOptions.LEASE_TIME_CONFIGURED_SECONDS));

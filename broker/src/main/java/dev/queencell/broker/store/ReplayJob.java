@@ -135,14 +135,18 @@ public record ReplayJob(
     return extent.total() - progress.moved() - progress.skipped();
   }
 
-  /** The job after one more letter, which was moved or skipped. */
-  public ReplayJob past(Mark letter, boolean moved) {
+  /**
+   * The job after one more letter.
+   *
+   * @param moved the letters that went back with its message; 0 when the letter was skipped
+   */
+  public ReplayJob past(Mark letter, int moved) {
     var next =
         with(
             new Progress(
                 State.RUNNING,
-                progress.moved() + (moved ? 1 : 0),
-                progress.skipped() + (moved ? 0 : 1),
+                progress.moved() + Math.min(moved, remaining()),
+                progress.skipped() + (moved > 0 ? 0 : 1),
                 letter,
                 null,
                 null));

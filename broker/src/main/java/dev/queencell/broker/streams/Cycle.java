@@ -121,6 +121,9 @@ final class Cycle implements Rider {
     sinks.clear();
     var messages = messages(writer);
     for (var item : body.pushes()) {
+      if (seals) {
+        messages.createEncrypted(item.queue());
+      }
       long original = messages.originalOffset(item);
       long offset = original < 0 ? messages.append(item) : original;
       var sink = new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate");

@@ -53,11 +53,15 @@ record CycleBody(
         default -> problem = op.place("type") + " must be upsert or delete";
       }
     }
-    var pushes =
-        fields.objects("push_items", Limits.TRANSACTION_OPERATIONS_MAX).stream()
-            .filter(item -> isGiven(item, "queue"))
-            .map(item -> push(item, producer))
-            .toList();
+    var pushes = new ArrayList<PushItem>();
+    for (var item : fields.objects("push_items", Limits.TRANSACTION_OPERATIONS_MAX)) {
+      if (isGiven(item, "queue")) {
+        pushes.add(push(item, producer));
+      } else if (item.raw("payload") != null || item.raw("data") != null) {
+        // The query's sink is no default: a proxy checks its limits by the queues in the body.
+        problem = item.place("queue") + " is missing; each output names its queue";
+      }
+    }
     return new CycleBody(address, changes, pushes, fields.has("ack") ? ack(fields) : null, problem);
   }
 

@@ -146,7 +146,8 @@ public final class TimerFiring implements AutoCloseable {
             shot.problem() == null ? messages.refusal(shot.message().queue()) : shot.problem();
         if (problem == null) {
           writer.entries.remove(shot.entry().key());
-          messages.append(shot.message());
+          messages.append(
+              shot.timer().sealed() ? messages.keptEncrypted(shot.message()) : shot.message());
           fired.increment();
         } else {
           fail(writer, shot, problem);

@@ -25,6 +25,9 @@ public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
       QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
 
+  /** The options of a queue that an encrypted message brings into being. */
+  static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
+
   private final TermQueues all;
   private final OpenCommit commit;
   private final QueueMinutes history;
@@ -94,6 +97,14 @@ public final class QueueDirectory {
   Queue queue(UUID tenant, String name) {
     var queue = find(tenant, name);
     return queue != null ? queue : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT);
+  }
+
+  /** A queue for messages of an encrypted one; if it comes into being, it is encrypted too. */
+  Queue queueForEncrypted(UUID tenant, String name) {
+    var queue = find(tenant, name);
+    return queue != null
+        ? queue
+        : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT_ENCRYPTED);
   }
 
   /** A queue that exists or is awaited; else null. */

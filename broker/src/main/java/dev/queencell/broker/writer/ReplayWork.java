@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
+import java.util.HashSet;
 import java.util.List;
 import java.util.UUID;
 
@@ -17,9 +18,17 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
    *
    * @param partitionId of the partition that the letter came from
    * @param traceId null for none
+   * @param wasEncrypted the payload was stored encrypted; the item has it opened
+   * @param siblings the job's later letters of the same message, as of other groups
    */
   public record Letter(
-      ReplayJob.Mark mark, long partitionId, PushItem item, UUID traceId, long storedBytes) {}
+      ReplayJob.Mark mark,
+      long partitionId,
+      PushItem item,
+      UUID traceId,
+      long storedBytes,
+      boolean wasEncrypted,
+      List<DeadLetterRemoval> siblings) {}
 
   /**
    * The outcome of a step.
@@ -61,10 +70,13 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
   @Override
   void process(Writer writer) {
     var destination = writer.directory.find(tenant, job.order().destination());
-    if (writer.queues.find(tenant, job.queueId()) == null) {
+    var source = writer.queues.find(tenant, job.queueId());
+    if (source == null) {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
-      if (job.isRunning()) {
+      if (job.isRunning() && source.options.encryptionEnabled()) {
+        writer.directory.queueForEncrypted(tenant, job.order().destination());
+      } else if (job.isRunning()) {
         writer.directory.queue(tenant, job.order().destination());
       }
       writer.commit.rows().replayJobs.add(job);
@@ -84,22 +96,33 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
   private void append(Writer writer, Queue destination, long[] originals) {
     int passed = 0;
     int moved = 0;
-    for (; passed < letters.size(); passed++) {
+    var removed = new HashSet<UUID>();
+    for (; passed < letters.size() && job.isRunning(); passed++) {
+      var letter = letters.get(passed);
+      if (removed.contains(letter.mark().id())) {
+        continue;
+      }
       waitsFor = obstacle(writer, destination);
       if (waitsFor != null) {
         break;
       }
-      var letter = letters.get(passed);
       if (originals[passed] < 0) {
-        var item = letter.item();
+        var item =
+            letter.wasEncrypted()
+                ? new RiderMessages(writer, tenant).keptEncrypted(letter.item())
+                : letter.item();
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys[passed]);
         new DeadLetterRemoval(
                 job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes())
             .apply(writer);
+        for (var sibling : letter.siblings()) {
+          sibling.apply(writer);
+          removed.add(sibling.id());
+        }
         moved++;
       }
-      job = job.past(letter.mark(), originals[passed] < 0);
+      job = job.past(letter.mark(), originals[passed] < 0 ? 1 + letter.siblings().size() : 0);
     }
     if (passed > 0) {
       writer.history.pushed(destination, moved);

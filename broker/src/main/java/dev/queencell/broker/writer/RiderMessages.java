@@ -47,6 +47,22 @@ public record RiderMessages(Writer writer, UUID tenant) {
     return queue != null && queue.options.paused().pushes();
   }
 
+  /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
+  public void createEncrypted(String queueName) {
+    writer.directory.queueForEncrypted(tenant, queueName);
+  }
+
+  /**
+   * The item to append for a message that was stored encrypted and has been opened. The message
+   * stays encrypted, also in a queue that does not ask for it.
+   */
+  public PushItem keptEncrypted(PushItem opened) {
+    var queue = writer.directory.queueForEncrypted(tenant, opened.queue());
+    return queue.options.encryptionEnabled()
+        ? opened
+        : writer.commit.sealing.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
+  }
+
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
     var partition = partition(item);

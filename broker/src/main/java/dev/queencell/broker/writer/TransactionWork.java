@@ -64,7 +64,7 @@ final class TransactionWork extends WriterWork<Outcome> {
     this.keys = new TransactionKey[items.length];
     var firstOf = new HashMap<OwnKey, Integer>();
     for (int i = 0; i < items.length; i++) {
-      if (operations.get(i) instanceof Push(var item, _)) {
+      if (operations.get(i) instanceof Push(var item, _, _)) {
         items[i] = item;
         var key = RiderMessages.key(item);
         var leader =
@@ -207,7 +207,8 @@ final class TransactionWork extends WriterWork<Outcome> {
       if (leaders.containsKey(i)) {
         var first = results[leaders.get(i)];
         results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
-      } else if (operations.get(i) instanceof Push(var item, var traceId)) {
+      } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
+        var item = wasEncrypted ? new RiderMessages(writer, tenant).keptEncrypted(sent) : sent;
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         var id = writer.commit.mint();
         results[i] = new Result(true, id, false, null, false, partition.nextOffset);

@@ -230,6 +230,50 @@ class ReplayJobsIT {
     assertEquals(404, client.get(JOBS + "/none").status());
   }
 
+  @Test
+  void aMessageThatTwoGroupsGaveUpComesBackOnce() {
+    client.push("q", "p", "a", "b");
+    // Ten a second are one a step, so that siblings meet in one step and across steps.
+    for (int perSecond : new int[] {10, 1_000}) {
+      for (var group : List.of("billing", "billing", "mail", "mail")) {
+        var got = client.pop("q", "batch=1&subscriptionMode=all&consumerGroup=" + group).getFirst();
+        client.post(
+            "/api/v1/ack",
+            Json.object()
+                .put("transactionId", got.transactionId())
+                .put("partitionId", got.partitionId())
+                .put("consumerGroup", group)
+                .put("status", "dlq"));
+      }
+      assertEquals("done 4 0 0", progress(ended(start(order().put("perSecond", perSecond)))));
+      assertEquals(List.of(), letters(""));
+    }
+    assertEquals(List.of("a", "b"), texts(client.pop("q", "batch=9&consumerGroup=billing")));
+    assertEquals(List.of("a", "b"), texts(client.pop("q", "batch=9&consumerGroup=mail")));
+  }
+
+  @Test
+  void aCauseMasksIdsAndNumbersAndKeepsStatusCodes() {
+    Map.of(
+            "trace c4ca4238a0b923820dcc509a6f75849b", "trace <id>",
+            "req_9F86D081 at 0x7ffe of 12345678901", "req_<id> at <id> of <n>",
+            "facade 7 of order 404 failed after 500 ms",
+                "facade <n> of order <n> failed after <n> ms",
+            "HTTP 503", "HTTP 503",
+            "HTTP/1.1 404 for user 17", "HTTP/<n>.<n> 404 for user <n>",
+            "Request failed with status code 429", "Request failed with status code 429",
+            "{\"status\":500,\"code\":5001}", "{\"status\":500,\"code\":<n>}",
+            "upstream: 502 Bad Gateway", "upstream: 502 Bad Gateway",
+            "got 200 bytes", "got <n> bytes")
+        .forEach(
+            (error, cause) -> {
+              bury(client, error, error);
+              assertEquals(
+                  cause,
+                  client.get("/api/v1/dlq").json().at("/messages/0/signature").stringValue());
+            });
+  }
+
   private static void bury(WireClient who, String error, String... texts) {
     for (var text : texts) {
       who.push("q", "p", text);
