@@ -24,6 +24,8 @@
     <module>client</module>
     <module>console</module>
     <module>broker</module>
+    <module>client/junit</module>
+    <module>client/spring-boot-starter</module>
     <module>state-db</module>
     <module>proxy</module>
     <module>loader</module>
@@ -84,6 +86,10 @@
     <postgresql.version>42.7.14</postgresql.version>
     <roaringbitmap.version>1.6.29</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <!-- The starter is compiled against the oldest Boot that it supports, and its Spring. -->
+    <spring.version>6.2.19</spring.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-boot4.version>4.2.0</spring-boot4.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <xz.version>1.12</xz.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>

@@ -65,6 +65,26 @@ match_postgres() {
   zip -qj0 "$1" "$WORK/postgres/$POSTGRES_ARCHIVE"
 }
 
+# copy_libraries: the Java libraries, as a Maven repository. A trial takes those that are built.
+copy_libraries() {
+  local version module artifact from to
+  version=$(pom_version)
+  for module in client client/spring-boot-starter client/junit; do
+    artifact=${module/\//-} from=$QUEENCELL_ROOT/$module/target
+    to=$TREE/maven/dev/queencell/$artifact/$version
+    if [[ ! -f $from/$artifact-$version.jar || ! -f $from/.flattened-pom.xml ]]; then
+      if [[ -n $OPT_TRIAL ]]; then continue; fi
+      die "$module is not built for a package" 'mvn -Pdist -DskipTests package'
+    fi
+    install -D -m 0644 -t "$to" -- "$from/$artifact-$version"*.jar
+    install -m 0644 -- "$from/.flattened-pom.xml" "$to/$artifact-$version.pom"
+    # The extension takes the broker and PostgreSQL from lib/, so the package holds them once.
+    if [[ $module == */junit ]]; then zip -qd "$to/$artifact-$version.jar" '*.jar'; fi
+  done
+}
+
+pom_version() { sed -n 's:^  <version>\(.*\)</version>:\1:p' "$QUEENCELL_ROOT/pom.xml"; }
+
 copy_product() {
   local one
   mkdir -- "$TREE"/{bin,lib}
@@ -73,6 +93,7 @@ copy_product() {
   for one in "$TREE"/*.sh "$TREE"/tools/*.sh; do ln -sr -- "$one" "$TREE/bin/"; done
   for one in "${JAR_MODULES[@]}"; do cp -- "$(jar_path "$one")" "$TREE/lib/"; done
   match_postgres "$TREE/lib/cell.jar"
+  copy_libraries
   say "$NAME" >"$TREE/RELEASE"
   if [[ -z $OPT_TRIAL ]]; then write_notices; fi
   chmod -R u+w,go-w,a+rX -- "$TREE"
@@ -102,7 +123,7 @@ for format in "${WORDS[@]:-}"; do
   esac
 done
 need_programs "${needed[@]}"
-VERSION=${OPT_VERSION:-$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$QUEENCELL_ROOT/pom.xml")}
+VERSION=${OPT_VERSION:-$(pom_version)}
 if [[ ! $VERSION =~ ^[0-9][A-Za-z0-9.-]{0,39}$ ]]; then wrong_use "--version is '$VERSION'; it takes up to 40 letters, digits, dots and dashes, a digit first"; fi
 if [[ -n $OPT_JMODS && ! -f $OPT_JMODS/java.base.jmod ]]; then wrong_use "--jmods: '$OPT_JMODS' has no java.base.jmod"; fi
 if [[ -n $OPT_BASE && ! -f $OPT_BASE ]]; then wrong_use "--base: there is no file '$OPT_BASE'"; fi

@@ -42,6 +42,31 @@
       <groupId>dev.queencell</groupId>
       <artifactId>measure</artifactId>
     </dependency>
+    <!-- Built first, for the folder maven/. Their libraries are not in the package. -->
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>client-junit</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>client-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>

@@ -60,7 +60,7 @@ class LibraryIT {
     assertTrue(block.find());
     var source = Files.writeString(folder.resolve("Orders.java"), block.group(1));
     try (var example = JavaProcess.ofClass(source.toString()).argument(url.toString()).start()) {
-      example.awaitLine(Pattern.compile("\\{\"order\":1}"), DEADLINE);
+      example.awaitLine(Pattern.compile("number=1] at offset 0"), DEADLINE);
     }
   }
 

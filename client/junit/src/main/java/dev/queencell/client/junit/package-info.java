@@ -1,0 +1,5 @@
+/**
+ * A real broker for an application's tests; start at {@link dev.queencell.client.junit.QueenTest}.
+ * Broker and PostgreSQL run in processes of their own, and put nothing on the tests' class path.
+ */
+package dev.queencell.client.junit;

@@ -1,0 +1,48 @@
+package dev.queencell.client.spring;
+
+import dev.queencell.client.QueenClient;
+import dev.queencell.client.QueenException;
+import dev.queencell.client.QueenStatusException;
+import java.util.Map;
+
+/**
+ * Whether the server is well and the listeners' pops are answered. Boot 3 and Boot 4 each have
+ * their own types for the answer.
+ */
+record HealthCheck(QueenClient client, QueenListeners listeners) {
+  record Result(boolean up, Map<String, Object> details) {}
+
+  Result run() {
+    var loops = listeners.loops();
+    var problem =
+        loops.stream()
+            .flatMap(loop -> loop.pollFailure().stream())
+            .filter(HealthCheck::isFault)
+            .findFirst()
+            .orElseGet(this::askServer);
+    return problem == null
+        ? new Result(true, Map.of("listeners", loops.size()))
+        : new Result(
+            false,
+            Map.of("listeners", loops.size(), "error", String.valueOf(problem.getMessage())));
+  }
+
+  private RuntimeException askServer() {
+    try {
+      client.get("/health");
+      return null;
+    } catch (QueenException e) {
+      // A key that may only produce or consume is not told the broker's health.
+      boolean lacksScope =
+          e instanceof QueenStatusException refusal
+              && refusal.status() == 403
+              && e.getMessage().contains("scope");
+      return isFault(e) && !lacksScope ? e : null;
+    }
+  }
+
+  /** A throttled application is not a broken one. */
+  private static boolean isFault(RuntimeException e) {
+    return !(e instanceof QueenStatusException refusal && refusal.status() == 429);
+  }
+}

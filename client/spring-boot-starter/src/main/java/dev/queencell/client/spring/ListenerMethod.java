@@ -1,0 +1,82 @@
+package dev.queencell.client.spring;
+
+import dev.queencell.client.Codec;
+import dev.queencell.client.Consumption;
+import dev.queencell.client.Message;
+import dev.queencell.client.PopRequest;
+import dev.queencell.client.QueenClient;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.function.UnaryOperator;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.util.ReflectionUtils;
+
+/** One method with {@link QueenListener}, checked and ready to consume. */
+record ListenerMethod(
+    Object bean,
+    Method method,
+    boolean takesMessage,
+    Codec<Object> codec,
+    Consumption.Settings settings) {
+  private static final long WAIT_MS = 20_000;
+
+  /**
+   * Checks a method.
+   *
+   * @param resolve replaces placeholders
+   * @throws IllegalStateException when it can't be a listener
+   */
+  static ListenerMethod of(
+      Object bean,
+      Method method,
+      QueenListener listener,
+      PayloadCodecs codecs,
+      UnaryOperator<String> resolve) {
+    // A method that returns a future would have its message acked before the work is done.
+    if (method.getParameterCount() != 1 || method.getReturnType() != void.class) {
+      throw new IllegalStateException(
+          "a @QueenListener returns void and takes the payload or a Message of it: " + method);
+    }
+    var type =
+        GenericTypeResolver.resolveType(
+            method.getGenericParameterTypes()[0], AopUtils.getTargetClass(bean));
+    boolean takesMessage = method.getParameterTypes()[0] == Message.class;
+    var pop =
+        PopRequest.fromQueue(resolve.apply(listener.queue()))
+            .batch(listener.batch())
+            .waitUpTo(WAIT_MS);
+    var group = resolve.apply(listener.group());
+    if (!group.isEmpty()) {
+      pop = pop.group(group).subscriptionMode(resolve.apply(listener.subscriptionMode()));
+    }
+    var settings =
+        Consumption.Settings.of(pop, listener.leaseSeconds())
+            .withThreads(Integer.parseInt(resolve.apply(listener.threads())));
+    // Through the bean's proxy, so that @Transactional commits before the ack.
+    var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+    ReflectionUtils.makeAccessible(invocable);
+    return new ListenerMethod(
+        bean, invocable, takesMessage, codecs.of(takesMessage ? payloadOf(type) : type), settings);
+  }
+
+  private static Type payloadOf(Type message) {
+    return message instanceof ParameterizedType generic
+        ? generic.getActualTypeArguments()[0]
+        : Object.class;
+  }
+
+  Consumption start(QueenClient client) {
+    return client.consume(settings, codec, this::call);
+  }
+
+  private void call(Message<Object> message) throws Exception {
+    try {
+      method.invoke(bean, takesMessage ? message : message.payload());
+    } catch (InvocationTargetException e) {
+      ReflectionUtils.rethrowException(e.getTargetException());
+    }
+  }
+}

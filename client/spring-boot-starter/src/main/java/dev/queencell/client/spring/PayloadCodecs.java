@@ -1,0 +1,24 @@
+package dev.queencell.client.spring;
+
+import dev.queencell.client.Codec;
+import java.lang.reflect.Type;
+
+/**
+ * The codecs of the template and the listeners. The starter uses the application's JSON mapper; a
+ * bean of this type replaces that.
+ */
+@FunctionalInterface
+public interface PayloadCodecs {
+  /** The codec of objects of a type. */
+  Codec<Object> ofObjects(Type type);
+
+  /** The codec of any type: a {@code String} is a text, and a {@code byte[]} is JSON as it is. */
+  @SuppressWarnings("unchecked") // the codec only meets values of the type that was asked for
+  default Codec<Object> of(Type type) {
+    Codec<?> codec =
+        type.equals(String.class)
+            ? Codec.TEXT
+            : type.equals(byte[].class) ? Codec.JSON_BYTES : ofObjects(type);
+    return (Codec<Object>) codec;
+  }
+}

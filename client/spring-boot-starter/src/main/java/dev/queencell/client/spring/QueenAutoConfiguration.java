@@ -1,0 +1,147 @@
+package dev.queencell.client.spring;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.queencell.client.Codec;
+import dev.queencell.client.QueenClient;
+import dev.queencell.client.QueenObservations;
+import dev.queencell.client.QueenTransport;
+import io.micrometer.observation.ObservationRegistry;
+import java.io.IOException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.util.ClassUtils;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The starter's beans. A bean of the same type in the application replaces the starter's. */
+@AutoConfiguration
+@EnableConfigurationProperties(QueenProperties.class)
+public class QueenAutoConfiguration {
+  private static final String HEALTH_ENABLED = "management.health.queen.enabled";
+
+  @Bean
+  @ConditionalOnMissingBean
+  QueenTransport queenTransport(QueenProperties properties)
+      throws IOException, CertificateException {
+    var options =
+        new QueenTransport.Options(
+            properties.connectionsMax(),
+            properties.connectTimeout().toMillis(),
+            properties.responseTimeout().toMillis());
+    List<Certificate> trusted = List.of();
+    if (properties.trustedCertificates() != null) {
+      try (var pem = properties.trustedCertificates().getInputStream()) {
+        trusted = List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(pem));
+      }
+    }
+    return new QueenTransport(properties.url(), options, trusted);
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  QueenClient queenClient(
+      QueenTransport transport,
+      QueenProperties properties,
+      ObjectProvider<ObservationRegistry> registries) {
+    var client = transport.client(properties.caller());
+    var registry = registries.getIfUnique();
+    return registry == null ? client : QueenObservations.observe(client, registry);
+  }
+
+  /** The application's mapper, of Jackson 3 under Boot 4 or of Jackson 2; else the library's. */
+  @Bean
+  @ConditionalOnMissingBean
+  PayloadCodecs queenPayloadCodecs(ListableBeanFactory beans) {
+    boolean hasJackson3 =
+        ClassUtils.isPresent(
+            "tools.jackson.databind.json.JsonMapper",
+            QueenAutoConfiguration.class.getClassLoader());
+    var ofJackson3 = hasJackson3 ? Jackson3.codecs(beans) : null;
+    if (ofJackson3 != null) {
+      return ofJackson3;
+    }
+    var mapper = beans.getBeanProvider(ObjectMapper.class).getIfUnique();
+    return mapper == null
+        ? Codec::json
+        : type ->
+            Codec.of(
+                mapper::writeValueAsBytes,
+                json -> mapper.readValue(json, mapper.constructType(type)));
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  QueenTemplate queenTemplate(QueenClient client, PayloadCodecs codecs) {
+    return new QueenTemplate(client, codecs);
+  }
+
+  @Bean
+  QueenListeners queenListeners(
+      ConfigurableListableBeanFactory beans,
+      QueenClient client,
+      PayloadCodecs codecs,
+      QueenProperties properties) {
+    return new QueenListeners(beans, client, codecs, properties.listenersEnabled());
+  }
+
+  /** Loaded only where Jackson 3 is. */
+  private static final class Jackson3 {
+    private Jackson3() {}
+
+    static PayloadCodecs codecs(ListableBeanFactory beans) {
+      var mapper = beans.getBeanProvider(JsonMapper.class).getIfUnique();
+      return mapper == null
+          ? null
+          : type ->
+              Codec.of(
+                  mapper::writeValueAsBytes,
+                  json -> mapper.readValue(json, mapper.constructType(type)));
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HealthIndicator.class)
+  @ConditionalOnProperty(name = HEALTH_ENABLED, matchIfMissing = true)
+  static class Boot4Health {
+    @Bean
+    @ConditionalOnMissingBean(name = "queenHealthIndicator")
+    HealthIndicator queenHealthIndicator(QueenClient client, QueenListeners listeners) {
+      return () -> {
+        var result = new HealthCheck(client, listeners).run();
+        return (result.up() ? Health.up() : Health.down()).withDetails(result.details()).build();
+      };
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(Status.class)
+  @ConditionalOnProperty(name = HEALTH_ENABLED, matchIfMissing = true)
+  static class Boot3Health {
+    @Bean
+    @ConditionalOnMissingBean(name = "queenHealthIndicator")
+    org.springframework.boot.actuate.health.HealthIndicator queenHealthIndicator(
+        QueenClient client, QueenListeners listeners) {
+      return () -> {
+        var result = new HealthCheck(client, listeners).run();
+        return org.springframework.boot.actuate.health.Health.status(
+                result.up() ? Status.UP : Status.DOWN)
+            .withDetails(result.details())
+            .build();
+      };
+    }
+  }
+}

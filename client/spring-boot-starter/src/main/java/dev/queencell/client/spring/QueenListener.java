@@ -1,0 +1,34 @@
+package dev.queencell.client.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a bean's method the handler of a queue's messages. Its one parameter is the payload, or a
+ * {@link dev.queencell.client.Message} of the payload. Returning completes the message; throwing
+ * makes the broker deliver it again. Texts may hold {@code ${placeholders}}.
+ */
+@Documented
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+public @interface QueenListener {
+  String queue();
+
+  /** The consumer group; without one, all listeners of the queue share its messages. */
+  String group() default "";
+
+  /** Where a new group starts: at the oldest message ({@code all}), or at {@code new} ones. */
+  String subscriptionMode() default "all";
+
+  /** Partitions that are worked on at the same time. */
+  String threads() default "1";
+
+  /** Messages that one pop takes. Their acks leave together, so a crash repeats up to this many. */
+  int batch() default 50;
+
+  /** How long the messages of a dead process stay leased. A living one renews its leases. */
+  int leaseSeconds() default 60;
+}

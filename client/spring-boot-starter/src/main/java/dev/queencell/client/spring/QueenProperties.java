@@ -1,0 +1,44 @@
+package dev.queencell.client.spring;
+
+import dev.queencell.client.Caller;
+import java.net.URI;
+import java.time.Duration;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.core.io.Resource;
+
+/**
+ * The properties below {@code queen}.
+ *
+ * @param url address of the proxy or the broker
+ * @param apiKey key of a cluster, for the proxy
+ * @param tenant tenant's UUID, for a broker that is reached directly
+ * @param host value of the Host header, where it differs from the URL's
+ * @param trustedCertificates PEM file of certificates to trust in place of the JDK's authorities
+ * @param connectionsMax connections at once; each thread of a listener holds one while it waits
+ * @param connectTimeout for making a connection
+ * @param responseTimeout silence that ends a request
+ * @param listenersEnabled whether listener methods consume
+ */
+@ConfigurationProperties("queen")
+public record QueenProperties(
+    @DefaultValue("http://127.0.0.1:6632") URI url,
+    @DefaultValue("") String apiKey,
+    @DefaultValue("") String tenant,
+    @DefaultValue("") String host,
+    Resource trustedCertificates,
+    @DefaultValue("256") int connectionsMax,
+    @DefaultValue("5s") Duration connectTimeout,
+    @DefaultValue("30s") Duration responseTimeout,
+    @DefaultValue("true") boolean listenersEnabled) {
+
+  Caller caller() {
+    return new Caller(apiKey, tenant, host);
+  }
+
+  /** Leaves the key out. */
+  @Override
+  public String toString() {
+    return "QueenProperties[url=" + url + ", " + caller() + "]";
+  }
+}

@@ -1,0 +1,110 @@
+package dev.queencell.client.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.client.Caller;
+import dev.queencell.client.Message;
+import dev.queencell.client.PopRequest;
+import dev.queencell.client.QueenClient;
+import dev.queencell.client.QueenTransport;
+import dev.queencell.client.junit.QueenTest;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextException;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+
+/** An application with the starter, tested as its authors would. */
+@Timeout(120)
+@QueenTest
+@SpringJUnitConfig({QueenAutoConfiguration.class, StarterIT.Shop.class})
+class StarterIT {
+  record Order(int number) {}
+
+  static class Shop {
+    final BlockingQueue<Object> seen = new LinkedBlockingQueue<>();
+    final CountDownLatch mayFinish = new CountDownLatch(1);
+
+    @QueenListener(queue = "${shop.queue:orders}", group = "billing")
+    void bill(Message<List<Order>> message) {
+      if (message.popped().deliveryAttempt() == 1) {
+        throw new IllegalStateException("not yet");
+      }
+      seen.add(List.of(message.payload(), message.headers()));
+    }
+
+    @QueenListener(queue = "slow")
+    void work(String text) throws InterruptedException {
+      seen.add(text);
+      mayFinish.await();
+    }
+  }
+
+  static class Faulty {
+    @QueenListener(queue = "q")
+    void takesNothing() {}
+  }
+
+  @Autowired Shop shop;
+  @Autowired QueenTemplate template;
+  @Autowired ApplicationContext application;
+
+  @BeforeEach
+  void theTenantIsFresh(QueenClient queen) {
+    assertEquals(List.of(), queen.queues());
+  }
+
+  @Test
+  void aListenerGetsWhatTheTemplateSentAndAgainAfterItThrew() throws InterruptedException {
+    var orders = List.of(new Order(7));
+    template.send(template.message("orders", orders).header("type", "paid"));
+    assertEquals(List.of(orders, Map.of("type", "paid")), shop.seen.take());
+  }
+
+  @Test
+  void aShutdownLetsTheHandlerFinishAndGivesTheRestBack(QueenClient queen)
+      throws InterruptedException {
+    template.send("slow", "first");
+    template.send("slow", "second");
+    assertEquals("first", shop.seen.take());
+    var stopped = new CountDownLatch(1);
+    application.getBean(QueenListeners.class).stop(stopped::countDown);
+    assertFalse(stopped.getCount() == 0, "stopped while the handler works");
+    shop.mayFinish.countDown();
+    stopped.await();
+    assertEquals(1, queen.pop(PopRequest.fromQueue("slow")).message(0).offset());
+  }
+
+  @Test
+  void healthIsUpWhileTheBrokerAnswers() {
+    var health = application.getBean(HealthIndicator.class).health();
+    assertEquals("UP {listeners=2}", health.getStatus() + " " + health.getDetails());
+    try (var transport =
+        new QueenTransport(application.getBean(QueenProperties.class).url().resolve("/nowhere"))) {
+      var lost = transport.client(Caller.ANONYMOUS);
+      assertFalse(new HealthCheck(lost, application.getBean(QueenListeners.class)).run().up());
+    }
+  }
+
+  @Test
+  void aMethodThatCannotListenStopsTheStart() {
+    var failure =
+        assertThrows(
+            ApplicationContextException.class,
+            () ->
+                new AnnotationConfigApplicationContext(QueenAutoConfiguration.class, Faulty.class));
+    assertTrue(failure.getCause().getMessage().contains("takesNothing"));
+  }
+}
