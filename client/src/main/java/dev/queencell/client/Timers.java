@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,7 @@ public final class Timers {
    * A pending timer.
    *
    * @param payload base64 of the payload as it is stored; null in a page
+   * @param headers as they are stored, which is encrypted if the broker has encrypted the payload
    */
   public record Pending(
       String timerKey,
@@ -30,7 +32,25 @@ public final class Timers {
       String messageId,
       String payload,
       boolean encrypted,
-      int attempts) {}
+      int attempts,
+      Map<String, String> headers) {
+    @JsonCreator
+    public Pending {
+      headers = headers == null ? Map.of() : headers;
+    }
+
+    public Pending(
+        String timerKey,
+        String partition,
+        String deliverAt,
+        String txn,
+        String messageId,
+        String payload,
+        boolean encrypted,
+        int attempts) {
+      this(timerKey, partition, deliverAt, txn, messageId, payload, encrypted, attempts, Map.of());
+    }
+  }
 
   /** Pending timers by key. */
   public record Page(List<Pending> rows, boolean truncated, String nextAfter) {}

@@ -205,6 +205,17 @@ class ConsumerIT {
   }
 
   @Test
+  void timersAndEphemeralMessagesTellTheirHeaders() {
+    var headers = Map.of("type", "paid");
+    var payload = JsonBytes.ascii("1");
+    queen.timers().apply(TimerOperation.schedule("q", "t", 3_600_000, payload).headers(headers));
+    assertEquals(headers, queen.timers().get("q", "t").orElseThrow().headers());
+    queen.ephemeral().push("q", null, List.of(payload), headers);
+    assertEquals(
+        headers, queen.ephemeral().pop(EphemeralQueues.Pop.fromQueue("q")).getFirst().headers());
+  }
+
+  @Test
   void aDelayedMessageWaitsAndARefusedOneThrows() throws Exception {
     queen.send(NewMessage.of("q", "say \"now\""));
     queen.send(NewMessage.of("q", "later").delay(Duration.ofHours(1)));
