@@ -281,7 +281,7 @@ do_pause() { set_paused true pops; }
 do_resume() { set_paused false pops pushes; }
 
 do_purge() {
-  ask DELETE "resources/queues/$(encoded "$NAME")/messages?$(query purge true partition "$OPT_PARTITION")"
+  ask POST purge "$(jq -n --arg queue "$NAME" --arg partition "$OPT_PARTITION" '{$queue} + if $partition == "" then {} else {$partition} end')"
   show 'QUEUE PARTITION DELETED' '[.queue, .partition, .deleted]'
 }
 

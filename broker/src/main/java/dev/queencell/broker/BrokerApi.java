@@ -22,10 +22,10 @@ import dev.queencell.broker.history.AnalyticsRoutes;
 import dev.queencell.broker.history.CellRoutes;
 import dev.queencell.broker.history.OverviewRoutes;
 import dev.queencell.broker.http.AccessGate;
-import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.BrowserGate;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.OwnerForward;
@@ -42,6 +42,8 @@ import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.move.MoveRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
+import dev.queencell.broker.queues.DeletedNames;
+import dev.queencell.broker.queues.QueueRemovals;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.retention.TraceRemoval;
 import dev.queencell.broker.streams.StreamRoutes;
@@ -62,9 +64,9 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
@@ -125,10 +127,7 @@ public final class BrokerApi implements AutoCloseable {
         needsThreads ? null : new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
     Consumer<RoutesConfig> all =
         routes -> {
-          crossOrigin(routes, config.corsOrigin());
-          console(routes, gates.access());
-          new AccessGate(gates.access()).register(routes);
-          Routing.refuseUnlisted(routes);
+          beforeEveryRoute(routes, config, gates.access());
           // Routes are tried in this order: the busiest stand first.
           new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
           new PopRoutes(engine, pops, tenancy).register(routes);
@@ -147,7 +146,8 @@ public final class BrokerApi implements AutoCloseable {
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
-    var threadless = new HttpServer.Async(async, async, null);
+    var threadless =
+        new HttpServer.Async(needsThreads ? null : BrowserGate.forPrograms(async), async, null);
     var listener = new Listener(socket, null, config.probes());
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
     Routing.requireRows(server.routes());
@@ -162,15 +162,28 @@ public final class BrokerApi implements AutoCloseable {
         analytics::close);
   }
 
+  /** In this order: foreign pages, the console, tokens, and paths without a row. */
+  private static void beforeEveryRoute(
+      RoutesConfig routes, ApiConfig config, AccessControl access) {
+    new BrowserGate(config.corsOrigin(), config.browserHosts(), access.enabled()).register(routes);
+    console(routes, access);
+    new AccessGate(access).register(routes);
+    Routing.refuseUnlisted(routes);
+  }
+
   private static void stateAndFetch(
       ApiRoutes api, WriterCalls calls, Gates gates, EntryStore store, Meters meters) {
     new KvRoutes(store, gates.maintenance(), meters).register(api);
     new TimerRoutes(store, gates.maintenance()).register(api);
     new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
-    new EntryRoutes(
-            store, gates.maintenance(), tenant -> TraceRemoval.ofTenant(calls.term(), tenant))
-        .register(api);
+    new EntryRoutes(store, gates.maintenance(), tenant -> deleteRest(calls, tenant)).register(api);
     new FetchRoutes(calls, gates.maintenance(), gates.cipher(), meters).register(api);
+  }
+
+  /** Deletes some of what a tenant has beside queues and entries; true when nothing is left. */
+  private static boolean deleteRest(WriterCalls calls, UUID tenant) {
+    new DeletedNames(calls).forget(tenant);
+    return TraceRemoval.ofTenant(calls.term(), tenant);
   }
 
   private static void management(
@@ -181,8 +194,8 @@ public final class BrokerApi implements AutoCloseable {
       ReplayRunner replays,
       Analytics analytics) {
     new ConfigureRoute(api.engine()).register(api);
-    new QueueRoutes(api.engine(), new QueuePurge(calls), store::bytesOf, calls::sumsOf)
-        .register(api);
+    new QueueRoutes(api.engine(), store::bytesOf, calls::sumsOf).register(api);
+    new QueueRemovals(api.engine(), new QueuePurge(calls), new DeletedNames(calls)).register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
     new ReplayRoutes(replays).register(api);
     new BrowseRoutes(calls, gates.cipher()).register(api);
@@ -231,26 +244,5 @@ public final class BrokerApi implements AutoCloseable {
             page.serve(ctx);
           }
         });
-  }
-
-  /**
-   * A browser's preflight is always answered; it is let in only where an origin is configured,
-   * since any page could otherwise read a broker that listens on its visitor's loopback.
-   */
-  private static void crossOrigin(RoutesConfig routes, String origin) {
-    routes.options("/*", Answer::nothing);
-    if (origin != null) {
-      routes.before(ctx -> allow(ctx, origin));
-    }
-  }
-
-  private static void allow(Context ctx, String origin) {
-    var response = ctx.res();
-    response.setHeader("Access-Control-Allow-Origin", origin);
-    if (ctx.req().getMethod().equals("OPTIONS")) {
-      response.setHeader("Access-Control-Allow-Methods", "GET, POST, PUT, DELETE, OPTIONS");
-      response.setHeader("Access-Control-Allow-Headers", "Content-Type, Authorization");
-      response.setHeader("Access-Control-Max-Age", "86400");
-    }
   }
 }

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /** All settings of a broker, read from its environment and checked before the first socket. */
 record BrokerConfig(
@@ -105,6 +106,7 @@ record BrokerConfig(
     popTimeoutMs = settings.integer("DEFAULT_TIMEOUT", popTimeoutMs, 0, (int) Limits.WAIT_MS_MAX);
     var mode = settings.choice("DEFAULT_SUBSCRIPTION_MODE", "new", "new", "all");
     var corsOrigin = settings.text("QUEENCELL_CORS_ORIGIN", null);
+    var browserHosts = settings.text("QUEENCELL_BROWSER_HOSTS", "");
     return new ApiConfig(
         bindAddr,
         port,
@@ -114,6 +116,7 @@ record BrokerConfig(
         popTimeoutMs,
         mode.equals("new"),
         corsOrigin,
+        Set.copyOf(List.of(browserHosts.toLowerCase(Locale.ROOT).split("[, ]+", -1))),
         autopilot(settings),
         ClientProbes.read(settings),
         STOP_TIMEOUT_MS);

@@ -17,7 +17,6 @@ import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.QueuePurge;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
@@ -80,8 +79,7 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
         routes -> {
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
           new ConfigureRoute(engine).register(api);
-          new QueueRoutes(engine, new QueuePurge(engine.calls()), _ -> 0, engine.calls()::sumsOf)
-              .register(api);
+          new QueueRoutes(engine, _ -> 0, engine.calls()::sumsOf).register(api);
         };
     try (pops;
         var server =

@@ -25,6 +25,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
@@ -118,6 +119,7 @@ public final class ApiFixture implements AutoCloseable {
                 30_000,
                 true,
                 corsOrigin,
+                Set.of("listed.example"),
                 new ApiConfig.Autopilot(mode, ApiConfig.Autopilot.DEFAULT.batch()),
                 probes,
                 1000),

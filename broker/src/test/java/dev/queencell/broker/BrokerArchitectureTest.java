@@ -55,7 +55,7 @@ class BrokerArchitectureTest {
               Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "store")),
               Map.entry("rule", List.of("engine", "store")),
               Map.entry("retention", List.of("writer", "engine", "store")),
-              Map.entry("queues", List.of("http", "json", "writer", "engine", "store")),
+              Map.entry("queues", List.of("http", "json", "writer", "journal", "engine", "store")),
               Map.entry(
                   "groups",
                   List.of(

@@ -217,6 +217,25 @@ public final class QueenClient {
   }
 
   /**
+   * Deletes every message of a queue, and leaves its options, groups and dead letters. A missing
+   * queue is a {@link QueenStatusException} with status 404.
+   *
+   * @return the number of deleted messages
+   */
+  public long purge(String queue) {
+    return purge(Map.of("queue", queue));
+  }
+
+  /** The same for one partition. */
+  public long purge(String queue, String partition) {
+    return purge(Map.of("queue", queue, "partition", partition));
+  }
+
+  private long purge(Map<String, String> what) {
+    return document("POST", "/api/v1/purge", what).path("deleted").asLong(0);
+  }
+
+  /**
    * The messages that a group has still to complete.
    *
    * @param group empty asks for the slowest group

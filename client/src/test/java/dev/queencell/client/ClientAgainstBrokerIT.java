@@ -127,7 +127,7 @@ class ClientAgainstBrokerIT {
   }
 
   @Test
-  void queuesAreListedShownAndDeleted() {
+  void queuesAreListedShownPurgedAndDeleted() {
     try (var transport = new QueenTransport(url)) {
       var client = transport.client(Caller.withTenant("33333333-3333-4333-8333-333333333333"));
       client.configure("shelf", QueueOptions.UNCHANGED.leaseSeconds(9).minPopWaitMs(5));
@@ -137,6 +137,9 @@ class ClientAgainstBrokerIT {
       assertEquals(List.of("shelf"), client.queues().stream().map(QueueInfo::name).toList());
       assertEquals(9, client.queue("shelf").options().get("leaseTime"));
       assertEquals(1, client.queue("shelf").partitions());
+      client.push(new PushBatch().add("shelf", "p1", utf8("4")).add("shelf", "p1", utf8("5")));
+      assertEquals(1, client.purge("shelf", "p0"));
+      assertEquals(2, client.purge("shelf"));
       assertTrue(client.deleteQueue("shelf"));
       assertFalse(client.deleteQueue("shelf"));
       assertEquals(2, neighbour.queue("shelf").partitions());

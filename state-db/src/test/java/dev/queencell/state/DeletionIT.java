@@ -81,6 +81,10 @@ class DeletionIT {
     assertEquals("not_deleting", client.delete("/api/cp/tenants/acme").code());
     delete("acme");
     assertEquals("not_purged", client.delete("/api/cp/tenants/acme").code());
+    assertEquals("invalid", client.delete("/api/cp/tenants/acme?force=true&cluster=acme-2").code());
+    assertEquals("invalid", client.delete("/api/cp/tenants/acme?force=yes").code());
+    assertEquals(
+        "invalid", client.post("/api/cp/tenants/acme/purge", "{\"cluster\": \"acme-2\"}").code());
 
     var begun = client.post("/api/cp/tenants/acme/purge", "{}");
     assertTrue(begun.body().get("existed").booleanValue());

@@ -92,7 +92,7 @@ public record DeadLetterRoutes(
     if (queue == null) {
       throw HttpProblem.badRequest("queue is required");
     }
-    var group = query.storable("consumerGroup");
+    var group = query.narrowing("consumerGroup");
     long deleted = deadLetters.purge(tenant, queue, group, signature(query));
     return Document.success()
         .put("deleted", deleted)

@@ -12,7 +12,6 @@ import dev.queencell.broker.store.ReplayJob;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiFunction;
@@ -25,8 +24,6 @@ public record ReplayRoutes(ReplayRunner runner) {
   private static final int PER_SECOND_DEFAULT = 100;
   private static final int PER_SECOND_MAX = 10_000;
   private static final Instant BEFORE_MAX = Instant.parse("9999-12-31T23:59:59Z");
-  private static final List<String> FIELDS =
-      List.of("queue", "consumerGroup", "signature", "before", "toQueue", "perSecond", "limit");
 
   public void register(ApiRoutes routes) {
     routes.post(ALL, request -> start(request.tenant(), request.json()));
@@ -51,22 +48,18 @@ public record ReplayRoutes(ReplayRunner runner) {
   }
 
   private static ReplayJob.Order order(ObjectNode request) {
-    // A misspelt filter must not replay everything.
-    for (var field : request.propertyNames()) {
-      if (!FIELDS.contains(field)) {
-        throw BodyScan.bad(
-            "%s is unknown; a replay takes %s".formatted(field, String.join(", ", FIELDS)));
-      }
-    }
     var queue = ApiRequest.text(request, "queue");
     if (queue == null || queue.isEmpty()) {
       throw BodyScan.bad("queue is missing");
     }
     var group = ApiRequest.text(request, "consumerGroup");
+    if ("".equals(group)) {
+      throw BodyScan.bad("consumerGroup is empty; name a group or leave it out");
+    }
     var toQueue = ApiRequest.text(request, "toQueue");
     return new ReplayJob.Order(
         Names.text(queue, "queue"),
-        group == null || group.isEmpty() ? null : Names.text(group, "consumerGroup"),
+        group == null ? null : Names.text(group, "consumerGroup"),
         DeadLetters.checkedSignature(ApiRequest.text(request, "signature")),
         before(ApiRequest.text(request, "before")),
         toQueue == null ? null : Names.checked(toQueue.strip(), "toQueue"),

@@ -21,9 +21,9 @@ import tools.jackson.databind.node.ObjectNode;
  * The operator's calls for key-value state, timers and streams: switches, and the deletion of a
  * tenant's entries and traces.
  *
- * @param deleteTraces deletes some of a tenant's traces; true when none is left
+ * @param deleteRest deletes some of a tenant's traces and other rows; true when none is left
  */
-public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<UUID> deleteTraces) {
+public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<UUID> deleteRest) {
 
   /** Entries that one call deletes, so that it is answered within seconds. */
   private static final int DELETED_MAX = 5_000;
@@ -78,8 +78,8 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<U
     for (var kind : DELETION_ORDER) {
       deleted += store.removeAll(tenant, kind, "", Long.MAX_VALUE, DELETED_MAX - deleted);
     }
-    boolean tracesGone = deleteTraces.test(tenant);
+    boolean restGone = deleteRest.test(tenant);
     return Document.of("deleted", deleted)
-        .put("complete", tracesGone && deleted < DELETED_MAX && store.bytesOf(tenant) == 0);
+        .put("complete", restGone && deleted < DELETED_MAX && store.bytesOf(tenant) == 0);
   }
 }

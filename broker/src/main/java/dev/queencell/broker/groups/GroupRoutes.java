@@ -6,10 +6,12 @@ import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
+import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.http.HttpProblem;
 import java.util.List;
 import java.util.Locale;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@code /api/v1/consumer-groups}: who reads what, how far behind, and moving and removing them.
@@ -76,19 +78,13 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     // A seek creates the group, so that its name must be one.
     var group = Names.checked(request.path("group"), "group");
     var queue = request.queueName();
-    var body = request.utf8Json();
-    boolean toEnd = body.path("toEnd").booleanValue(false);
-    var time = body.path("timestamp").stringValue("");
-    if (partition == null && !toEnd && time.isEmpty()) {
-      throw HttpProblem.badRequest("Must specify toEnd=true or a timestamp");
-    }
-    var from = toEnd || time.isEmpty() ? null : Times.checked(time, "timestamp");
+    var time = seekTime(request.utf8Json(), partition != null);
+    var from = time == null ? null : Times.checked(time, "timestamp");
     int groupsMax = GroupLimit.parse(request.ctx.header(GroupLimit.HEADER));
     int moved = groups.seek(tenant, group, queue, partition, from, groupsMax);
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);
-    var target =
-        Document.of("seekToEnd", from == null).put("targetTimestamp", from == null ? null : time);
+    var target = Document.of("seekToEnd", from == null).put("targetTimestamp", time);
     if (partition != null) {
       names.put("partitionName", partition);
       return moved == 0
@@ -104,10 +100,34 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     return answer.put("partitionsUpdated", moved);
   }
 
+  /**
+   * The time that a seek names; null for the end. A seek to the end skips every message, so nothing
+   * that was meant as another target counts as the end.
+   *
+   * @param endByDefault whether a body without a target means the end
+   */
+  private static String seekTime(ObjectNode body, boolean endByDefault) {
+    if (body.hasNonNull("toEnd") && !body.get("toEnd").isBoolean()) {
+      throw BodyScan.bad("toEnd must be true or false");
+    }
+    boolean toEnd = body.path("toEnd").booleanValue(false);
+    var time = ApiRequest.text(body, "timestamp");
+    if (time != null && !time.isEmpty()) {
+      if (toEnd) {
+        throw BodyScan.bad("give toEnd=true or a timestamp, not both");
+      }
+      return time;
+    }
+    if (toEnd || (endByDefault && time == null && !body.hasNonNull("toEnd"))) {
+      return null;
+    }
+    throw HttpProblem.badRequest("Must specify toEnd=true or a timestamp");
+  }
+
   private Document delete(ApiRequest request, String queue) {
     var tenant = request.tenant();
     var group = request.path("group");
-    boolean metadata = deletesMetadata(request.query().text("deleteMetadata"));
+    boolean metadata = deletesMetadata(request.query().narrowing("deleteMetadata"));
     int cursors = groups.delete(tenant, group, queue, metadata);
     var answer = Document.success().put("consumerGroup", group);
     if (queue != null) {

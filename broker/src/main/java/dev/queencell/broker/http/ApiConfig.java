@@ -1,6 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.http.selector.ClientProbes;
+import java.util.Set;
 
 /**
  * The settings of the HTTP API.
@@ -12,6 +13,7 @@ import dev.queencell.http.selector.ClientProbes;
  * @param popDefaultTimeoutMs wait of a long poll that names none
  * @param subscribeFromNew whether a group that says nothing starts behind what is there
  * @param corsOrigin value of {@code Access-Control-Allow-Origin}; null sends no CORS headers
+ * @param browserHosts public names under which browsers may use a broker without tokens
  * @param autopilot what pops may leave to the broker
  * @param probes of clients that stay silent
  * @param stopTimeoutMs how long running requests may take when the API closes
@@ -25,6 +27,7 @@ public record ApiConfig(
     int popDefaultTimeoutMs,
     boolean subscribeFromNew,
     String corsOrigin,
+    Set<String> browserHosts,
     Autopilot autopilot,
     ClientProbes probes,
     long stopTimeoutMs) {

@@ -22,6 +22,7 @@ public final class ApiRequest {
   private final List<AutoCloseable> held = new ArrayList<>();
   private UUID tenant;
   private Query query;
+  private byte[] heldBody;
 
   ApiRequest(Context ctx, ApiRoutes api) {
     this.ctx = ctx;
@@ -83,11 +84,25 @@ public final class ApiRequest {
 
   /** The body, which holds its share of the budget until the answer is sent. */
   public byte[] body() {
-    return hold(api.bodies().read(ctx)).bytes();
+    if (heldBody == null) {
+      heldBody = hold(api.bodies().read(ctx)).bytes();
+    }
+    return heldBody;
+  }
+
+  /** Refuses a destructive call that says more than its row in the table of routes lists. */
+  void refuseUnknownInputs() {
+    var takes = Routing.of(ctx).takes();
+    if (takes != null) {
+      takes.check(ctx.req().getQueryString(), body());
+    }
   }
 
   /** Hands the body to a function, which runs while the body holds its share of the budget. */
   public <T> T body(Function<byte[], T> reader) {
+    if (heldBody != null) {
+      return reader.apply(heldBody);
+    }
     try (var body = api.bodies().read(ctx)) {
       return reader.apply(body.bytes());
     }

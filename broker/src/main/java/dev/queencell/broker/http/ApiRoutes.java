@@ -62,6 +62,7 @@ public record ApiRoutes(
   private void serve(Context ctx, Function<ApiRequest, ?> handler) throws Exception {
     var request = new ApiRequest(ctx, this);
     try {
+      request.refuseUnknownInputs();
       switch (handler.apply(request)) {
         case JsonOut json -> Answer.send(ctx, 200, json);
         case Document document -> HttpServer.json(ctx, document.status(), Document.bytes(document));

@@ -91,6 +91,18 @@ public final class Fields {
     return this;
   }
 
+  /** Refuses every other field: an operation that destroys data ignores nothing. */
+  public Fields only(String... known) {
+    for (var name : values.keySet()) {
+      if (has(name) && !List.of(known).contains(name)) {
+        throw wrong(
+            Utf8.storable(name, Limits.NAME_BYTES_MAX),
+            "is unknown; this operation takes " + String.join(", ", known));
+      }
+    }
+    return this;
+  }
+
   public boolean has(String name) {
     return raw(name) != null && new BodyScan(raw(name)).kind() != Kind.NULL;
   }

@@ -56,6 +56,18 @@ public final class Query {
     return text(name) == null ? null : Names.text(text(name), name);
   }
 
+  /**
+   * A text that narrows a destructive call; null when it is absent. An empty text, as from an unset
+   * variable, is refused: it must not mean everything.
+   */
+  public String narrowing(String name) {
+    if ("".equals(values.get(name))) {
+      throw HttpProblem.badRequest(
+          "bad query: " + name + " is empty; give a value or leave it out");
+    }
+    return storable(name);
+  }
+
   /** A text that may be empty; null when it is absent. */
   public String textOrEmpty(String name) {
     return values.get(name);

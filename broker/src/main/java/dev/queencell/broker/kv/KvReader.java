@@ -58,7 +58,9 @@ final class KvReader {
         }
         yield new Put(key(fields), value(fields), ttlMicros(fields), 0L, required);
       }
-      case "delete" -> new Delete(key(fields), expect(fields), required);
+      case "delete" ->
+          new Delete(
+              key(fields.only("op", "ns", "key", "expect", "required")), expect(fields), required);
       case "check" -> new Check(key(fields), expect(fields.require("expect")), required);
       case "incr" -> {
         if (fields.raw("expect") != null) {

@@ -19,6 +19,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.http.route.KnownInputs;
 import io.javalin.http.Handler;
 import java.util.Comparator;
 import java.util.concurrent.atomic.LongAdder;
@@ -141,7 +142,12 @@ public final class StreamRoutes {
             fields.name("source_queue"),
             fields.textOr(null, "sink_queue", Limits.NAME_BYTES_MAX),
             fields.text("config_hash", Limits.NAME_BYTES_MAX));
-    var outcome = queries.register(tenant, query, fields.flagOr(false, "reset"));
+    boolean reset = fields.flagOr(false, "reset");
+    if (reset) {
+      KnownInputs.of("name", "source_queue", "sink_queue", "config_hash", "reset")
+          .check(request.ctx.req().getQueryString(), request.body());
+    }
+    var outcome = queries.register(tenant, query, reset);
     return switch (outcome) {
       case MISMATCH ->
           throw new HttpProblem(

@@ -62,7 +62,10 @@ sealed interface TimerOperation {
     refuseOwnFields(fields);
     var op = fields.text("op", Limits.NAME_BYTES_MAX);
     return switch (op) {
-      case "cancel" -> new Cancel(keyOf(tenant, fields), fields.textOr(null, "txn", TXN_BYTES_MAX));
+      case "cancel" ->
+          new Cancel(
+              keyOf(tenant, fields.only("op", "queue", "timerKey", "txn")),
+              fields.textOr(null, "txn", TXN_BYTES_MAX));
       case "schedule", "reschedule" ->
           new Schedule(
               keyOf(tenant, fields),

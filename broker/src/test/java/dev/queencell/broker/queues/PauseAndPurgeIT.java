@@ -12,8 +12,10 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
+import dev.queencell.http.route.RouteTable;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pausing and purging one queue over HTTP. */
@@ -158,6 +161,92 @@ class PauseAndPurgeIT {
     assertEquals(409, client.delete(QUEUE + "/messages").status());
     assertEquals(2, client.delete(QUEUE + "/messages?purge=true").json().get("deleted").intValue());
     assertTrue(client.delete(QUEUE + "%2Fmessages").json().get("existed").booleanValue());
+  }
+
+  @Test
+  void aRepeatedDeletionReachesNoOtherQueueAlsoAfterARestart() {
+    client.push("q/messages", "p", "a");
+    client.push("a/b", "p", "a");
+    client.push("a\\b", "p", "stays");
+    assertTrue(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
+    assertTrue(client.delete("/api/v1/resources/queues/a/b").json().get("existed").booleanValue());
+    restart();
+    assertFalse(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
+    assertFalse(client.delete("/api/v1/resources/queues/a/b").json().get("existed").booleanValue());
+    assertEquals(200, client.get("/api/v1/resources/queues/a%5Cb").status());
+    client.push("q", "p", "b", "c");
+    assertEquals(409, client.delete(QUEUE + "/messages").status());
+    assertEquals(409, client.delete(QUEUE + "/messages?partition=p").status());
+    var purged = client.post("/api/v1/purge", Json.object().put("queue", "q"));
+    assertEquals(2, purged.json().get("deleted").intValue());
+  }
+
+  @Test
+  void theNamesOfDeletedQueuesGoWithTheirTenant() {
+    client.push("q/messages", "p", "a");
+    client.delete(QUEUE + "%2Fmessages");
+    client.delete("/api/v1/system/state");
+    assertEquals(404, client.delete(QUEUE + "/messages").status());
+  }
+
+  @Test
+  void aPurgeByItsOwnAddressTakesTheNamedPartitionOfTheNamedQueue() {
+    client.push("q/messages", "p", "goes");
+    client.push("q/messages", "other", "stays");
+    client.push("q", "p", "stays");
+    var purge = Json.object().put("queue", "q/messages").put("partition", "p");
+    assertEquals(1, client.post("/api/v1/purge", purge).json().get("deleted").intValue());
+    assertEquals(404, client.post("/api/v1/purge", purge.put("partition", "")).status());
+    assertEquals(List.of("stays"), texts(client.pop("q%2Fmessages", "batch=9&partitions=0")));
+    assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
+  }
+
+  @Test
+  void everyDestructiveCallRefusesAParameterOrAFieldThatItDoesNotKnow() {
+    client.push("q", "p", "stays");
+    for (var route : RouteTable.all()) {
+      if (route.takes() != null) {
+        var path = route.path().replaceAll("[{<]\\w+[}>]", "q");
+        assertEquals(400, send(route.method(), path + "?only=p", "").status(), path);
+        var answer = send(route.method(), path, "{\"only\":\"p\"}");
+        assertEquals(400, answer.status(), path);
+        assertTrue(answer.body().contains("only is unknown"), answer::body);
+      }
+    }
+    assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          DELETE | resources/queues/q/messages?partition               | ''
+          DELETE | resources/queues/q/messages?partition=p&partition=o | ''
+          DELETE | resources/queues/q/messages?purge=false             | ''
+          DELETE | resources/queues/q/messages                         | {"partition":"o"}
+          DELETE | resources/queues/q/messages                         | partition=o
+          POST   | purge?partition=o                                   | {"queue":"q"}
+          POST   | purge                                               | {"queue":"q","partition":["o"]}
+          POST   | purge                                               | {"queue":"o","queue":"q"}
+          DELETE | dlq?queue=q&consumerGroup=                          | ''
+          POST   | dlq/replay                                          | {"queue":"q","consumerGroup":""}
+          DELETE | consumer-groups/g?deleteMetadata=                   | ''
+          POST   | consumer-groups/g/queues/q/partitions/p/seek        | {"timestamp":1700000000}
+          POST   | consumer-groups/g/queues/q/partitions/p/seek        | {"toEnd":false}
+          POST   | consumer-groups/g/queues/q/seek | {"toEnd":true,"timestamp":"2020-01-01T00:00:00Z"}
+          POST   | kv     | [{"op":"delete","ns":"n","key":"k","expected":3}]
+          POST   | timers | [{"op":"cancel","queue":"q","timerKey":"k","partition":"o"}]
+          """)
+  void aFilterThatWouldBeIgnoredIsRefused(String method, String path, String body) {
+    client.push("q", "p", "stays");
+    assertEquals(400, send(method, "/api/v1/" + path, body).status());
+    assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
+  }
+
+  private ApiFixture.Answer send(String method, String path, String body) {
+    var request = api.request(path).header("x-queen-tenant", client.tenant().toString());
+    return api.send(request.method(method, BodyPublishers.ofString(body)));
   }
 
   @Test

@@ -10,6 +10,7 @@ package dev.queencell.http.route;
  * @param bodyBytesMax a larger body is refused before it is parsed; settings may lower the bound
  * @param answerBytesMax an answer of stored items ends behind the item that reaches this size; 0
  *     for an answer that is no page of payloads
+ * @param takes all that a destructive call may say; null for a call that ignores unknown inputs
  */
 public record Route(
     String method,
@@ -22,7 +23,8 @@ public record Route(
     Waiting waiting,
     int bodyBytesMax,
     int answerBytesMax,
-    Operation operation) {
+    Operation operation,
+    KnownInputs takes) {
 
   /** The class of usage that a request counts in. */
   public enum Billing {

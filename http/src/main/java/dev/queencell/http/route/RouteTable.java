@@ -102,7 +102,12 @@ public final class RouteTable {
         Route.Waiting.valueOf(constant(cells.next())),
         bytes(cells.next()),
         bytes(cells.next()),
-        Operation.valueOf(constant(cells.next())));
+        Operation.valueOf(constant(cells.next())),
+        cells.hasNext() ? inputs(cells.next()) : null);
+  }
+
+  private static KnownInputs inputs(String cell) {
+    return cell.equals("nothing") ? KnownInputs.NONE : KnownInputs.of(cell.split(",", -1));
   }
 
   private static String constant(String cell) {

@@ -3,6 +3,7 @@ package dev.queencell.http.route;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,13 @@ class RouteTableTest {
   void noRowIsHiddenByAnEarlierOne() {
     for (var route : RouteTable.all()) {
       assertSame(route, RouteTable.find(route.method(), route.path()));
+    }
+  }
+
+  @Test
+  void everyDeletionListsWhatItTakes() {
+    for (var route : RouteTable.all()) {
+      assertTrue(!route.method().equals("DELETE") || route.takes() != null, route::toString);
     }
   }
 

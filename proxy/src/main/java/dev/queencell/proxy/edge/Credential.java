@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
 import org.eclipse.jetty.http.HttpFields;
@@ -25,33 +26,19 @@ record Credential(String keyHash, String session) {
    * follows a link to an API path, or that another site's page has send something, sends its cookie
    * without anybody having meant to: it counts as nothing.
    */
-  static Credential of(HttpFields headers, String path, boolean reads) {
+  static Credential of(HttpFields headers, String path, boolean reads, boolean pops) {
     var value = headers.get(HttpHeader.AUTHORIZATION);
     if (value != null && value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
       var token = value.substring(SCHEME.length()).strip();
       boolean isKey = token.startsWith(KEY_PREFIX) && token.length() <= KEY_CHARS_MAX;
       return isKey ? new Credential(Sha256.hex(token), null) : ofSession(token);
     }
-    boolean followedLink =
-        "navigate".equalsIgnoreCase(headers.get("Sec-Fetch-Mode"))
-            && RouteClassifier.mayBeApi(path);
-    return followedLink || (!reads && isFromElsewhere(headers)) ? NONE : ofCookie(headers);
-  }
-
-  /**
-   * Whether a page of another origin asked for the request. Browsers send {@code Sec-Fetch-Site}
-   * over TLS and to loopback only; elsewhere {@code Origin} tells.
-   */
-  static boolean isFromElsewhere(HttpFields headers) {
-    var site = headers.get("Sec-Fetch-Site");
-    if (site != null) {
-      return site.equalsIgnoreCase("cross-site") || site.equalsIgnoreCase("same-site");
-    }
-    var origin = headers.get(HttpHeader.ORIGIN);
-    var host = headers.get(HttpHeader.HOST);
-    return origin != null
-        && !origin.equalsIgnoreCase("http://" + host)
-        && !origin.equalsIgnoreCase("https://" + host);
+    var browser = new BrowserHeaders(headers::get);
+    boolean isMeant =
+        browser.isNavigation()
+            ? reads && !RouteClassifier.mayBeApi(path)
+            : !browser.isForeign(pops);
+    return isMeant ? ofCookie(headers) : NONE;
   }
 
   private static Credential ofCookie(HttpFields headers) {

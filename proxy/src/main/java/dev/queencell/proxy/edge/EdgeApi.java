@@ -94,7 +94,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     } else {
       var session =
           FrontDoor.carries(http.path()) || FrontDoor.isControlPlane(http.path())
-              ? Credential.of(http.headers(), "/", true).sessionHash()
+              ? Credential.of(http.headers(), "/", true, false).sessionHash()
               : null;
       pauseMs = edge.visitors.callPauseMs(client, session);
     }

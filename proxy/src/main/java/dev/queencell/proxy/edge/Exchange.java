@@ -68,7 +68,7 @@ final class Exchange {
     this.headers = http.headers();
     this.route = route;
     this.query = uri.getQuery();
-    this.credential = Credential.of(headers, uri.getPath(), reads());
+    this.credential = Credential.of(headers, uri.getPath(), reads(), route.pops());
     this.waiting =
         route.waiting() == Route.Waiting.QUERY ? PopQuery.of(uri.getQuery()) : PopQuery.AT_ONCE;
     boolean chunked = headers.contains(HttpHeader.TRANSFER_ENCODING);

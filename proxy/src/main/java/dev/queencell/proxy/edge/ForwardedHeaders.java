@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.proxy.upstream.RequestBytes;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpField;
@@ -62,7 +63,10 @@ final class ForwardedHeaders {
     var named = client.getField(HttpHeader.CONNECTION);
     for (HttpField field : client) {
       var name = field.getLowerCaseName();
-      if (!CONNECTION_ONLY.contains(name) && !CLIENT_ONLY.contains(name) && !isNamed(named, name)) {
+      if (!CONNECTION_ONLY.contains(name)
+          && !CLIENT_ONLY.contains(name)
+          && !BrowserHeaders.NAMES.contains(name)
+          && !isNamed(named, name)) {
         broker.header(field.getName(), field.getValue());
       }
     }

@@ -1,5 +1,7 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
@@ -55,6 +57,8 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
           "retry-after",
           "cache-control",
           "content-security-policy",
+          "x-content-type-options",
+          "referrer-policy",
           "www-authenticate");
 
   /** True for the paths that go this way. An odd spelling is none of them. */
@@ -73,6 +77,7 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
     if (!METHODS.contains(request.getMethod())) {
       throw Refusals.routeBlocked();
     }
+    refuseForeignSignIn(request);
     var body = HttpServer.body(ctx, BODY_BYTES_MAX);
     var prefix = isControlPlane(request.getHttpURI().getPath()) ? "" : PREFIX;
     var target = prefix + request.getHttpURI().getPathQuery();
@@ -81,6 +86,17 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
       send(ctx, request, answer);
     } catch (StateAwayException e) {
       throw Refusals.notConfigured();
+    }
+  }
+
+  /** The tenant state would refuse it too, but only the proxy sees the headers that differ. */
+  private static void refuseForeignSignIn(ServletContextRequest request) {
+    var browser = new BrowserHeaders(request.getHeaders()::get);
+    if (request.getMethod().equals("POST")
+        && request.getHttpURI().getPath().equals("/auth/login")
+        && browser.isForeign(false)) {
+      throw new HttpProblem(
+          403, "another site asked to log in here: " + browser.cause(), "forbidden");
     }
   }
 
@@ -108,7 +124,7 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
         headers.add(new BasicHeader(name, value));
       }
     }
-    if (Credential.isFromElsewhere(client)) {
+    if (new BrowserHeaders(client::get).isForeign(false)) {
       headers.add(new BasicHeader("Sec-Fetch-Site", "cross-site"));
     }
     if (request.getConnectionMetaData().isSecure()) {

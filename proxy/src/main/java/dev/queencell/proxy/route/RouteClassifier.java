@@ -110,6 +110,7 @@ public final class RouteClassifier {
         Route.Waiting.NONE,
         UNLISTED_BODY_BYTES_MAX,
         0,
-        Operation.NONE);
+        Operation.NONE,
+        null);
   }
 }

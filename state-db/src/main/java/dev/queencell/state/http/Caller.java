@@ -9,7 +9,7 @@ import java.util.UUID;
  * A person's request as the proxy describes it: credential, addressed cluster, client address.
  *
  * <p>A cookie only counts where a page of ours can have sent it: not on a navigation to an API
- * path, and not on a change that another site asked for. An {@code Authorization} header is never
+ * path, and not on a call that another site's page made. An {@code Authorization} header is never
  * sent by a browser on its own, and counts always.
  */
 record Caller(
@@ -37,7 +37,7 @@ record Caller(
     var authorization = Optional.ofNullable(request.getHeader("Authorization"));
     boolean navigates = "navigate".equals(request.getHeader("Sec-Fetch-Mode"));
     boolean changes = !request.getMethod().equals("GET") && !request.getMethod().equals("HEAD");
-    boolean foreign = changes && isForeign(ctx);
+    boolean foreign = (changes || !navigates) && isForeign(ctx);
     boolean isApi = !ctx.path().startsWith(FRONT + "/auth/") && !ctx.path().equals(REPORT_PAGE);
     return new Caller(
         authorization

@@ -37,6 +37,9 @@ record Field(String name, JsonNode value, boolean isRequired) {
   private static final int ECHOED_CHARS_MAX = 80;
   static final long BODY_BYTES_MAX = 1024 * 1024;
 
+  /** The attribute of a request that holds its body. */
+  private static final String BODY = "queencell.body";
+
   private static final Pattern SLUG = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
   private static final Pattern KEY_HASH = Pattern.compile("[0-9a-f]{64}");
   private static final Pattern EMAIL = Pattern.compile("[^@\\s\\p{Cntrl}]+@[^@\\s\\p{Cntrl}]+");
@@ -46,7 +49,12 @@ record Field(String name, JsonNode value, boolean isRequired) {
 
   /** Reads the body: 413 over the cap, 400 when it is not one JSON object. */
   static Field body(Context ctx) {
-    return new Field("", object(HttpServer.body(ctx, BODY_BYTES_MAX)), true);
+    return new Field("", object(bytes(ctx)), true);
+  }
+
+  /** The bytes of the body, which is read once however often it is asked for. */
+  static byte[] bytes(Context ctx) {
+    return ctx.attributeOrCompute(BODY, _ -> HttpServer.body(ctx, BODY_BYTES_MAX));
   }
 
   /** Reads a body, in the control plane's words. */

@@ -32,10 +32,17 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
   private static final Pattern FORM_FIELD = Pattern.compile("(?:^|&)(email|password|next)=([^&]*)");
   private static final String PAGE = Resources.text("/dev/queencell/state/login.html");
+  private static final String STYLE = Resources.text("/dev/queencell/state/login.css");
+
+  /** The console's policy, for a page that has a form and no script. */
+  private static final String POLICY =
+      "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'self';"
+          + " frame-ancestors 'none'";
 
   void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));
-    routes.get(Caller.FRONT + "/auth/login", this::loginPage);
+    routes.get(Caller.FRONT + "/auth/login", ctx -> send(ctx, "text/html", PAGE));
+    routes.get(Caller.FRONT + "/auth/login.css", ctx -> send(ctx, "text/css", STYLE));
     routes.post(Caller.FRONT + "/auth/login", Answers.worded(this::login));
     routes.post(Caller.FRONT + "/auth/logout", json(this::logout));
     routes.get(Caller.FRONT + "/auth/me", json(this::me));
@@ -49,9 +56,12 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
         .orElseGet(() -> Answers.of("keys", List.of()));
   }
 
-  private void loginPage(Context ctx) throws IOException {
-    var bytes = PAGE.getBytes(StandardCharsets.UTF_8);
-    ctx.res().setContentType("text/html; charset=utf-8");
+  private static void send(Context ctx, String type, String text) throws IOException {
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    ctx.res().setContentType(type + "; charset=utf-8");
+    ctx.res().setHeader("Content-Security-Policy", POLICY);
+    ctx.res().setHeader("X-Content-Type-Options", "nosniff");
+    ctx.res().setHeader("Referrer-Policy", "same-origin");
     ctx.res().setHeader("Cache-Control", "no-store");
     ctx.res().setContentLength(bytes.length);
     ctx.res().getOutputStream().write(bytes);

@@ -71,6 +71,7 @@ public final class StateApi {
           routes.exception(NotFoundResponse.class, (_, ctx) -> HttpServer.write(noRoute(ctx), ctx));
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
+          routes.beforeMatched(Answers.worded(new DestructiveCalls()));
           new TenantRoutes(ledger).addTo(routes);
           new CellRoutes(ledger).addTo(routes);
           new ClusterRoutes(ledger, parts.quotas(), broker).addTo(routes);

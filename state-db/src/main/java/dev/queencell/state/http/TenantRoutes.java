@@ -160,7 +160,7 @@ record TenantRoutes(Ledger ledger) {
   }
 
   private Object deleteTenant(Context ctx) {
-    boolean force = "true".equals(ctx.queryParam("force"));
+    boolean force = "true".equals(Field.query(ctx, "force").choice(List.of("true", "false")));
     var gone = ledger.write(tx -> Deletion.delete(tx, slug(ctx), force));
     return Answers.of("clusters", gone.orElse(List.of())).put("existed", gone.isPresent());
   }

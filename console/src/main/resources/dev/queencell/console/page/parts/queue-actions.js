@@ -37,10 +37,7 @@ export function Destroy({ queue, onSubmit, children, ...dialog }) {
 
 export function Purge({ queue, partition }) {
   async function purge() {
-    const { deleted } = await del(route`/api/v1/resources/queues/${queue}/messages`, {
-      partition,
-      purge: true,
-    });
+    const { deleted } = await post("/api/v1/purge", { queue, partition });
     return `Purged ${some(deleted, "message")}.`;
   }
   const place = partition ? `partition ${partition}` : queue;

@@ -1,0 +1,95 @@
+package dev.queencell.broker.http;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.server.BrowserHeaders;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Keeps web pages of others away from the broker, whose port any page can reach that is open on a
+ * machine near it. Requests of programs pass untouched. Thread-safe.
+ *
+ * <ul>
+ *   <li>A page of another origin is refused, unless CORS allows its origin.
+ *   <li>A page whose own name was pointed at the broker (DNS rebinding) is of the same origin. So a
+ *       broker without tokens serves browsers only under names that no stranger can own.
+ * </ul>
+ *
+ * @param corsOrigin the origin that may call, or {@code *}; null for none
+ * @param hosts public names under which browsers may ask, in lower case; {@code *} for all
+ * @param checksTokens whether a page needs a token, which no foreign page has
+ */
+public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTokens) {
+  private static final String ALL = "*";
+  private static final Pattern PORT = Pattern.compile("\\.?(:\\d*)?$");
+
+  /** Addresses, names of one label, and the domains that the public DNS does not resolve. */
+  private static final Pattern PRIVATE_HOST =
+      Pattern.compile("\\[.*]|[\\d.]+|[^.]*|.*\\.(localhost|local|internal|home\\.arpa)");
+
+  public void register(RoutesConfig routes) {
+    // A preflight is always answered; it lets the page in only with the headers of allow().
+    routes.options("/*", Answer::nothing);
+    routes.before(this::admit);
+  }
+
+  /**
+   * The same routes for programs alone: a browser's request takes a thread, and is judged there.
+   */
+  public static AsyncRoutes<AsyncExchange> forPrograms(AsyncRoutes<AsyncExchange> routes) {
+    return exchange -> !new BrowserHeaders(exchange::header).isPresent() && routes.begin(exchange);
+  }
+
+  private void admit(Context ctx) {
+    var method = ctx.req().getMethod();
+    if (corsOrigin != null) {
+      allow(ctx, method);
+    }
+    var browser = new BrowserHeaders(ctx.req()::getHeader);
+    if (method.equals("OPTIONS") || !browser.isPresent() || isAllowed(ctx.header("Origin"))) {
+      return;
+    }
+    var route = Routing.of(ctx);
+    boolean pops = route != null && route.pops();
+    boolean followsLink = browser.isNavigation() && method.equals("GET") && !pops;
+    if (!followsLink && browser.isForeign(pops)) {
+      throw forbidden(
+          "a page of another origin asked for this (%s); QUEENCELL_CORS_ORIGIN allows an origin"
+              .formatted(browser.cause()));
+    }
+    if (!checksTokens && !browser.isSecureAndForwarded() && !isKnown(ctx.header("Host"))) {
+      throw forbidden(
+          "browsers can't use this host name for the broker; add it to QUEENCELL_BROWSER_HOSTS");
+    }
+  }
+
+  private void allow(Context ctx, String method) {
+    var response = ctx.res();
+    response.setHeader("Access-Control-Allow-Origin", corsOrigin);
+    if (method.equals("OPTIONS")) {
+      response.setHeader("Access-Control-Allow-Methods", "GET, POST, PUT, DELETE, OPTIONS");
+      response.setHeader("Access-Control-Allow-Headers", "Content-Type, Authorization");
+      response.setHeader("Access-Control-Max-Age", "86400");
+    }
+  }
+
+  private boolean isAllowed(String origin) {
+    return corsOrigin != null && (corsOrigin.equals(ALL) || corsOrigin.equalsIgnoreCase(origin));
+  }
+
+  private boolean isKnown(String hostHeader) {
+    var withPort = Objects.requireNonNullElse(hostHeader, "").toLowerCase(Locale.ROOT);
+    var host = PORT.matcher(withPort).replaceFirst("");
+    return PRIVATE_HOST.matcher(host).matches() || hosts.contains(host) || hosts.contains(ALL);
+  }
+
+  private static HttpProblem forbidden(String text) {
+    return new HttpProblem(403, text, "forbidden");
+  }
+}

@@ -1,0 +1,41 @@
+package dev.queencell.broker.queues;
+
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.util.UUID;
+
+/**
+ * The stored names of deleted queues whose path also reads as a call on another queue, see {@link
+ * QueueRemovals}. A tenant's list is bounded, and a full list counts as holding every name, which
+ * errs on the side of deleting nothing. Thread-safe.
+ */
+public record DeletedNames(WriterCalls calls) {
+  private static final int NAMES_MAX = 1_000;
+  private static final Statements SQL = Statements.beside(DeletedNames.class);
+
+  /** Durable when it returns. */
+  void remember(UUID tenant, String name) {
+    store(tenant, "deleted_names/remember", tenant, name, NAMES_MAX);
+  }
+
+  boolean mayHold(UUID tenant, String name) {
+    return calls.read(SQL, tx -> tx.holds("deleted_names/may_hold", name, NAMES_MAX, tenant));
+  }
+
+  /** Removes the names of a tenant that is deleted. */
+  public void forget(UUID tenant) {
+    store(tenant, "deleted_names/forget", tenant);
+  }
+
+  private void store(UUID tenant, String statement, Object... parameters) {
+    calls.onWriter(
+        tenant,
+        writer ->
+            writer
+                .commit
+                .rows()
+                .changes
+                .add(session -> new Tx(session, SQL).change(statement, parameters)));
+  }
+}

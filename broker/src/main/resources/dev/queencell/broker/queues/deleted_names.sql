@@ -1,0 +1,14 @@
+-- name: remember
+-- Counts the tenant's rows by the primary key; only the journal writes the table.
+INSERT INTO queen.deleted_queue_names (tenant, name)
+SELECT asked.tenant, asked.name FROM (VALUES (?::uuid, ?::text)) asked (tenant, name)
+WHERE (SELECT count(*) FROM queen.deleted_queue_names d WHERE d.tenant = asked.tenant) < ?
+ON CONFLICT DO NOTHING;
+
+-- name: may_hold
+-- Reads the tenant's rows by the primary key. A full list may have turned any name away.
+SELECT count(*) FILTER (WHERE name = ?) > 0 OR count(*) >= ? FROM queen.deleted_queue_names WHERE tenant = ?;
+
+-- name: forget
+-- By the primary key.
+DELETE FROM queen.deleted_queue_names WHERE tenant = ?;

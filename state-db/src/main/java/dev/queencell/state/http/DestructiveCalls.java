@@ -1,0 +1,53 @@
+package dev.queencell.state.http;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.KnownInputs;
+import dev.queencell.state.control.Refusal;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Refuses a call that deletes or ends something when the call has a parameter or a field that its
+ * route would ignore. A {@code DELETE} that is not listed here takes its path alone. Stateless.
+ */
+final class DestructiveCalls implements Handler {
+  /** The calls whose method and path match a pattern. */
+  private record Call(Pattern pattern, KnownInputs inputs) {
+    Call(String pattern, String... names) {
+      this(Pattern.compile(pattern), KnownInputs.of(names));
+    }
+  }
+
+  private static final List<Call> CALLS =
+      List.of(
+          new Call("PUT /api/cp/(tenants|clusters)/[^/]+/status", "status"),
+          new Call("POST /api/cp/tenants/[^/]+/purge"),
+          new Call("POST /api/cp/clusters/[^/]+/move", "cell", "max_seconds", "drop_ephemeral"),
+          new Call("POST /api/cp/keys/[^/]+/rotate", "key_hash", "overlap_seconds"),
+          new Call("POST .*/api/console/keys/[^/]+/rotate", "overlap_seconds"),
+          new Call("DELETE /api/cp/tenants/[^/]+", "?force"),
+          new Call("DELETE .*/members", "email"),
+          new Call("DELETE .*"));
+
+  @Override
+  public void handle(Context ctx) {
+    var asked = ctx.req().getMethod() + " " + ctx.path();
+    for (var call : CALLS) {
+      if (call.pattern.matcher(asked).matches()) {
+        check(ctx, call.inputs);
+        return;
+      }
+    }
+  }
+
+  private static void check(Context ctx, KnownInputs inputs) {
+    var body = Field.bytes(ctx);
+    try {
+      inputs.check(ctx.req().getQueryString(), body);
+    } catch (HttpProblem e) {
+      throw Refusal.invalid(e.getMessage());
+    }
+  }
+}
