@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * when it is older than any window that its ring is for. What must outlive its slot is moved on,
  * some rows at a time.
  *
+ * <p>TRUNCATE takes rows from under older snapshots, and a dump takes its snapshot before its
+ * locks. A dead slot therefore waits for every snapshot in which its rows may still be wanted.
+ *
  * <p>Used by retention's thread.
  */
 final class Slots {
@@ -54,6 +57,9 @@ final class Slots {
     final short number;
     long newestMicros;
     long wantedFrom = Long.MIN_VALUE;
+
+    /** The first transaction that had not ended when the slot was found dead; 0 before. */
+    long deadSinceXid;
 
     Closed(short number, long newestMicros) {
       this.number = number;
@@ -172,10 +178,17 @@ final class Slots {
           ring.kind == Kind.HASHES
               ? age > ring.longestLifeSeconds() * MICROS
               : age > ring.periodSeconds * MICROS / 2 && isDead(tx, ring, slot, age);
-      if (dead && truncate(tx, ring, slot)) {
+      if (dead && !isInOlderSnapshot(tx, slot) && truncate(tx, ring, slot)) {
         closed.get(ring).remove(slot);
       }
     }
+  }
+
+  private static boolean isInOlderSnapshot(Tx tx, Closed slot) throws SQLException {
+    if (slot.deadSinceXid == 0) {
+      slot.deadSinceXid = tx.number("slots/next_xid");
+    }
+    return tx.holds("slots/older_snapshot", slot.deadSinceXid);
   }
 
   /** Whether nothing in a slot is wanted; moves on what has outlived it. */

@@ -47,6 +47,18 @@ FROM (
 ) kept
 WHERE m.bucket = ? AND m.partition_id = kept.partition_id AND m.base_offset = kept.base_offset;
 
+-- name: next_xid
+-- Every transaction that has ended lies below this one. Reads no table.
+SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint;
+
+-- name: older_snapshot
+-- Whether another session may not see all transactions below the given one. Every role sees these columns of every
+-- session; autovacuum has no user. No lock.
+SELECT EXISTS (
+  SELECT FROM pg_stat_activity
+  WHERE datname = current_database() AND pid <> pg_backend_pid() AND usesysid IS NOT NULL
+    AND age(backend_xmin) > age(?::bigint::text::xid8::xid));
+
 -- name: truncate
 -- Both statements are one transaction.
 -- Takes the slot away from readers, not the tables from writers: its locks are on the children alone.

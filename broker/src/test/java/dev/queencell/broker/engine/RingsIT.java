@@ -25,6 +25,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class RingsIT {
   private static final String QUEUE = "hourly";
+  private static final String ASKED_FOR_SNAPSHOTS =
+      "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() AND query LIKE '%age(backend' || '_xmin)%'";
 
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
@@ -156,6 +158,28 @@ class RingsIT {
     }
     assertEquals(expected, seen);
     Await.until("what was moved is deleted", () -> rows("segments_0") == 0);
+  }
+
+  @Test
+  void aDumpThatHasItsSnapshotAndNoLockYetMissesNoMovedRow() throws Exception {
+    configure("retentionSeconds", 0);
+    configure("completedRetentionSeconds", 3600);
+    cell.push(QUEUE, "p", "unread");
+    try (var dump = DATABASE.connect();
+        var statement = dump.createStatement()) {
+      statement.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+      hoursPass(1);
+      Await.until("the slot is closed", () -> slots() >= 1);
+      hoursPass(5);
+      Await.until("the row is moved on", () -> rows("segments_0") == 1);
+      Await.until(
+          "retention has decided about the slot",
+          () -> slots() == 0 || number(ASKED_FOR_SNAPSHOTS) > 0);
+      var row = statement.executeQuery("SELECT count(*) FROM queen.segments_1");
+      row.next();
+      assertEquals(1, row.getLong(1));
+    }
+    Await.until("the slot is free after the dump", () -> slots() == 0);
   }
 
   @Test
