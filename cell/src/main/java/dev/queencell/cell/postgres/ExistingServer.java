@@ -14,6 +14,9 @@ public final class ExistingServer {
   /** The oldest release that will do. */
   private static final int MAJOR_MIN = 16;
 
+  /** Two do for an idle pool; the others are for a pool that has other clients. */
+  private static final int FURTHER_QUESTIONS = 8;
+
   /** The answers of {@code server-facts.sql}. */
   record Facts(int major, boolean isStandby, boolean mayCreate, String encoding) {}
 
@@ -73,18 +76,27 @@ public final class ExistingServer {
 
   /**
    * Whether {@code first} is served by one and the same process while {@code second} has a
-   * transaction open. A pooler in transaction mode lends out the session it got back last: then the
-   * second has the first one's, and the first gets another.
+   * transaction open, and afterwards. A pooler in transaction mode that lends out the session it
+   * got back last gives the first one's to the second. One that goes round robin gives the second
+   * one's to the first, once that session is free again.
    */
   static boolean keepsItsSession(Connection first, Connection second) throws SQLException {
     int before = servedBy(first);
     second.setAutoCommit(false);
     try {
       int other = servedBy(second);
-      return other != before && servedBy(first) == before;
+      if (other == before || servedBy(first) != before) {
+        return false;
+      }
     } finally {
       second.rollback();
     }
+    for (int i = 0; i < FURTHER_QUESTIONS; i++) {
+      if (servedBy(first) != before) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static int servedBy(Connection connected) throws SQLException {

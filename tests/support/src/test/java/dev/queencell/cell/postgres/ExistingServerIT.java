@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.postgres.ExistingServer.Facts;
 import dev.queencell.testsupport.PostgresServer;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -54,5 +57,23 @@ class ExistingServerIT {
         assertThrows(
             IllegalStateException.class, () -> ExistingServer.requireUsable(facts, "18.6"));
     assertTrue(e.getMessage().contains(reason), e.getMessage());
+  }
+
+  @Test
+  void aPoolOfTwoSessionsThatGoesRoundRobinIsFound() throws Exception {
+    try (var one = server.dataSource("postgres").getConnection();
+        var two = server.dataSource("postgres").getConnection()) {
+      // The second client holds session two during the first client's second statement.
+      var turns =
+          Stream.concat(Stream.of(one), Stream.iterate(one, last -> last.equals(one) ? two : one))
+              .iterator();
+      var pooled =
+          (Connection)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(),
+                  new Class<?>[] {Connection.class},
+                  (_, method, arguments) -> method.invoke(turns.next(), arguments));
+      assertFalse(ExistingServer.keepsItsSession(pooled, two));
+    }
   }
 }
