@@ -110,7 +110,7 @@ find_server() {
   if [[ -n $OPT_CLUSTER ]]; then HEADERS+=("Host: $OPT_CLUSTER.localhost"); fi
   if [[ -n $OPT_TENANT ]]; then HEADERS+=("x-queen-tenant: $OPT_TENANT"); fi
   if [[ -n $OPT_KEY_FILE ]]; then
-    key=$(head -c 8192 -- "$OPT_KEY_FILE" 2>/dev/null | tr -d '\r') || die "can't read $OPT_KEY_FILE"
+    key=$(head -c 8192 -- "$OPT_KEY_FILE" 2>/dev/null | text_of -) || die "can't read $OPT_KEY_FILE"
     if [[ ! $key =~ ^[[:graph:]]+$ ]]; then die "$OPT_KEY_FILE must hold one key and nothing else"; fi
     # An open broker would ignore the key and act on another tenant's queues.
     if [[ $key == qk_* && -z $OPT_CLUSTER$OPT_URL ]]; then wrong_use "a cluster's key needs --cluster"; fi

@@ -47,9 +47,20 @@ means() {
     exits 1
     has 'broker.local.env line 3'
   done
-  reads $'A=1\rB=2'
+  reads $'A=1\eB=2'
   exits 1
   has 'a control character'
+}
+
+@test "settings and secrets are read with any line end and byte order mark" {
+  for charset in UTF-8 UTF-16LE UTF-16BE; do
+    for end in $'\r' $'\r\n' $'\n'; do
+      printf '\xef\xbb\xbf%s' "# ours${end}A=käse${end}" "B=2$end" | iconv -f UTF-8 -t "$charset" >"$FOLDER/settings"
+      printf '\xef\xbb\xbf%s' "sésame $end$end" | iconv -f UTF-8 -t "$charset" >"$FOLDER/secret"
+      run kit_shell "read_settings '$FOLDER/settings'; echo \"\${SETTING_LINES[*]} \${SETTING_VALUES[*]}|\$(secret_text '$FOLDER/secret')|\""
+      [[ $output == '2 3 käse 2|sésame |' ]]
+    done
+  done
 }
 
 @test "blank lines and comments are none, and the last line needs no end" {

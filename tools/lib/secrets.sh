@@ -6,11 +6,30 @@ SECRET_BYTES=32
 
 secret_file() { printf '%s/secrets/%s' "$QUEENCELL_HOME" "$1"; }
 
-# secret_text FILE: its first line, however an editor ended it.
+# text_of FILE: its text in UTF-8, without byte order marks and with LF as line end. The file is read once, so it
+# may be a pipe; - is standard input.
+text_of() {
+  if [[ $1 == - ]]; then decode_text; else decode_text <"$1"; fi
+}
+
+decode_text() {
+  local LC_ALL=C start='' text
+  IFS= read -r -d '' -n 2 start || true
+  case $start in
+    $'\xff\xfe') text=$(iconv -f UTF-16LE -t UTF-8) || return 1 ;;
+    $'\xfe\xff') text=$(iconv -f UTF-16BE -t UTF-8) || return 1 ;;
+    *) text=$start$(tr -d '\0') ;;
+  esac
+  text=${text//$'\xef\xbb\xbf'/} text=${text//$'\r\n'/$'\n'}
+  printf '%s\n' "${text//$'\r'/$'\n'}"
+}
+
+# secret_text FILE: its first line that is not empty, however an editor saved it.
 secret_text() {
-  local text=''
-  IFS= read -r text <"$1" || true
-  printf '%s' "${text%$'\r'}"
+  local text
+  text=$(text_of "$1") || true
+  while [[ $text == $'\n'* ]]; do text=${text:1}; done
+  printf '%s' "${text%%$'\n'*}"
 }
 
 # write_secret FILE < TEXT: a file that only the services' user can read.

@@ -1,16 +1,16 @@
 # Reads files of settings as people write them: NAME=VALUE lines, also with `export`, blanks around the
-# `=`, quotes, comments, a byte order mark and Windows' line ends. A line that can't be read as it was
+# `=`, quotes, comments, a byte order mark and any line ends. A line that can't be read as it was
 # meant is refused by its number. Nothing in a file is ever run or expanded.
 
 # read_settings FILE [FILTER]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
 # from what the filter makes of the file.
 read_settings() {
-  local line name value number=0
+  local line name value text number=0
   SETTING_NAMES=() SETTING_VALUES=() SETTING_LINES=()
   if [[ ! -r $1 ]]; then die "can't read $1"; fi
+  text=$(text_of "$1") || die "$1 can't be read as UTF-16; save it as UTF-8"
   while IFS= read -r line || [[ -n $line ]]; do
-    number=$((number + 1)) line=${line%$'\r'}
-    if ((number == 1)); then line=${line#$'\xef\xbb\xbf'}; fi
+    number=$((number + 1))
     if [[ $line =~ ^[[:blank:]]*(#.*)?$ ]]; then continue; fi
     if ! [[ $line =~ ^[[:blank:]]*(export[[:blank:]]+)?([A-Za-z_][A-Za-z0-9_.]*)[[:blank:]]*=(.*)$ ]]; then
       die "$1 line $number is no setting; it takes NAME=VALUE"
@@ -18,7 +18,7 @@ read_settings() {
     name=${BASH_REMATCH[2]}
     read_value "${BASH_REMATCH[3]}" "$name" || die "$1 line $number: the value of $name $VALUE_PROBLEM"
     SETTING_NAMES+=("$name") SETTING_VALUES+=("$value") SETTING_LINES+=("$number")
-  done < <(tr -d '\0' <"$1" | "${2:-cat}")
+  done < <("${2:-cat}" <<<"$text")
 }
 
 # read_value TEXT NAME: sets value to what stands behind the `=`; returns 1 and sets VALUE_PROBLEM when
@@ -51,4 +51,12 @@ read_value() {
     done
     value=${value#"${value%%[![:blank:]]*}"} value=${value%"${value##*[![:blank:]]}"}
   fi
+}
+
+# print_setting NAME VALUE: a line that read_settings and a shell read back. A control character becomes a blank,
+# since a line that is refused would keep every command out of a home.
+print_setting() {
+  local value=${2//[[:cntrl:]]/ } apostrophe="'\\''"
+  value=${value//\'/"$apostrophe"}
+  printf "%s='%s'\n" "$1" "$value"
 }

@@ -1,7 +1,6 @@
 package dev.queencell.http;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,9 +22,7 @@ import java.util.regex.Pattern;
  * where it can't be used, and a name in it that nobody reads is a problem too.
  */
 public final class Settings {
-  /** A byte order mark counts as one. */
-  private static final Pattern LINE_ENDS_AROUND =
-      Pattern.compile("\\A[\\uFEFF\\r\\n]+|[\\r\\n]+\\z");
+  private static final Pattern LINE_ENDS_AROUND = Pattern.compile("\\A[\\r\\n]+|[\\r\\n]+\\z");
 
   private final Map<String, String> environment;
   private final SettingsOrigin origin;
@@ -100,7 +97,7 @@ public final class Settings {
     }
     lines.add("%s_FILE = %s".formatted(name, file));
     try {
-      var text = LINE_ENDS_AROUND.matcher(Files.readString(Path.of(file))).replaceAll("");
+      var text = LINE_ENDS_AROUND.matcher(TextFile.read(Path.of(file))).replaceAll("");
       if (!text.isBlank()) {
         return text;
       }

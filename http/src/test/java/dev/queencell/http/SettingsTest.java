@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -130,5 +131,12 @@ class SettingsTest {
     assertEquals("mine", settings.secret("A"));
     assertEquals("of the kit", settings.secret("B"));
     settings.conclude();
+  }
+
+  @Test
+  void aSecretIsReadFromUtf16Too(@TempDir Path own) throws Exception {
+    var file =
+        Files.writeString(own.resolve("secret"), "\uFEFFsésame\r", StandardCharsets.UTF_16LE);
+    assertEquals("sésame", new Settings(Map.of("KEY_FILE", file.toString())).secret("KEY"));
   }
 }

@@ -22,7 +22,7 @@ public record CellHome(Path folder, Map<String, String> settings) {
   /** As the kit writes it, and as a person may have changed it; see tools/lib/settings.sh. */
   private static final Pattern LINE =
       Pattern.compile(
-          "\\uFEFF?\\s*(?:export\\s+)?([A-Z][A-Z0-9_]*)\\s*=\\s*"
+          "\\s*(?:export\\s+)?([A-Z][A-Z0-9_]*)\\s*=\\s*"
               + "(?:'([^']*(?:'\\\\''[^']*)*)'|\"([^\"]*)\"|([^\\s'\"#]*))\\s*(?:#.*)?");
 
   /** The processes of a cell, in the order of their start. */
@@ -41,7 +41,7 @@ public record CellHome(Path folder, Map<String, String> settings) {
     var file = folder.toAbsolutePath().resolve("cell.env");
     try {
       var settings = new HashMap<String, String>();
-      for (var line : Files.readAllLines(file)) {
+      for (var line : TextFile.read(file).lines().toList()) {
         var match = LINE.matcher(line);
         if (match.matches()) {
           Stream.of(match.group(2), match.group(3), match.group(4))

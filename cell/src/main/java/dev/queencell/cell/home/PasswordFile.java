@@ -1,20 +1,17 @@
 package dev.queencell.cell.home;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /** A file with a password and nothing else. */
 public final class PasswordFile {
-  /** A byte order mark counts as one. */
-  private static final Pattern LINE_ENDS_AROUND =
-      Pattern.compile("\\A[\\uFEFF\\r\\n]+|[\\r\\n]+\\z");
+  private static final Pattern LINE_ENDS_AROUND = Pattern.compile("\\A[\\r\\n]+|[\\r\\n]+\\z");
 
   private PasswordFile() {}
 
   /** The password: blanks belong to it, line ends around it do not. */
   public static String read(Path file) throws IOException {
-    return LINE_ENDS_AROUND.matcher(Files.readString(file)).replaceAll("");
+    return LINE_ENDS_AROUND.matcher(TextFile.read(file)).replaceAll("");
   }
 }

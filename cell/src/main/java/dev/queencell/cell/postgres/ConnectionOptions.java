@@ -1,6 +1,7 @@
 package dev.queencell.cell.postgres;
 
 import dev.queencell.cell.home.PasswordFile;
+import dev.queencell.cell.home.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -51,6 +52,14 @@ public final class ConnectionOptions {
           "--jdbc-url is '%s'; it takes jdbc:postgresql://HOST:PORT/DATABASE".formatted(jdbcUrl));
     }
     source.setUrl(jdbcUrl);
+    var roots = source.getSslRootCert();
+    try {
+      if (roots != null) {
+        source.setSslRootCert(TextFile.withoutMark(Path.of(roots)).toString());
+      }
+    } catch (IOException e) {
+      // The driver says that it can't read the file, where it needs the file.
+    }
     source.setUser(user);
     source.setPassword(passwordFile == null ? System.getenv("PGPASSWORD") : password(passwordFile));
     source.setConnectTimeout(CONNECT_TIMEOUT_S);

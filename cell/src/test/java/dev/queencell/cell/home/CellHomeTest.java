@@ -6,9 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.util.Base64;
 import java.util.List;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,5 +85,32 @@ class CellHomeTest {
   @Test
   void anApostropheIsReadAsTheShellQuotesIt() throws IOException {
     assertEquals("/o'brien's", home("QUEENCELL_PG_BIN='/o'\\''brien'\\''s'").get("PG_BIN"));
+  }
+
+  @Test
+  void filesAreReadWithAByteOrderMarkAndAnyLineEnd() throws Exception {
+    for (var charset :
+        List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+      Files.writeString(
+          folder.resolve("cell.env"), "\uFEFF# ours\rQUEENCELL_CAP='none'\r", charset);
+      assertEquals("none", CellHome.read(folder).get("CAP"));
+      var password = Files.writeString(folder.resolve("password"), "\uFEFFsésame \r\n", charset);
+      assertEquals("sésame ", PasswordFile.read(password));
+    }
+  }
+
+  @Test
+  void aCertificateIsReadWithAByteOrderMarkAndAnyLineEnd() throws Exception {
+    var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    trust.init((KeyStore) null);
+    var known = ((X509TrustManager) trust.getTrustManagers()[0]).getAcceptedIssuers()[0];
+    var pem =
+        "\uFEFF-----BEGIN CERTIFICATE-----\r%s\r-----END CERTIFICATE-----\r"
+            .formatted(Base64.getMimeEncoder().encodeToString(known.getEncoded()));
+    var file = Files.writeString(folder.resolve("cert.pem"), pem + pem);
+    assertEquals(List.of(known, known), CertificateFile.read(file));
+    try (var in = Files.newInputStream(TextFile.withoutMark(file))) {
+      assertEquals(known, CertificateFactory.getInstance("X.509").generateCertificate(in));
+    }
   }
 }

@@ -1,9 +1,10 @@
 package dev.queencell.http.sql;
 
 import dev.queencell.http.Settings;
+import dev.queencell.http.TextFile;
+import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,7 +87,9 @@ public record DatabaseAddress(String jdbcUrl, String user, String password, Path
     if ("system".equals(root)) {
       query.add("sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory");
     } else if (root != null) {
-      if (!Files.isReadable(Path.of(root))) {
+      try {
+        root = TextFile.withoutMark(Path.of(root)).toString();
+      } catch (IOException e) {
         settings.problem(
             "%s_SSLROOTCERT is '%s'; it takes a file that this user can read, or the word system"
                 .formatted(prefix, root));

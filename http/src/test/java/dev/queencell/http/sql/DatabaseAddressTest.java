@@ -5,9 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Settings;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DatabaseAddressTest {
   private static DatabaseAddress read(Map<String, String> environment) {
@@ -43,5 +48,15 @@ class DatabaseAddressTest {
   private static void assertRefused(String name, String value) {
     var refusal = assertThrows(IllegalStateException.class, () -> read(Map.of(name, value)), value);
     assertTrue(refusal.getMessage().contains(name), refusal.getMessage());
+  }
+
+  @Test
+  void theDriverGetsARootCertificateWithoutItsByteOrderMark(@TempDir Path own) throws Exception {
+    var root = Files.writeString(own.resolve("root.pem"), "\uFEFF-----BEGIN");
+    var url =
+        DatabaseAddress.read(new Settings(Map.of("PG_SSLROOTCERT", root.toString())), "PG", 1, "d")
+            .jdbcUrl();
+    var given = URLDecoder.decode(url.substring(url.lastIndexOf('=') + 1), StandardCharsets.UTF_8);
+    assertEquals("-----BEGIN", Files.readString(Path.of(given)));
   }
 }

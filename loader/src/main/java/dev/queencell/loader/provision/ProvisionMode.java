@@ -2,6 +2,7 @@ package dev.queencell.loader.provision;
 
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
+import dev.queencell.http.TextFile;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
@@ -12,7 +13,6 @@ import dev.queencell.loader.options.Options;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -116,7 +116,7 @@ public final class ProvisionMode {
           "-token has no value; it takes the tenant-state service's admin token");
     }
     try {
-      return Files.readString(Path.of(file)).replace("\uFEFF", "").strip();
+      return TextFile.read(Path.of(file)).strip();
     } catch (IOException e) {
       throw new BadOptionException("the admin token's file %s can't be read".formatted(file));
     }

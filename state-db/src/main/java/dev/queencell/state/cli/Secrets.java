@@ -1,7 +1,7 @@
 package dev.queencell.state.cli;
 
+import dev.queencell.http.TextFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Secrets come from files: the words of a command are everybody's to read. */
@@ -16,7 +16,7 @@ final class Secrets {
   /** The first line of a file, without the byte order mark that some editors put before it. */
   static String read(String file) {
     try {
-      var lines = Files.readString(Path.of(file)).replace("\uFEFF", "").lines().toList();
+      var lines = TextFile.read(Path.of(file)).lines().toList();
       if (!lines.isEmpty() && !lines.getFirst().isBlank()) {
         return lines.getFirst().strip();
       }
