@@ -38,10 +38,14 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} has been paused for an hour"
 
+      # The series moves to another instance at a take-over, and has a gap while there is no owner.
       - alert: QueenCellDeadLetters
         expr: >-
-          queen_dlq_depth_by_queue > 0
-          unless queen_dlq_depth_by_queue <= queen_dlq_depth_by_queue offset 15m
+          max by (cell, tenant, queue) (queen_dlq_depth_by_queue) > 0
+          unless max by (cell, tenant, queue) (queen_dlq_depth_by_queue) <= (
+            max by (cell, tenant, queue) (queen_dlq_depth_by_queue offset 15m)
+            or max by (cell, tenant, queue) (last_over_time(queen_dlq_depth_by_queue[10m] offset 15m))
+          )
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -74,6 +78,26 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No broker owns the database of cell {{ $labels.cell }}"
+
+      - alert: QueenCellTenantStateAway
+        expr: queencell_proxy_change_feed_connected == 0 or queencell_proxy_state_failing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The proxy at {{ $labels.instance }} gets no answer from the tenant state"
+
+      - alert: QueenCellCertificateExpiring
+        expr: queencell_proxy_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+
+      - alert: QueenCellCertificateExpired
+        expr: queencell_proxy_tls_certificate_expiry_timestamp_seconds <= time()
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has expired"
 
       - alert: QueenCellDown
         expr: up{job=~"queencell-.+"} == 0

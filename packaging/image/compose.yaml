@@ -83,6 +83,8 @@ services:
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEEN_PROXY_ENFORCE: "true"
     ports: ["127.0.0.1:6711:6711"]
+    # Metrics, for a Prometheus in this network. They name tenants: never publish this port.
+    expose: ["6712"]
     volumes: ["proxy:/var/lib/queencell"]
     healthcheck:
       <<: *probe

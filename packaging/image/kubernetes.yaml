@@ -32,6 +32,18 @@ spec:
   ingress:
     - from: [{ podSelector: { matchLabels: { app: queen-cell } } }]
 ---
+# The proxy's metrics name tenants, so only the namespace of Prometheus may read them.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: queen-cell-proxy }
+spec:
+  podSelector: { matchLabels: { app: queen-cell, service: proxy } }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 6711 }]
+    - ports: [{ port: 6712 }]
+      from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
+---
 apiVersion: v1
 kind: Service
 metadata: { name: queen-cell-state }
@@ -137,7 +149,7 @@ spec:
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
             - { name: QUEENCELL_EDGE_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: EDGE_TOKEN } } }
-          ports: [{ name: http, containerPort: 6711 }]
+          ports: [{ name: http, containerPort: 6711 }, { name: metrics, containerPort: 6712 }]
           resources: { limits: { cpu: "1", memory: 512Mi } }
           securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 150 }

@@ -54,7 +54,7 @@ image_config() {
     "Env": [
       "PATH=/usr/lib/queencell/runtime/bin:/usr/bin:/bin", "LANG=C.UTF-8", "MALLOC_ARENA_MAX=2",
       "QUEEN_BIND_ADDR=0.0.0.0", "QUEEN_PROXY_BIND_ADDR=0.0.0.0", "QUEENCELL_STATE_BIND_ADDR=0.0.0.0",
-      "PG_PORT=5432", "PXDB_PORT=5432",
+      "QUEENCELL_PROXY_ADMIN_BIND_ADDR=0.0.0.0", "PG_PORT=5432", "PXDB_PORT=5432",
       "FILE_BUFFER_DIR=/var/lib/queencell/broker", "QUEEN_PROXY_SPOOL_DIR=/var/lib/queencell/proxy"
     ],
     "Volumes": {"/var/lib/queencell": {}},

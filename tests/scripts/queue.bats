@@ -149,7 +149,7 @@ has_series() { grep -qE "^$1" <<<"$(metrics)"; }
 @test "the cell has every metric that the alert rules and the Grafana page name" {
   bury proxy watched failed
   run acme replay nothing --key-file <(echo wrong)
-  mapfile -t names < <(grep -ohE '\bqueen(cell)?_[a-z_]+' "$ROOT"/docs/monitoring/{alerts.yml,grafana.json} | sort -u)
+  mapfile -t names < <(grep -ohE '\bqueen(cell)?_[a-z_]+' "$ROOT"/docs/monitoring/{alerts.yml,grafana.json} | grep -v _tls_ | sort -u)
   ((${#names[@]} > 10))
   for name in "${names[@]}"; do eventually 90 has_series "${name}[{ ]"; done
   eventually 90 has_series 'queencell_proxy_quota_used_ratio\{cluster="acme",limit="monthly_msgs_quota".* 0\.00[1-9]'

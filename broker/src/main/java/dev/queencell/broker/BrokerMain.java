@@ -11,11 +11,11 @@ import dev.queencell.broker.spool.Spool;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.Settings;
 import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.process.DnsCache;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.sql.Primary;
 import dev.queencell.http.warmup.WarmUp;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -46,7 +46,7 @@ public final class BrokerMain implements AutoCloseable {
   /** Runs until the process is told to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) throws InterruptedException {
-    Primary.shortenDnsCache();
+    DnsCache.shorten();
     LastWords.of("queencell-broker");
 
     try {

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * Everything that can be set, checked before the first socket opens.
  *
  * @param tlsCert file of the certificate chain; null, as {@code tlsKey}, for plain HTTP
- * @param adminPort of metrics, on loopback only
+ * @param adminHost address of the metrics, which name tenants and ask for no key
  * @param state address of the tenant-state service
  * @param edgeToken opens it; has no default
  * @param known how long clusters and keys are known
@@ -36,6 +36,7 @@ record ProxyConfig(
     int port,
     Path tlsCert,
     Path tlsKey,
+    String adminHost,
     int adminPort,
     URI state,
     String edgeToken,
@@ -86,6 +87,7 @@ record ProxyConfig(
             port,
             tlsCert,
             tlsKey,
+            settings.text("QUEENCELL_PROXY_ADMIN_BIND_ADDR", "127.0.0.1"),
             adminPort,
             state,
             edgeToken,

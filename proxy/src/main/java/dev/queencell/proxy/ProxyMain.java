@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.http.Settings;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.process.DnsCache;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
@@ -58,6 +59,7 @@ public final class ProxyMain implements AutoCloseable {
   /** Runs until the process is told to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
+    DnsCache.shorten();
     LastWords.of("queencell-proxy");
     try {
       var settings = new Settings(System.getenv());
@@ -66,7 +68,8 @@ public final class ProxyMain implements AutoCloseable {
       System.out.println(settings.describe());
       var proxy = start(config);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(proxy::close));
-      System.out.printf("metrics on http://127.0.0.1:%d/metrics/prometheus%n", proxy.adminPort());
+      System.out.printf(
+          "metrics on http://%s:%d/metrics/prometheus%n", config.adminHost(), proxy.adminPort());
       System.out.printf(
           "ready on %s://%s:%d%n",
           config.tlsCert() == null ? "http" : "https", config.host(), proxy.port());
@@ -157,11 +160,29 @@ public final class ProxyMain implements AutoCloseable {
     metrics.gauges(
         "quota_used_ratio", "The used share of a cluster's quota", () -> fullestQuotas(reconciler));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
+    if (tls != null) {
+      metrics.gauge(
+          "tls_certificate_expiry_timestamp_seconds",
+          "When the certificate in use expires",
+          () -> tls.notAfter().getEpochSecond());
+    }
+    metrics.gauge(
+        "state_failing",
+        "1 while the tenant state does not answer questions about clusters and keys",
+        () -> directory.isStateFailing() ? 1 : 0);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     tenants = opened(new EdgeApi(config.host(), config.port(), tls, edge, knowsTenants));
     var warmUp = opened(new WarmUp(config.warmUpMs()));
     // Last, so that its health answer also says that the tenants' port is open.
-    admin = opened(AdminApi.start(config.adminPort(), metrics, BuildIdentity.read(), warmUp));
+    admin =
+        opened(
+            AdminApi.start(
+                config.adminHost(),
+                config.adminPort(),
+                metrics,
+                tls,
+                BuildIdentity.read(),
+                warmUp));
     warmUp.start(metrics::requestCount, new ProxyRehearsal(config));
   }
 

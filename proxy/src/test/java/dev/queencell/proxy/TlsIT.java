@@ -9,12 +9,14 @@ import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import org.apache.hc.core5.ssl.SSLContexts;
@@ -91,6 +93,36 @@ class TlsIT extends EdgeFixture {
       }
       assertFalse(isServed(first));
       assertEquals(201, status(open, "POST /api/v1/push", ONE));
+    }
+  }
+
+  @Test
+  void filesOfAnyEditorAreTakenAndTheCertificatesEndIsToldAtTheAdminAddress() throws Exception {
+    var certificate = (X509Certificate) issue(EC);
+    var cert = folder.resolve("cert.pem");
+    var key = folder.resolve("key.pem");
+    Files.writeString(cert, "\uFEFF" + Files.readString(cert).replace('\n', '\r'));
+    Files.writeString(key, Files.readString(key).replace("\n", "\r\n"), StandardCharsets.UTF_16);
+    tenant = state.tenant("bench");
+    restart(
+        Map.of(
+            "QUEEN_PROXY_TLS_CERT", cert.toString(),
+            "QUEEN_PROXY_TLS_KEY", key.toString(),
+            "QUEENCELL_PROXY_ADMIN_BIND_ADDR", "127.0.0.2"));
+    assertTrue(isServed(certificate));
+    var end = certificate.getNotAfter().toInstant();
+    assertTrue(admin("/healthz").contains("\"certificateNotAfter\":\"" + end));
+    var name = "queencell_proxy_tls_certificate_expiry_timestamp_seconds ";
+    var series =
+        admin("/metrics/prometheus").lines().filter(line -> line.startsWith(name)).toList();
+    assertEquals(
+        end.getEpochSecond(),
+        (long) Double.parseDouble(series.getFirst().substring(name.length())));
+  }
+
+  private String admin(String path) throws IOException {
+    try (var in = URI.create("http://127.0.0.2:" + proxy.adminPort() + path).toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 

@@ -2,10 +2,10 @@ package dev.queencell.state;
 
 import dev.queencell.http.Housekeeping;
 import dev.queencell.http.Settings;
+import dev.queencell.http.process.DnsCache;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.sql.Primary;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;
@@ -75,7 +75,7 @@ public final class StateMain implements AutoCloseable {
   /** Runs until the process is told to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
-    Primary.shortenDnsCache();
+    DnsCache.shorten();
     LastWords.of("queencell-state");
     try {
       var settings = new Settings(System.getenv());

@@ -7,6 +7,8 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import tools.jackson.core.JacksonException;
 
 /** Asks a service's health endpoint. Thread-safe. */
@@ -34,7 +36,7 @@ final class HttpHealth implements AutoCloseable {
               HttpRequest.newBuilder(URI.create(url)).timeout(answerDeadline).build(),
               HttpResponse.BodyHandlers.ofString());
       return answer.statusCode() == 200
-          ? Health.well(role(answer.body()))
+          ? answered(answer.body())
           : Health.unwell(
               "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
     } catch (IOException e) {
@@ -50,11 +52,19 @@ final class HttpHealth implements AutoCloseable {
     client.shutdownNow();
   }
 
-  private static String role(String body) {
+  /** A proxy whose certificate has expired serves no client that checks it. */
+  private static Health answered(String body) {
     try {
-      return Json.mapper().readTree(body).path("role").asString("");
-    } catch (JacksonException e) {
-      return "";
+      var answer = Json.mapper().readTree(body);
+      var end = answer.path("certificateNotAfter").asString("");
+      if (end.isEmpty()) {
+        return Health.well(answer.path("role").asString(""));
+      }
+      return Instant.parse(end).isAfter(Instant.now())
+          ? Health.well("certificate valid until " + end)
+          : Health.unwell("its certificate expired at " + end);
+    } catch (JacksonException | DateTimeParseException e) {
+      return Health.well("");
     }
   }
 

@@ -76,4 +76,14 @@ class HttpHealthTest {
       assertEquals(Health.unwell("no answer (ConnectException)"), answer);
     }
   }
+
+  @Test
+  void aCertificatesEndIsToldAndAnExpiredOneIsNotWell() throws IOException {
+    assertEquals(
+        Health.well("certificate valid until 2999-01-01T00:00:00Z"),
+        answered(200, "{\"certificateNotAfter\":\"2999-01-01T00:00:00Z\"}"));
+    assertEquals(
+        Health.unwell("its certificate expired at 2020-04-01T00:00:00Z"),
+        answered(200, "{\"certificateNotAfter\":\"2020-04-01T00:00:00Z\"}"));
+  }
 }

@@ -5,6 +5,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -20,13 +24,15 @@ import org.slf4j.LoggerFactory;
 /**
  * TLS of a listener, from two PEM files. The files are read every second, since a renewal may swap
  * links or whole folders. New connections get a renewed certificate, and open ones go on. While the
- * files are unusable, for example between the writing of the two, the last good pair stays.
+ * files are unusable, for example between the writing of the two, the last good pair stays. The log
+ * tells the end of each certificate, and warns daily from two weeks before that end.
  *
  * <p>Thread-safe.
  */
 public final class Tls implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
   private static final int FILE_BYTES_MAX = 64 * 1024;
+  private static final Duration WARNING_AHEAD = Duration.ofDays(14);
 
   private final Path certificate;
   private final Path key;
@@ -34,6 +40,8 @@ public final class Tls implements AutoCloseable {
   private final ScheduledExecutorService renewal =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-renewal").factory());
   private List<String> inUse;
+  private volatile Instant notAfter;
+  private Instant nextWarning;
 
   /**
    * Reads the files.
@@ -45,12 +53,41 @@ public final class Tls implements AutoCloseable {
     this.key = key;
     try {
       inUse = List.of(text(certificate), text(key));
-      context.setKeyStore(PemIdentity.read(inUse.getFirst(), inUse.getLast()));
+      var store = PemIdentity.read(inUse.getFirst(), inUse.getLast());
+      context.setKeyStore(store);
       context.setKeyStorePassword("");
+      noteEnd(store);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw new IllegalStateException(problem(e), e);
     }
     var _ = renewal.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
+  }
+
+  /** The end of the certificate in use. */
+  public Instant notAfter() {
+    return notAfter;
+  }
+
+  private void noteEnd(KeyStore store) throws GeneralSecurityException {
+    var own = (X509Certificate) store.getCertificate(store.aliases().nextElement());
+    notAfter = own.getNotAfter().toInstant();
+    nextWarning = notAfter.minus(WARNING_AHEAD);
+    LOG.info("the TLS certificate in {} is valid until {}", certificate, notAfter);
+    warnOfEnd();
+  }
+
+  private void warnOfEnd() {
+    var now = Instant.now();
+    if (now.isBefore(nextWarning)) {
+      return;
+    }
+    nextWarning = now.plus(Duration.ofDays(1));
+    if (now.isBefore(notAfter)) {
+      nextWarning = nextWarning.isBefore(notAfter) ? nextWarning : notAfter;
+      LOG.warn("the TLS certificate in {} expires at {}; renew it", certificate, notAfter);
+    } else {
+      LOG.warn("the TLS certificate in {} expired at {}; clients refuse it", certificate, notAfter);
+    }
   }
 
   /** Puts TLS before the HTTP of a listener. */
@@ -62,6 +99,7 @@ public final class Tls implements AutoCloseable {
   }
 
   private void renew() {
+    warnOfEnd();
     try {
       var texts = List.of(text(certificate), text(key));
       if (!texts.equals(inUse)) {
@@ -69,6 +107,7 @@ public final class Tls implements AutoCloseable {
         context.reload(renewed -> renewed.setKeyStore(store));
         inUse = texts;
         LOG.info("TLS uses the renewed certificate in {}", certificate);
+        noteEnd(store);
       }
     } catch (Exception e) {
       LOG.warn("{}; the former certificate stays", problem(e));
@@ -85,7 +124,8 @@ public final class Tls implements AutoCloseable {
       if (in.read() >= 0) {
         throw new IOException("%s is larger than %d bytes".formatted(file, FILE_BYTES_MAX));
       }
-      return new String(bytes, StandardCharsets.ISO_8859_1);
+      // UTF-16 of PEM is ASCII with a zero byte beside each character.
+      return new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
     }
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.http.sql;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.security.Security;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -74,12 +73,6 @@ public final class Primary {
     this.schema = schema;
     this.driverSettings = driverSettings;
     this.seen = Identity.read(address.identityFile());
-  }
-
-  /** Makes this JVM follow a name that moves within seconds; call it before the first look-up. */
-  public static void shortenDnsCache() {
-    Security.setProperty("networkaddress.cache.ttl", "5");
-    Security.setProperty("networkaddress.cache.negative.ttl", "1");
   }
 
   /** Whether an error means that the session is gone, or that its server is no primary any more. */

@@ -13,6 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe.
  */
 final class Absence {
+  /** Without a further question for so long, nobody knows whether the service is still away. */
+  private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(30);
+
   private final Ticker clock;
   private final long pauseNs;
   private final AtomicLong nextTryNs = new AtomicLong();
@@ -39,6 +42,11 @@ final class Absence {
   /** True while it is nobody's turn to ask; whoever only looks takes no turn. */
   boolean isLeftAlone() {
     return away && clock.read() - nextTryNs.get() < 0;
+  }
+
+  /** Whether the last question was not answered, and was asked recently. */
+  boolean isRecent() {
+    return away && clock.read() - nextTryNs.get() < RECENT_NS;
   }
 
   /** A question was not answered. */

@@ -156,4 +156,9 @@ public final class Directory {
       LOG.debug("{} is asked for when it is needed: {}", slug, e.getMessage());
     }
   }
+
+  /** Whether questions fail at present. They also do while the feed answers without a database. */
+  public boolean isStateFailing() {
+    return absence.isRecent();
+  }
 }

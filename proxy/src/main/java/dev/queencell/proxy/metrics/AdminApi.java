@@ -3,14 +3,14 @@ package dev.queencell.proxy.metrics;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Tls;
 import dev.queencell.http.warmup.WarmUp;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** The proxy's own numbers, on a loopback port that tenants can't reach. */
+/** The proxy's own numbers, on a port that tenants must not reach. */
 public final class AdminApi {
-  private static final String LOOPBACK = "127.0.0.1";
   private static final long STOP_TIMEOUT_MS = 1_000;
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -19,17 +19,18 @@ public final class AdminApi {
   /**
    * Starts listening.
    *
+   * @param tls of the tenants' port; null without TLS
    * @throws IllegalStateException when the address can't be bound
    */
   public static HttpServer start(
-      int port, EdgeMetrics metrics, BuildIdentity identity, WarmUp warmUp) {
+      String host, int port, EdgeMetrics metrics, Tls tls, BuildIdentity identity, WarmUp warmUp) {
     return HttpServer.start(
-        LOOPBACK,
+        host,
         port,
         STOP_TIMEOUT_MS,
         routes -> {
           routes.get("/metrics/prometheus", ctx -> scrape(ctx, metrics));
-          routes.get("/healthz", ctx -> health(ctx, identity, warmUp));
+          routes.get("/healthz", ctx -> health(ctx, tls, identity, warmUp));
         });
   }
 
@@ -41,10 +42,13 @@ public final class AdminApi {
     response.getOutputStream().write(text);
   }
 
-  private static void health(Context ctx, BuildIdentity identity, WarmUp warmUp)
+  private static void health(Context ctx, Tls tls, BuildIdentity identity, WarmUp warmUp)
       throws IOException {
     var health = warmUp.addTo(Json.object()).put("status", "ok");
     health.put("version", identity.version()).put("commit", identity.commit());
+    if (tls != null) {
+      health.put("certificateNotAfter", tls.notAfter().toString());
+    }
     HttpServer.json(ctx, 200, Json.bytes(health));
   }
 }

@@ -1,0 +1,48 @@
+rule_files: [../../docs/monitoring/alerts.yml]
+tests:
+  # A take-over with three minutes without an owner, and later one new dead letter.
+  - interval: 1m
+    input_series:
+      - {series: 'queen_dlq_depth_by_queue{cell="c",instance="a",tenant="t",queue="q"}', values: "7+0x29 stale"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",instance="b",tenant="t",queue="q"}', values: "_x33 7+0x26 8+0x9"}
+    alert_rule_test:
+      - {eval_time: 36m, alertname: QueenCellDeadLetters, exp_alerts: []}
+      - {eval_time: 47m, alertname: QueenCellDeadLetters, exp_alerts: []}
+      - eval_time: 65m
+        alertname: QueenCellDeadLetters
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c, tenant: t, queue: q}
+            exp_annotations: {summary: "Queue q has new dead letters, 8 in all"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_proxy_change_feed_connected{instance="a"}', values: "1 0 0 0"}
+      - {series: 'queencell_proxy_change_feed_connected{instance="b"}', values: "1 1 1 1"}
+      - {series: 'queencell_proxy_state_failing{instance="b"}', values: "0 1 1 1"}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QueenCellTenantStateAway, exp_alerts: []}
+      - eval_time: 3m
+        alertname: QueenCellTenantStateAway
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The proxy at a gets no answer from the tenant state"}
+          - exp_labels: {severity: critical, instance: b}
+            exp_annotations: {summary: "The proxy at b gets no answer from the tenant state"}
+
+  # Certificates that end after 20 minutes and after a year.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_proxy_tls_certificate_expiry_timestamp_seconds{instance="a"}', values: "1200+0x30"}
+      - {series: 'queencell_proxy_tls_certificate_expiry_timestamp_seconds{instance="b"}', values: "31536000+0x30"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QueenCellCertificateExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "The certificate of a expires in 10m 0s"}
+      - {eval_time: 10m, alertname: QueenCellCertificateExpired, exp_alerts: []}
+      - eval_time: 25m
+        alertname: QueenCellCertificateExpired
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The certificate of a has expired"}
