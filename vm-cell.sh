@@ -38,6 +38,7 @@ Options
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
   --replace-brokers  the tenant state forgets the cell's other brokers           (up)
   --restore DIR      make a new cell from a backup, see docs/backup.md           (up)
+  --without-key      restore although sealed payloads don't open                 (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)
@@ -63,7 +64,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= port-base= build no-build no-way-back force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= without-key port-base= build no-build no-way-back force' ;;
     down) names='purge force' ;;
     rollback) ;;
     status) names=json ;;

@@ -14,7 +14,7 @@ setup() { open_folder; }
   [[ ${lines[1]} == "$EUID" ]]
 }
 
-@test "root becomes the user that QUEENCELL_USER names, without groups and capabilities" {
+@test "root becomes the user that QUEENCELL_USER names, without root's groups and capabilities" {
   if ((EUID != 0)); then skip 'only root can'; fi
   QUEENCELL_USER=nobody run kit_shell 'find_account; echo "$ACCOUNT"; as_account bash -c "id -u; id -G; grep CapEff /proc/self/status; grep NoNewPrivs /proc/self/status"'
   exits 0
@@ -23,6 +23,19 @@ setup() { open_folder; }
   [[ ${lines[2]} == "$(id -g nobody)" ]]
   [[ ${lines[3]} == *0000000000000000 ]]
   [[ ${lines[4]} == *1 ]]
+}
+
+@test "the services read what a group of their user may read" {
+  if ((EUID != 0)); then skip 'only root can'; fi
+  PATH=$PATH:/usr/sbin user=qctest$$
+  useradd --system --no-create-home --groups daemon "$user"
+  install -m 0640 -g daemon /dev/null "$FOLDER/key.pem"
+  mkdir "$FOLDER/run"
+  QUEENCELL_USER=$user run kit_shell "find_account; QUEENCELL_HOME='$FOLDER' UNIT_ENV=(PATH=/usr/bin:/bin); as_account test -r '$FOLDER/key.pem'
+    launch '$FOLDER/log' '' id -Gn; wait_until 30000 test -s '$FOLDER/log'; cat '$FOLDER/log'"
+  userdel "$user"
+  exits 0
+  has daemon
 }
 
 @test "root refuses to run them as root" {

@@ -13,7 +13,9 @@ setup_file() {
   export FOLDER CELL_HOME="$FOLDER/a cell" QUEENCELL_AOT=0 KEY PATH=${QUEENCELL_PG_PROGRAMS:+$QUEENCELL_PG_PROGRAMS:}$PATH
   openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cell -addext subjectAltName=IP:127.0.0.2 -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
   chmod a+r "$FOLDER/key.pem"
-  kit up --port-base "$(free_port_base)" --cap none --cell first --listen 127.0.0.2 --listen-broker 127.0.0.3 \
+  mkdir -p "$CELL_HOME/conf"
+  printf 'QUEEN_ENCRYPTION_KEY=%s\n' "$(openssl rand -hex 32)" >"$CELL_HOME/conf/broker.local.env"
+  kit up --enforce 1 --port-base "$(free_port_base)" --cap none --cell first --listen 127.0.0.2 --listen-broker 127.0.0.3 \
     --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
   KEY=$("$ROOT/tools/tenant.sh" --home "$CELL_HOME" create acme --plan bench | grep -o 'qk_.*')
 }
@@ -45,7 +47,7 @@ page() {
 # restores HEADING FILE: the backup under that heading is refused while FILE is cut short, and restored when whole.
 restores() {
   if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
-  acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"dedupWindowSeconds\":3600}}"
+  acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"dedupWindowSeconds\":3600,\"encryptionEnabled\":true}}"
   push read && push unread
   [[ $(take 1) == read ]]
   page 'Begin a backup' "$1"
@@ -56,7 +58,11 @@ restores() {
   exits 1
   has "can't be restored"
   cp "$FOLDER/whole" "$BACKUP/$2"
-  page Restore
+  run page Restore
+  exits 0
+  has 'copy the backup: conf/broker.local.env'
+  has 'stored messages, 0 dead letters'
+  has '--enforce 1, proxy at https://127.0.0.2:'
 
   CELL_HOME=$OWN_HOME run push read
   has '"duplicate"'
@@ -71,6 +77,41 @@ restores() {
 
 @test "a base backup is restored into a new cell" {
   restores 'Base backup' pg/global/pg_control
+}
+
+@test "a restore without the schema or the key is refused, and one that was cut off is finished by the next up" {
+  if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
+  acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"encryptionEnabled\":true}}"
+  push sealed
+  page 'Begin a backup' Dump
+  mv "$BACKUP/pg.dump" "$FOLDER/whole" && cp "$BACKUP/statepg.dump" "$BACKUP/pg.dump"
+  run page Restore
+  exits 1
+  has 'the schema queen or its rows are missing'
+
+  mv "$FOLDER/whole" "$BACKUP/pg.dump"
+  printf 'QUEEN_ENCRYPTION_KEY=%s\n' "$(openssl rand -hex 32)" >"$OWN_HOME/conf/broker.local.env"
+  run own up
+  exits 1
+  has 'has sealed payloads that no encryption key opens'
+
+  rm "$OWN_HOME/conf/broker.local.env"
+  # shellcheck disable=SC2016 # text for another shell
+  fake pg_restore <<<'kill -KILL "$PPID"'
+  run own up
+  exits 137
+  rm "$FAKES/pg_restore"
+  eventually 30 flock -n "$OWN_HOME/.lock" true
+  run own up
+  exits 0
+  has 'is unfinished, and begins again'
+  [[ $(CELL_HOME=$OWN_HOME take 10) == sealed ]]
+}
+
+@test "status and the proxy's log tell the end of the certificate" {
+  run kit status
+  has 'certificate valid until 2'
+  grep -q 'is valid until 2' "$CELL_HOME/log/proxy.log"
 }
 
 @test "a restore never replaces a cell, and a running cell keeps its addresses" {

@@ -79,6 +79,7 @@ teardown() {
 @test "the JVMs start from caches that the first up made, which their user can't change" {
   for unit in state broker proxy; do
     tr '\0' '\n' <"/proc/$(pid_of "$unit")/cmdline" | grep -q -- '^-XX:AOTCache='
+    tr '\0' '\n' <"/proc/$(pid_of "$unit")/cmdline" | grep -qx -- -XX:-AOTAdapterCaching
   done
   for cache in state-db broker proxy; do
     [[ -s "$CELL_HOME/lib/$cache.aot" ]]
@@ -359,6 +360,34 @@ begin_point() {
   kit psql <<<'DROP DATABASE elsewhere WITH (FORCE);' >/dev/null
 }
 
+@test "no command on a copy of the home reaches the original" {
+  OWN_HOME=$FOLDER/copy
+  mkdir -p "$OWN_HOME"/{pg,statepg}
+  touch "$OWN_HOME"/{pg,statepg}/PG_VERSION
+  cp -a "$CELL_HOME"/{cell.env,up,conf,secrets,run} "$OWN_HOME"
+  cp -al "$CELL_HOME/lib" "$OWN_HOME"
+  broker=$(pid_of broker)
+  for written_in in "$CELL_HOME" "$OWN_HOME"; do
+    for command in reset-cell-db.sh 'vm-cell.sh psql' 'tools/tenant.sh list' 'tools/queue.sh list' 'loader.sh -mode provision'; do
+      # shellcheck disable=SC2086 # a command with its words
+      QUEENCELL_HOME=$OWN_HOME run "$ROOT"/$command </dev/null
+      exits 1
+      if [[ $written_in == "$CELL_HOME" ]]; then has 'was copied or moved from'; else has 'another program has its ports'; fi
+    done
+    run own status
+    exits 4
+    run own up
+    exits 1
+    has 'port taken'
+    # The second time the copy has been up on the same ports, and the machine has restarted.
+    sed -i "s|^QUEENCELL_HOME=.*|QUEENCELL_HOME='$OWN_HOME'|" "$OWN_HOME/cell.env"
+  done
+  cp -a "$CELL_HOME"/{cell.env,up,conf,run} "$OWN_HOME"
+  own down --purge
+  [[ $(pid_of broker) == "$broker" ]]
+  all_well
+}
+
 @test "ports that are taken are named with their holder, and nothing is started" {
   OWN_HOME=$FOLDER/taken
   run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1
@@ -385,6 +414,11 @@ begin_point() {
   run kit down
   exits 0
   has 'is down already'
+  mv "$CELL_HOME/pg" "$FOLDER/disk"
+  run kit up
+  mv -T "$FOLDER/disk" "$CELL_HOME/pg"
+  exits 1
+  has 'is its disk mounted?'
   # The ports, the caps and the data are remembered.
   run kit up
   exits 0

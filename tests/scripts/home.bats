@@ -145,3 +145,51 @@ setup() { open_folder; }
   run kit_shell "mkdir -p '$FOLDER/new/conf'; : >'$FOLDER/new/conf/broker.local.env'; QUEENCELL_HOME='$FOLDER/new'; refuse_foreign_home"
   exits 0
 }
+
+# former_cell FOLDER [LINE…]: the cell.env of a cell that has been up in $FOLDER/home.
+former_cell() {
+  mkdir -p "$1"/{pg,statepg,secrets}
+  touch "$1"/{pg,statepg}/PG_VERSION
+  printf 'QUEENCELL_%s\n' "HOME='$FOLDER/home'" PLANNED_CPUS=1 PG_MODE=embedded "${@:2}" >"$1/cell.env"
+}
+
+@test "a data folder that has held a database must still hold one; a new cell's may be an empty disk" {
+  former_cell "$FOLDER/home"
+  check="resolve_home '$FOLDER/home'; load_cell_env; refuse_missing_data"
+  kit_shell "$check"
+  rm "$FOLDER/home/statepg/PG_VERSION"
+  run kit_shell "$check"
+  exits 1
+  has 'statepg has held a database of this cell and has none now; is its disk mounted?'
+  echo QUEENCELL_STATEPG_MODE=external >>"$FOLDER/home/cell.env"
+  kit_shell "${check/refuse_/QUEENCELL_STATEPG_MODE=embedded; refuse_}"
+  mkdir -p "$FOLDER/new/pg/lost+found"
+  kit_shell "QUEENCELL_HOME='$FOLDER/new' QUEENCELL_PG_MODE=embedded; refuse_foreign_home; refuse_missing_data"
+}
+
+@test "a copy that shares a disk or a database with its original is refused; a moved home is not" {
+  adopt="resolve_home '$FOLDER/copy'; load_cell_env; adopt_displaced_home"
+  former_cell "$FOLDER/home" PG_MODE=external PG_HOST=db.example
+  cp -a "$FOLDER/home" "$FOLDER/copy"
+  run kit_shell "$adopt"
+  exits 1
+  has "would use that cell's database at db.example"
+  kit_shell "OPT_PG=embedded; $adopt"
+  rm -r "$FOLDER/copy/statepg" && ln -s ../home/statepg "$FOLDER/copy/statepg"
+  run kit_shell "OPT_PG=embedded; $adopt"
+  exits 1
+  has 'shares statepg with it'
+  rm "$FOLDER/home/cell.env"
+  kit_shell "$adopt"
+}
+
+@test "the settings from before an up that was cut off come back when the next one fails" {
+  former_cell "$FOLDER/home" CELL_CPUS=1
+  echo former >"$FOLDER/home/secrets/pg-external-password"
+  cp "$FOLDER/home/cell.env" "$FOLDER/before"
+  change="resolve_home '$FOLDER/home'; mark_unfinished_up; QUEENCELL_CELL_CPUS=2; write_cell_env; echo new >'$FOLDER/home/secrets/pg-external-password'"
+  kit_shell "$change"
+  kit_shell "$change; restore_settings"
+  cmp "$FOLDER/before" "$FOLDER/home/cell.env"
+  [[ $(<"$FOLDER/home/secrets/pg-external-password") == former && ! -e $FOLDER/home/unfinished-up ]]
+}

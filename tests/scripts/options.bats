@@ -201,7 +201,7 @@ ends_with() {
   mkdir -p "$home"/{run,secrets}
   touch "$home"/run/{pg,statepg}.identity
   QUEENCELL_HOME=$home kit_shell 'QUEENCELL_PG_JDBC_URL=a QUEENCELL_STATEPG_JDBC_URL=a; write_cell_env
-    QUEENCELL_STATEPG_JDBC_URL=b; note_settings_before; forget_replaced_databases'
+    QUEENCELL_STATEPG_JDBC_URL=b; mark_unfinished_up; forget_replaced_databases'
   [[ $(ls "$home/run") == pg.identity ]]
   rm "$home/cell.env"
   "$ROOT/vm-cell.sh" down --home "$home"

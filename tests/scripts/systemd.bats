@@ -19,7 +19,7 @@ setup() {
 # as_up TEXT: with the settings that `up --cell-cpus 1.5 --cell-mem 2` makes.
 as_up() {
   kit_shell "
-    ACCOUNT=someone ACCOUNT_UID=1234 ACCOUNT_GID=5678
+    ACCOUNT=someone ACCOUNT_UID=65534 ACCOUNT_GID=5678
     QUEENCELL_HOME='$HOME_FOLDER' QUEENCELL_JDK=/opt/jdk QUEENCELL_PG_BIN=/opt/pg/bin QUEENCELL_CAP=systemd BACKEND=systemd
     OPT_CELL_CPUS=1.5 OPT_CELL_MEM=2 OPT_ENFORCE=1
     take_settings
@@ -155,7 +155,7 @@ since_boot() { awk -v plus="$1" '{printf "%d", $1 + plus}' /proc/uptime; }
 @test "started by root a unit becomes the services' user, hardened" {
   if ((EUID != 0)); then skip 'only root can'; fi
   run as_up 'start_unit broker'
-  called_with systemd-run --uid=1234
+  called_with systemd-run --uid=65534
   called_with systemd-run --gid=5678
   for property in NoNewPrivileges=yes ProtectSystem=strict ProtectHome=read-only CapabilityBoundingSet= \
     PrivateDevices=yes ProtectKernelTunables=yes ProtectControlGroups=yes RestrictNamespaces=yes UMask=0077 \
@@ -171,7 +171,7 @@ since_boot() { awk -v plus="$1" '{printf "%d", $1 + plus}' /proc/uptime; }
   called_with systemd-run --user
   called_with systemctl --user
   called_with systemd-run --property=NoNewPrivileges=yes
-  never_called_with systemd-run --uid=1234
+  never_called_with systemd-run --uid=65534
 }
 
 @test "a private /tmp is given unless the home lies in it" {

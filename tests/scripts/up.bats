@@ -39,6 +39,24 @@ teardown() {
   [[ -z $(find "$OWN_HOME/lib" -name '*.aot*') ]]
 }
 
+@test "the next up finishes one that was killed, on a data folder that was there before" {
+  OWN_HOME=$FOLDER/killed
+  mkdir -p "$OWN_HOME/pg/lost+found"
+  "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
+  up=$!
+  eventually 180 test -s "$OWN_HOME/run/broker.training"
+  kill -KILL "$up"
+  wait "$up" || true
+  eventually 30 flock -n "$OWN_HOME/.lock" true
+  run own up
+  exits 0
+  has 'stop what an unfinished up had started'
+  has 'register the cell'
+  has ":$((BASE + 4))/console"
+  own down
+  nothing_runs "$OWN_HOME"
+}
+
 @test "a service that fails ends the up with its step, its own words and where to look, nothing left" {
   OWN_HOME=$FOLDER/failing
   mkdir -p "$OWN_HOME/conf"
@@ -179,12 +197,15 @@ teardown() {
   has "can't make the home"
 }
 
-@test "one new jar asks for training, which also works for a service that has a cache" {
+@test "a new jar or JDK asks for training, which also works for a service that has a cache" {
   mkdir -p "$FOLDER/one-new"/{lib,log,run,conf}
   run kit_shell "QUEENCELL_HOME='$FOLDER/one-new' QUEENCELL_AOT=1"'
     find_jdk; find_account; take_settings; install_jars; own "$QUEENCELL_HOME/run"
-    for unit in "${AOT_UNITS[@]}"; do echo former >"$(aot_cache "$unit")"; done
+    for unit in "${AOT_UNITS[@]}"; do echo former >"$QUEENCELL_HOME/run/$unit.aot" && keep_cache "$unit"; done
     aot_wanted || echo "nothing is new"
+    QUEENCELL_JDK=/another aot_wanted && echo "training for another JDK"
+    touch -d 2020-01-01 "$QUEENCELL_HOME/lib/broker.jar"
+    has_aot_cache broker || echo "training for a touched jar"
     echo former >"$QUEENCELL_HOME/lib/proxy.jar"
     install_jars
     aot_wanted && echo "training after $STEP_NOTE"
@@ -195,5 +216,7 @@ teardown() {
     keep_cache broker'
   exits 0
   has 'nothing is new'
+  has 'training for another JDK'
+  has 'training for a touched jar'
   has 'training after 1 of 4 jars copied'
 }

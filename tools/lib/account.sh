@@ -31,13 +31,13 @@ make_account() {
   if ! getent passwd "$ACCOUNT" >/dev/null; then die "neither '$ACCOUNT_DEFAULT' nor '$ACCOUNT_FALLBACK' exists; name an unprivileged user in QUEENCELL_USER"; fi
 }
 
-# as_account COMMAND…: runs it as the services' user, with none of root's privileges.
+# as_account COMMAND…: runs it as the services' user, in that user's groups, with none of root's privileges.
 as_account() {
   if ((EUID != 0)); then
     "$@"
   else
     # setpriv still has root's reach while it looks the program up; env does not.
-    setpriv --reuid "$ACCOUNT_UID" --regid "$ACCOUNT_GID" --clear-groups --no-new-privs -- env -- "$@"
+    setpriv --reuid "$ACCOUNT_UID" --regid "$ACCOUNT_GID" --init-groups --no-new-privs -- env -- "$@"
   fi
 }
 
@@ -58,7 +58,7 @@ check_account_access() {
     culprit=$(first_closed_folder "$JAVA")
     if [[ -n $culprit ]]; then culprit=" (it can't enter $culprit)"; fi
     die "the services' user '$ACCOUNT' can't run the JDK in $QUEENCELL_JDK$culprit; install a JDK where every user can reach it, or set JAVA_HOME to one" \
-      "$(quoted setpriv --reuid "$ACCOUNT_UID" --regid "$ACCOUNT_GID" --clear-groups "$JAVA" -version)"
+      "$(quoted setpriv --reuid "$ACCOUNT_UID" --regid "$ACCOUNT_GID" --init-groups "$JAVA" -version)"
   fi
 }
 

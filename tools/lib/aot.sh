@@ -1,18 +1,28 @@
 # Ahead-of-time caches: what a JVM learned in one start, kept for the next ones. A service then needs
 # about 40% less processor time to start, which a cell of half a CPU feels at every reset.
 #
-# A cache belongs to one jar in one place (lib/NAME.jar beside lib/NAME.aot) and is made in a training
+# A cache belongs to one JDK and one jar in one place, which lib/NAME.aot.for names. It is made in a training
 # run: the services start as they will run, before the cell itself does, outside of its cap; they
 # warm up and end, and each JVM writes what it learned. QUEENCELL_AOT=0 leaves it out.
 
 AOT_UNITS=(state broker proxy)
+# JDK-8388703: cached adapters are machine code of the training's processor, and crash on another one.
+AOT_FLAGS=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 # From the request to end to the written cache.
 AOT_WRITE_DEADLINE_MS=$((120000 * PATIENCE))
 
 # aot_cache UNIT: where the unit's cache is or would be.
 aot_cache() { printf '%s/lib/%s.aot' "$QUEENCELL_HOME" "${1/%state/state-db}"; }
 
-has_aot_cache() { [[ -s $(aot_cache "$1") ]]; }
+# aot_inputs UNIT: what a cache is made for. A JVM compares the jar's size and time, and a JDK may be updated in place.
+aot_inputs() {
+  local cache
+  cache=$(aot_cache "$1")
+  stat -L -c '%n %s %Y' -- "${cache%.aot}.jar" "$QUEENCELL_JDK"/{release,lib/modules,lib/server/libjvm.so} 2>/dev/null || true
+  cksum 2>/dev/null <"$QUEENCELL_JDK/release" || true
+}
+
+has_aot_cache() { [[ -s $(aot_cache "$1") && -f $(aot_cache "$1").for && $(<"$(aot_cache "$1").for") == "$(aot_inputs "$1")" ]]; }
 aot_wanted() { [[ ${QUEENCELL_AOT:-1} != 0 ]] && ! all has_aot_cache "${AOT_UNITS[@]}"; }
 
 # train_aot: makes all caches. A service that can't be trained goes without: the cell's own start
@@ -39,8 +49,21 @@ train_unit() {
   QUEENCELL_AOT=0 build_unit "$1"
   add_settings "$1"
   rm -f -- "$QUEENCELL_HOME/log/$1.training.log"
-  launch "$QUEENCELL_HOME/log/$1.training.log" '' "${UNIT_ARGV[0]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot" "${UNIT_ARGV[@]:1}"
+  launch "$QUEENCELL_HOME/log/$1.training.log" '' "${UNIT_ARGV[0]}" "${AOT_FLAGS[@]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot" "${UNIT_ARGV[@]:1}"
   TRAINED_PIDS+=($!)
+  if read_process_stat "$!"; then printf '%s %s\n' "$!" "${PROCESS_STAT[19]}" | write_file "$QUEENCELL_HOME/run/$1.training" 0644; fi
+}
+
+# stop_left_training: the JVMs in training outlive an `up` that is killed, and hold the cell's ports.
+stop_left_training() {
+  local unit
+  for unit in "${AOT_UNITS[@]}"; do
+    if recorded "$unit" training; then
+      send_signal KILL "-$RECORDED_PID"
+      wait_until "$SUPERVISED_KILL_MS" process_gone "$RECORDED_PID" "$RECORDED_TICKS" || true
+    fi
+    rm -f -- "$QUEENCELL_HOME/run/$unit".{training,aot,aot.config}
+  done
 }
 
 # trained_or_gone UNIT…: asks each unit twice, since the second answer takes the path that the first one loaded.
@@ -55,8 +78,9 @@ break_off_training() {
 # keep_cache UNIT: moves the new cache beside its jar, where the services' user can't change it.
 keep_cache() {
   local made=$QUEENCELL_HOME/run/$1.aot
-  rm -f -- "$made.config"
+  rm -f -- "$made.config" "${made%.aot}.training"
   if [[ ! -s $made || -L $made ]]; then return 1; fi
   install_file "$made" "$(aot_cache "$1")"
+  aot_inputs "$1" | write_file "$(aot_cache "$1").for" 0644
   rm -f -- "$made"
 }

@@ -26,7 +26,7 @@ launch() {
   local log=$1 group_files=$2 file
   local -a become=()
   shift 2
-  if ((EUID == 0)); then become=(setpriv --reuid "$ACCOUNT_UID" --regid "$ACCOUNT_GID" --clear-groups --no-new-privs --); fi
+  if ((EUID == 0)); then become=(setpriv --reuid "$ACCOUNT_UID" --regid "$ACCOUNT_GID" --init-groups --no-new-privs --); fi
   (
     close_descriptors
     umask 077
@@ -55,12 +55,16 @@ close_descriptors() {
 # process_is PID TICKS: whether that very process is alive and belongs to the services' user. The
 # files that say so are written by that user, so that root must not take their word for it.
 process_is() {
-  local stat owner
-  local -a fields
+  local owner
   if [[ ! $1 =~ ^[0-9]+$ ]] || ! owner=$(stat -c %u "/proc/$1" 2>/dev/null) || [[ $owner != "$ACCOUNT_UID" ]]; then return 1; fi
+  read_process_stat "$1" && [[ ${PROCESS_STAT[0]} != Z && ${PROCESS_STAT[19]} == "$2" ]]
+}
+
+# read_process_stat PID: sets PROCESS_STAT to the fields behind the process's name; 0 is its state, 19 its start.
+read_process_stat() {
+  local stat
   { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 1
-  read -r -a fields <<<"${stat##*) }"
-  [[ ${fields[0]} != Z && ${fields[19]} == "$2" ]]
+  read -r -a PROCESS_STAT <<<"${stat##*) }"
 }
 
 # recorded NAME FILE: whether run/NAME.FILE names a live process, which is RECORDED_PID with RECORDED_TICKS.

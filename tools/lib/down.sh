@@ -2,7 +2,7 @@
 
 # What `--purge` removes; nothing else in the home is ours. The tenants of tenants.json go with statepg. An
 # interrupted initdb leaves what PostgresCluster.java calls .initialising and .initial-password.
-PURGED=({pg,statepg}{,.initialising,.initial-password} before-upgrade{,.draft} lib conf log run secrets spool tenants.json cell.env up .lock)
+PURGED=({pg,statepg}{,.initialising,.initial-password} {before-upgrade,unfinished-up,unfinished-restore}{,.draft} lib conf log run secrets spool tenants.json cell.env up .lock)
 
 cmd_down() {
   local name
@@ -16,6 +16,7 @@ cmd_down() {
   if [[ -e $QUEENCELL_HOME/up || -n $OPT_PURGE ]]; then refuse_during_point; fi
   if load_running_cell; then
     adopt_cell
+    stop_left_training
     for name in $(cell_units | tac); do step "stop queencell-$name" stop_unit_noting "$name"; done
     remove_cap
     rm -f -- "$QUEENCELL_HOME/up"
@@ -23,7 +24,7 @@ cmd_down() {
     say "the cell in $QUEENCELL_HOME is down already"
   fi
   # Whoever takes a cell down may restore its databases.
-  rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity
+  if ! is_copy; then rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity; fi
   if [[ -n $OPT_PURGE ]]; then step 'remove the data' purge_home; fi
 }
 
@@ -45,7 +46,10 @@ stop_unit_noting() {
 
 purge_home() {
   local one
-  for one in "${PURGED[@]}"; do rm -rf -- "${QUEENCELL_HOME:?}/$one"; done
+  for one in "${PURGED[@]/#/"${QUEENCELL_HOME:?}"/}"; do
+    # A mount point is emptied, and stays.
+    if ! rm -rf -- "$one" 2>/dev/null && ! is_unused "$one"; then rm -rf -- "$one"; fi
+  done
   if ! rmdir -- "$QUEENCELL_HOME" 2>/dev/null; then STEP_NOTE="other files in $QUEENCELL_HOME stay"; fi
   if [[ ${QUEENCELL_PG_MODE:-} == external ]]; then STEP_NOTE+="${STEP_NOTE:+; }the messages in $QUEENCELL_PG_DB at $QUEENCELL_PG_HOST stay"; fi
   if [[ ${QUEENCELL_STATEPG_MODE:-} == external ]]; then STEP_NOTE+="${STEP_NOTE:+; }the tenants in $QUEENCELL_STATEPG_DB at $QUEENCELL_STATEPG_HOST stay"; fi

@@ -3,6 +3,7 @@
 #
 #   HOME/cell.env      what every other script takes its defaults from; KEY='VALUE' lines, no secrets
 #   HOME/up            exists from before the first process of an `up` to after the last of a `down`
+#   HOME/unfinished-*  marks of an `up` and of a restore that have not ended, see unfinished.sh and restore.sh
 #   HOME/lib/          the jars that run, copied, so that a build never changes a running cell
 #   HOME/conf/         settings derived from the budget
 #   HOME/secrets/      tokens and passwords, a file each
@@ -78,20 +79,24 @@ load_cell_env() {
   local file=$QUEENCELL_HOME/cell.env home=$QUEENCELL_HOME i
   if [[ ! -f $file ]]; then return 1; fi
   read_settings "$file" mend_cell_env
+  QUEENCELL_HOME=''
   for i in "${!SETTING_NAMES[@]}"; do
     if [[ ${SETTING_NAMES[i]} =~ ^QUEENCELL_[A-Z0-9_]+$ ]]; then printf -v "${SETTING_NAMES[i]}" '%s' "${SETTING_VALUES[i]}"; fi
   done
   # A home that was moved is where it is now, not where it was.
-  QUEENCELL_HOME=$home
+  HOME_WRITTEN_IN=$QUEENCELL_HOME QUEENCELL_HOME=$home
 }
 
-load_running_cell() { load_cell_env && [[ -e $QUEENCELL_HOME/up ]]; }
+load_running_cell() { load_cell_env && home_is_up; }
 
 # cell_command WORD…: a call of vm-cell.sh on this cell, for a person to paste.
 cell_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" "$@" --home "$QUEENCELL_HOME"; }
 
 # need_cell: for the scripts that only make sense with one.
-need_cell() { load_cell_env || die "no cell in $QUEENCELL_HOME" "$(cell_command up)"; }
+need_cell() {
+  load_cell_env || die "no cell in $QUEENCELL_HOME" "$(cell_command up)"
+  refuse_other_cell
+}
 
 # need_running_cell [DIR]: reads the home, for what only makes sense while its processes run.
 need_running_cell() {
@@ -117,8 +122,16 @@ refuse_during_point() {
 
 exists() { [[ -e $1 ]]; }
 
-# is_unused PATH: whether there is nothing, or an empty folder.
-is_unused() { [[ ! -e $1 ]] || { [[ -d $1 ]] && [[ -z $(ls -A -- "$1") ]]; }; }
+# is_unused PATH: whether there is nothing, or an empty folder, which may be a new disk's.
+is_unused() { [[ ! -e $1 ]] || { [[ -d $1 ]] && [[ -z $(ls -A -I lost+found -- "$1/") ]]; }; }
+
+# empty_folder FOLDER: the folder itself stays, since it may be a mount point.
+empty_folder() {
+  local one
+  for one in "${1:?}"/{*,.[!.]*}; do
+    if [[ $one != */lost+found ]]; then rm -rf -- "$one"; fi
+  done
+}
 
 # write_file FILE MODE < TEXT: replaces the file at once or not at all.
 write_file() {

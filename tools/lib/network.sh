@@ -70,7 +70,8 @@ tell_state() { http "$1" "$QUEENCELL_PORT_STATE" "$2" "x-queen-cp-token: $(secre
 
 # register_cell: other machines may share an external tenant state, so there the broker joins a known cell.
 register_cell() {
-  local alone=${OPT_REPLACE_BROKERS:-}${OPT_RESTORE:-}
+  local alone=${OPT_REPLACE_BROKERS:-}
+  if [[ -e $(restored_mark) ]]; then alone=1; fi
   STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
   if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
   if [[ $HTTP_STATUS == 404 ]]; then
@@ -79,6 +80,7 @@ register_cell() {
   if [[ $HTTP_STATUS != 20[01] ]]; then
     die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(cell_command logs state)"
   fi
+  rm -f -- "$(restored_mark)"
 }
 
 join_cell() {

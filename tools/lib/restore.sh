@@ -1,11 +1,43 @@
 # `vm-cell.sh up --restore DIR`: a new cell from a backup as docs/backup.md makes it. For each of the two
 # databases DIR has a dump (NAME.dump) or a base backup (NAME/).
+#
+# Until the data is whole and checked, the home has the folder unfinished-restore/, and no service has run. The
+# folder holds the call's options and the files that were copied to conf/. Any `up` that finds the folder
+# restores again from the beginning.
 
-# check_restore: a restore never replaces data. The cell takes the name that its clusters know.
+RESTORE_OPTIONS=(RESTORE WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE CAP PG LISTEN LISTEN_BROKER TLS_CERT TLS_KEY NO_TLS)
+# What a cell takes from the backup's cell.env, unless an option says otherwise.
+RESTORED_SETTINGS=(CELL_SLUG CELL_CPUS CELL_MEM ENFORCE CAP_WANTED PORT_BASE LISTEN LISTEN_BROKER TLS_CERT TLS_KEY)
+
+unfinished_restore() { printf '%s/unfinished-restore' "$QUEENCELL_HOME"; }
+
+# Names the backup from the end of the restore until the tenant state knows the cell's new broker.
+restored_mark() { printf '%s/run/restored' "$QUEENCELL_HOME"; }
+
+# resume_restore: makes this call repeat a restore that was cut off or failed.
+resume_restore() {
+  local i variable
+  if [[ -n ${OPT_RESTORE:-} ]]; then OPT_RESTORE=$(realpath -m -- "$OPT_RESTORE"); fi
+  if [[ -f $(restored_mark) && ! -d $(unfinished_restore) && ${OPT_RESTORE:-} == "$(<"$(restored_mark)")" ]]; then OPT_RESTORE=''; fi
+  if [[ ! -d $(unfinished_restore) ]]; then return 0; fi
+  refuse_shared_folders
+  restore_settings
+  undo_restore
+  unset "${CELL_ENV_STATE[@]/#/QUEENCELL_}"
+  if [[ -n ${OPT_RESTORE:-} ]]; then return 0; fi
+  read_settings "$(unfinished_restore)/options"
+  for i in "${!SETTING_NAMES[@]}"; do
+    variable=OPT_${SETTING_NAMES[i]}
+    if [[ -z ${!variable:-} ]]; then printf -v "$variable" '%s' "${SETTING_VALUES[i]}"; fi
+  done
+  note "the restore from $OPT_RESTORE is unfinished, and begins again; to give it up: $(cell_command down --purge)"
+}
+
+# check_restore: a restore never replaces data.
 check_restore() {
   local name
   if [[ "$OPT_PG $OPT_STATE_PG" == *://* ]]; then die "--restore fills the cell's own servers; restore an existing server with its own tools (docs/backup.md)"; fi
-  if any exists "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then
+  if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then
     die "--restore makes a new cell, and $QUEENCELL_HOME holds one; choose another --home"
   fi
   for name in pg statepg; do
@@ -15,25 +47,65 @@ check_restore() {
   for name in cell.env secrets/{pg,statepg}-password; do
     if [[ ! -r $OPT_RESTORE/$name ]]; then die "can't read $OPT_RESTORE/$name, which belongs to a backup"; fi
   done
-  QUEENCELL_CELL_SLUG=$(QUEENCELL_HOME=$OPT_RESTORE load_cell_env && printf '%s' "$QUEENCELL_CELL_SLUG")
+  for name in "${RESTORED_SETTINGS[@]}"; do printf -v "QUEENCELL_$name" '%s' "$(setting_of "$OPT_RESTORE" "$name")"; done
+  if [[ $(setting_of "$OPT_RESTORE" PG_MODE) == system ]]; then QUEENCELL_PG_MODE=system; fi
 }
 
 restore_program() { if [[ -e $OPT_RESTORE/$1.dump ]]; then printf pg_restore; else printf pg_verifybackup; fi; }
 
-# restore_files: secrets and base backups, before the servers are prepared.
+mark_unfinished_restore() {
+  local name variable folder
+  folder=$(unfinished_restore)
+  if [[ ! -d $folder ]]; then folder+=.draft; fi
+  mkdir -p -- "$folder/conf"
+  for name in "${RESTORE_OPTIONS[@]}"; do
+    variable=OPT_$name
+    print_setting "$name" "${!variable:-}"
+  done | write_file "$folder/options" 0600
+  if [[ $folder == *.draft ]]; then mv -- "$folder" "$(unfinished_restore)"; fi
+  sync -- "$(unfinished_restore)"{/options,} "$QUEENCELL_HOME"
+}
+
+# restore_files: secrets, settings and base backups, before the servers are prepared.
 restore_files() {
-  local name log=$QUEENCELL_HOME/log/restore.log
+  local name file log=$QUEENCELL_HOME/log/restore.log
   tell_progress size_text "$QUEENCELL_HOME"
-  for name in "${SECRET_NAMES[@]}"; do
-    if [[ -e $OPT_RESTORE/secrets/$name ]]; then write_secret "$(secret_file "$name")" <"$OPT_RESTORE/secrets/$name"; fi
+  for file in "$OPT_RESTORE"/secrets/*; do
+    if [[ -f $file && $file != *-external-password ]]; then write_secret "$(secret_file "${file##*/}")" <"$file"; fi
   done
+  for file in "$OPT_RESTORE"/conf/*; do
+    if [[ -f $file && ${file##*/} != @(*.plan.env|*.jvm|*.unit.*|cgroup.join) ]]; then restore_conf "$file"; fi
+  done
+  check_settings
   for name in pg statepg; do
     if [[ -e $OPT_RESTORE/$name.dump ]]; then continue; fi
-    { cp -RL -- "$OPT_RESTORE/$name" "$QUEENCELL_HOME/$name" && pg_verifybackup "$QUEENCELL_HOME/$name"; } >"$log" 2>&1 ||
+    file=$QUEENCELL_HOME/$name
+    rmdir -- "$file/lost+found" 2>/dev/null || true
+    { mkdir -p -- "$file" && cp -RL -- "$OPT_RESTORE/$name/." "$file/" && pg_verifybackup --ignore=lost+found "$file"; } >"$log" 2>&1 ||
       die_with_log "the base backup in $OPT_RESTORE/$name can't be restored" "$log" less
-    chmod -R u+w,go= -- "$QUEENCELL_HOME/$name"
-    if ((EUID == 0)); then chown -R -- "$ACCOUNT_UID:$ACCOUNT_GID" "$QUEENCELL_HOME/$name"; fi
+    chmod -R u+w,go= -- "$file/"
+    if ((EUID == 0)); then chown -R -- "$ACCOUNT_UID:$ACCOUNT_GID" "$file/"; fi
   done
+}
+
+# restore_conf FILE: a file that the new home has already wins. In settings, paths into the former home
+# become paths into the new one.
+restore_conf() {
+  local name=${1##*/} former text folder copy
+  copy=$(unfinished_restore)/conf/$name
+  if [[ -e $QUEENCELL_HOME/conf/$name ]]; then
+    if ! same_file "$1" "$QUEENCELL_HOME/conf/$name"; then note "conf/$name of this home stays; the backup has another one"; fi
+    return 0
+  fi
+  if [[ $name == *.local.env ]]; then
+    former=$(setting_of "$OPT_RESTORE" HOME) text=$(text_of "$1")
+    for folder in "${HOME_DATA_FOLDERS[@]}"; do text=${text//"${former:-$QUEENCELL_HOME}/$folder/"/"$QUEENCELL_HOME/$folder/"}; done
+    write_file "$copy" 0600 <<<"$text"
+  else
+    write_secret "$copy" <"$1"
+  fi
+  cp -p -- "$copy" "$QUEENCELL_HOME/conf/$name"
+  STEP_NOTE+="${STEP_NOTE:+ }conf/$name"
 }
 
 # restore_dumps: into servers that run, before a service has made its schema.
@@ -43,11 +115,50 @@ restore_dumps() {
   for name in pg statepg; do
     if [[ ! -e $OPT_RESTORE/$name.dump ]]; then continue; fi
     PGPASSWORD=$(secret_text "$(secret_file "$name-password")") pg_restore --single-transaction --no-owner --no-privileges \
-      --username "$PG_ROLE" --dbname "$(libpq_url "${name^^}")" <"$OPT_RESTORE/$name.dump" >"$log" 2>&1 ||
+      --username "$PG_ROLE" --dbname "$(libpq_url "${name^^}")" <"$OPT_RESTORE/$name.dump" >"$log" 2>&1 9>&- ||
       die_with_log "$OPT_RESTORE/$name.dump can't be restored" "$log" less
     STEP_NOTE+="${STEP_NOTE:+ }$name.dump"
   done
 }
 
-# undo_restore: a later `up` must not serve half a backup.
-undo_restore() { rm -rf -- "${QUEENCELL_HOME:?}"/{pg,statepg}; }
+# check_restored: a service would make a missing schema anew, and the cell would be healthy and empty.
+check_restored() {
+  local said sealed=usual tenants
+  said=$(cell_jar sql --jdbc-url "$QUEENCELL_STATEPG_JDBC_URL" --user "$QUEENCELL_STATEPG_USER" --password-file "$QUEENCELL_STATEPG_PASSWORD_FILE" \
+    "SELECT 'tenants=' || (SELECT count(*) FROM queen_proxy.tenants) FROM queen_proxy.flyway_schema_history LIMIT 1" 2>&1) || true
+  if [[ ! $said =~ tenants=([0-9]+) ]]; then die "the backup of statepg has no tenant state: the schema queen_proxy or its rows are missing (${said%%$'\n'*})"; fi
+  tenants=${BASH_REMATCH[1]}
+  if [[ -n ${OPT_WITHOUT_KEY:-} ]]; then
+    sealed=ignored
+  elif [[ -f $OPT_RESTORE/conf/broker.local.env && $(text_of "$OPT_RESTORE/conf/broker.local.env") == *ENCRYPTION_KEY* ]]; then
+    sealed=anywhere
+  fi
+  build_unit broker
+  add_settings broker
+  said=$(
+    pass_environment "${UNIT_ENV[@]}"
+    as_account "${WITH_ENVIRONMENT[@]}" "$JAVA" "${CELL_JVM[@]}" --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=$QUEENCELL_HOME/run/tmp" \
+      -cp "$QUEENCELL_HOME/lib/broker.jar" dev.queencell.broker.RestoreCheck "$sealed" 2>&1 9>&-
+  ) || die "$said"
+  STEP_NOTE="$tenants tenants, ${said##*$'\n'}"
+}
+
+# end_restore: from here on the data stays, whatever becomes of this `up`.
+end_restore() {
+  printf '%s\n' "$OPT_RESTORE" >"$(restored_mark)"
+  cp -p -- "$QUEENCELL_HOME/cell.env" "$(unfinished_up)/"
+  sync -f -- "$QUEENCELL_HOME"/{.,pg/,statepg/}
+  remove_mark "$(unfinished_restore)"
+  say "restored the cell $QUEENCELL_CELL_SLUG from $OPT_RESTORE: $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
+}
+
+# undo_restore: a later `up` must not serve half a backup. The mark stays.
+undo_restore() {
+  local one
+  for one in pg statepg; do empty_folder "$QUEENCELL_HOME/$one"; done
+  rm -f -- "$QUEENCELL_HOME"/{cell.env,run/{pg,statepg}.identity} "$(restored_mark)"
+  for one in "$(unfinished_restore)"/conf/*; do
+    if same_file "$one" "$QUEENCELL_HOME/conf/${one##*/}"; then rm -f -- "$QUEENCELL_HOME/conf/${one##*/}"; fi
+    rm -f -- "$one"
+  done
+}

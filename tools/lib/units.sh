@@ -129,7 +129,7 @@ build_java_unit() {
   # Native libraries are unpacked there, and /tmp may be closed to programs.
   if [[ ! -d $QUEENCELL_HOME/run/tmp ]]; then mkdir -- "$QUEENCELL_HOME/run/tmp" && own "$QUEENCELL_HOME/run/tmp"; fi
   flags+=("-Djava.io.tmpdir=$QUEENCELL_HOME/run/tmp" "-XX:ErrorFile=$QUEENCELL_HOME/run/$name-crash.log")
-  if [[ -s ${jar%.jar}.aot && ${QUEENCELL_AOT:-1} != 0 ]]; then flags+=("-XX:AOTCache=${jar%.jar}.aot"); fi
+  if [[ ${QUEENCELL_AOT:-1} != 0 ]] && has_aot_cache "$name"; then flags+=("${AOT_FLAGS[@]}" "-XX:AOTCache=${jar%.jar}.aot"); fi
   UNIT_ARGV=("$QUEENCELL_JDK/bin/java" "${flags[@]}" -jar "$jar")
 }
 

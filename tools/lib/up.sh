@@ -4,9 +4,9 @@
 OPERATOR_EMAIL=operator@localhost
 DISK_FREE_MIN_MB=512
 
-# What cell.env holds, in this order. No secrets: their files are named instead.
-CELL_ENV_KEYS=(
-  HOME CELL_SLUG CELL_CPUS CELL_MEM CAP CAPPED CAP_WANTED CAP_WHY ENFORCE PGSS
+# What cell.env says of a cell. No secrets: their files are named instead.
+CELL_ENV_STATE=(
+  CELL_SLUG CELL_CPUS CELL_MEM CAP CAPPED CAP_WANTED CAP_WHY ENFORCE PGSS
   PORT_BASE PORT_PG PORT_STATEPG PORT_STATE PORT_BROKER PORT_PROXY PORT_PROXY_ADMIN
   BROKER_URL PROXY_URL STATE_URL ADMIN_TOKEN_FILE LISTEN LISTEN_BROKER TLS_CERT TLS_KEY
   PG_MODE PG_BIN PG_HOST PG_DB PG_JDBC_URL PG_USER PG_PASSWORD_FILE
@@ -14,8 +14,9 @@ CELL_ENV_KEYS=(
   "${PG_PARAMETERS[@]/#/PG_}" "${PG_PARAMETERS[@]/#/STATEPG_}"
   SLICE CGROUP CGROUP_PG CGROUP_STATEPG CGROUP_STATE CGROUP_BROKER CGROUP_PROXY
   OPERATOR OPERATOR_PASSWORD_FILE
-  JDK SERVICE_USER PLANNED_CPUS PLANNED_MEM
+  PLANNED_CPUS PLANNED_MEM
 )
+CELL_ENV_KEYS=(HOME "${CELL_ENV_STATE[@]}" JDK SERVICE_USER)
 
 cmd_up() {
   ensure_up
@@ -33,7 +34,7 @@ ensure_up() {
   STARTED_UNITS=() TRAINED_PIDS=() FRESH='' PREPARE_PID=''
   load_cell_env || true
   exec {UP_STDERR}>&2
-  trap 'exit 130' INT TERM
+  trap 'exit 130' INT TERM HUP
   trap 'undo_failed_up' EXIT
   if is_package; then
     step 'take the Java runtime of the package' install_runtime
@@ -42,10 +43,13 @@ ensure_up() {
     step 'build the jars' need_jars
   fi
   step 'find the services'\'' user' find_account
+  adopt_displaced_home
   QUEENCELL_SERVICE_USER=$ACCOUNT
   own_home
   check_account_access
   check_settings
+  if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_unfinished_up; fi
+  resume_restore
   if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
   if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
     change_running_cell
@@ -54,7 +58,7 @@ ensure_up() {
     bring_up
   fi
   end_upgrade
-  trap - EXIT INT TERM
+  trap - EXIT INT TERM HUP
 }
 
 check_up_options() {
@@ -68,6 +72,7 @@ check_up_options() {
     wrong_use "--cell-mem is '$OPT_CELL_MEM'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"
   case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (count and let pass) or 1 (refuse what is over a limit)" ;; esac
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
+  if [[ -n ${OPT_WITHOUT_KEY:-} && -z ${OPT_RESTORE:-} ]]; then wrong_use '--without-key belongs to --restore'; fi
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
   if [[ -n $OPT_PG ]]; then (parse_pg "$OPT_PG") || exit 2; fi
   if [[ -n $OPT_STATE_PG ]]; then (parse_statepg "$OPT_STATE_PG") || exit 2; fi
@@ -128,9 +133,12 @@ take_settings() {
 }
 
 bring_up() {
+  if [[ -n ${OPT_RESTORE:-} ]]; then mark_unfinished_restore; fi
   check_network
+  # An interrupted rollback has emptied a data folder, and begin_upgrade says so.
+  if [[ ! -e $(way_back)/restoring ]]; then refuse_missing_data; fi
   begin_upgrade
-  note_settings_before
+  mark_unfinished_up
   FRESH=1
   # A killed service leaves its unpacked native libraries behind.
   rm -rf -- "$QUEENCELL_HOME/run/tmp"
@@ -160,13 +168,18 @@ bring_up() {
     */external) step 'start queencell-pg' start_all pg ;;
     *) step 'start queencell-pg and queencell-statepg' start_all pg statepg ;;
   esac
-  if [[ -n ${OPT_RESTORE:-} ]]; then step 'restore the dumps' restore_dumps; fi
+  if [[ -n ${OPT_RESTORE:-} ]]; then
+    step 'restore the dumps' restore_dumps
+    step 'check what was restored' check_restored
+    end_restore
+  fi
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
   if aot_wanted; then step 'train the JVMs for fast starts, once per build' train_aot; fi
   step 'start queencell-state and queencell-broker' start_all state broker
   step 'register the cell' register_cell
   step 'make the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
+  remove_mark "$(unfinished_up)"
   step 'warm up' await_warm_up
 }
 
@@ -187,7 +200,7 @@ check_room() {
 forget_replaced_databases() {
   local key
   for key in PG STATEPG; do
-    if [[ $SETTINGS_BEFORE != *"QUEENCELL_${key}_JDBC_URL='$(pg_get "$key" JDBC_URL)'"* ]]; then rm -f -- "$QUEENCELL_HOME/run/${key,,}.identity"; fi
+    if [[ $(setting_of "$(settings_before)" "${key}_JDBC_URL") != "$(pg_get "$key" JDBC_URL)" ]]; then rm -f -- "$QUEENCELL_HOME/run/${key,,}.identity"; fi
   done
 }
 
@@ -196,27 +209,6 @@ keep_external_password() {
   for key in PG STATEPG; do
     given=${key}_EXTERNAL_PASSWORD
     if [[ -v $given ]]; then printf '%s' "${!given}" | write_secret "$(pg_get "$key" PASSWORD_FILE)"; fi
-  done
-}
-
-# note_settings_before: what the home remembers before this call, for an `up` that fails.
-note_settings_before() {
-  local file
-  SETTINGS_BEFORE=''
-  declare -gA PASSWORDS_BEFORE=()
-  if [[ -f $QUEENCELL_HOME/cell.env ]]; then SETTINGS_BEFORE=$(<"$QUEENCELL_HOME/cell.env"); fi
-  for file in "$(secret_file pg-external-password)" "$(secret_file statepg-external-password)"; do
-    PASSWORDS_BEFORE[$file]=''
-    if [[ -r $file ]]; then PASSWORDS_BEFORE[$file]=$(<"$file"); fi
-  done
-}
-
-# restore_settings: the options of an `up` that failed are not remembered.
-restore_settings() {
-  local file
-  if [[ -n $SETTINGS_BEFORE ]]; then printf '%s\n' "$SETTINGS_BEFORE" | write_file "$QUEENCELL_HOME/cell.env" 0644; else rm -f -- "$QUEENCELL_HOME/cell.env"; fi
-  for file in "${!PASSWORDS_BEFORE[@]}"; do
-    if [[ -n ${PASSWORDS_BEFORE[$file]} ]]; then printf '%s' "${PASSWORDS_BEFORE[$file]}" | write_secret "$file"; else rm -f -- "$file"; fi
   done
 }
 
@@ -247,13 +239,12 @@ await_prepared() {
 }
 
 write_cell_env() {
-  local key variable value apostrophe="'\\''"
+  local key variable
   for key in "${CELL_ENV_KEYS[@]}"; do
-    variable=QUEENCELL_$key value=${!variable:-}
-    # A line that read_settings refuses would keep every command out of this home.
-    value=${value//[[:cntrl:]]/ } value=${value//\'/"$apostrophe"}
-    printf "%s='%s'\n" "$variable" "$value"
+    variable=QUEENCELL_$key
+    print_setting "$variable" "${!variable:-}"
   done | write_file "$QUEENCELL_HOME/cell.env" 0644
+  sync -- "$QUEENCELL_HOME/cell.env"
 }
 
 # make_operator: the account gets the password that its file holds now. Queues work without the account, so
@@ -279,6 +270,8 @@ undo_failed_up() {
   # A signal may have come inside of a command that had its own IFS and its errors put away.
   exec 2>&"$UP_STDERR"
   trap - EXIT INT TERM
+  # After a hang-up nobody reads what is said here.
+  trap '' HUP PIPE
   if ((status == 0)); then return 0; fi
   set +e
   end_progress
@@ -291,7 +284,7 @@ undo_failed_up() {
     rm -f -- "$QUEENCELL_HOME/up"
   fi
   if [[ -n $FRESH ]]; then (restore_settings); fi
-  if [[ -n $FRESH && -n ${OPT_RESTORE:-} ]]; then undo_restore; fi
+  if [[ -n $FRESH && -d $(unfinished_restore) ]]; then undo_restore; fi
   if ((${#STARTED_UNITS[@]} > 0)); then note "stopped what this call had started: ${STARTED_UNITS[*]}"; fi
   rm -rf -- "$(way_back).draft"
   if [[ -n $FRESH ]]; then note_failed_upgrade; fi

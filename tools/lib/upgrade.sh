@@ -87,7 +87,8 @@ cmd_rollback() {
   resolve_home "$OPT_HOME"
   if [[ ! -d $(way_back) ]]; then die "$QUEENCELL_HOME has no unfinished upgrade; after a finished one, only a backup leads back"; fi
   lock_home
-  if [[ -e $QUEENCELL_HOME/up ]]; then die 'the cell is up; take it down first' "$(cell_command down)"; fi
+  if load_running_cell; then die 'the cell is up; take it down first' "$(cell_command down)"; fi
+  refuse_shared_folders
   step "put back the data of $(way_back_time)" restore_way_back
   load_cell_env
   note_external_data 'a database that somebody else runs was not touched: restore it from its own backup'
@@ -108,6 +109,7 @@ restore_way_back() {
   rm -f -- "$QUEENCELL_HOME"/lib/*.{jar,aot}
   copy_jars "$(way_back)" "$QUEENCELL_HOME/lib"
   cp -p -- "$(way_back)/cell.env" "$QUEENCELL_HOME/"
+  remove_mark "$(unfinished_up)"
   sync
   drop_way_back
 }

@@ -131,6 +131,11 @@ public final class PayloadCipher {
     return plain == null ? stored : Slice.of(plain);
   }
 
+  /** Whether this is an envelope as {@link #seal} writes it, and no key of ours opens it. */
+  public boolean lacksKeyOf(byte[] array, int offset, int length) {
+    return canonical(array, offset, length) != null && open(array, offset, length) == null;
+  }
+
   private record Parts(byte[] body, byte[] iv, byte[] tag) {}
 
   /** An envelope as {@link #seal} writes it, of any length and without a tree; else null. */

@@ -22,7 +22,8 @@ import java.util.TreeSet;
  * <p>Always with passwords by SCRAM (also over the socket), data checksums, UTF-8 and the built-in
  * {@code C.UTF-8} locale, so that neither the machine's locales nor an update of its C library can
  * change an index's order. Initialisation happens beside the final place and is renamed into it: a
- * data directory is whole or not there.
+ * data directory is whole or not there. A folder that exists may be a mount point, which no rename
+ * replaces: there initialisation happens inside, and {@code PG_VERSION} is moved up last.
  *
  * @param binaries whose {@code initdb} and {@code postgres} are used
  * @param user whom the files belong to
@@ -32,13 +33,15 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   /** Our settings; it is included last, so that it wins over {@code postgresql.conf}. */
   static final String SETTINGS_FILE = "queencell.conf";
 
+  private static final String VERSION_FILE = "PG_VERSION";
+  private static final String UNFINISHED = ".initialising";
   private static final Duration INITDB_DEADLINE = Duration.ofMinutes(2);
   private static final int FIRST_WITH_BUILTIN_LOCALE = 17;
   private static final int NAME_LENGTH_MAX = 63;
 
   /** Whether the data directory has been initialised. */
   public boolean exists() {
-    return Files.isRegularFile(data.resolve("PG_VERSION"));
+    return Files.isRegularFile(data.resolve(VERSION_FILE));
   }
 
   /**
@@ -53,9 +56,16 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
     requireName("user", superuser);
     databases.forEach(database -> requireName("database", database));
     var place = data.toAbsolutePath();
-    var unfinished = place.resolveSibling(place.getFileName() + ".initialising");
+    boolean inPlace = Files.isDirectory(place);
+    var unfinished =
+        inPlace
+            ? place.resolve(UNFINISHED)
+            : place.resolveSibling(place.getFileName() + UNFINISHED);
     var passwordFile = place.resolveSibling(place.getFileName() + ".initial-password");
     try {
+      if (inPlace) {
+        takeFolder(place);
+      }
       Trees.delete(unfinished);
       writePrivately(passwordFile, password + "\n");
       Files.createDirectory(
@@ -79,12 +89,51 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
       for (var database : databases) {
         createDatabase(unfinished, database);
       }
-      Files.move(unfinished, place, StandardCopyOption.ATOMIC_MOVE);
+      if (inPlace) {
+        moveUp(unfinished, place);
+      } else {
+        Files.move(unfinished, place, StandardCopyOption.ATOMIC_MOVE);
+      }
     } catch (IOException e) {
       throw new IllegalStateException("can't initialise " + place + ": " + e, e);
     } finally {
       Trees.deleteQuietly(passwordFile);
       Trees.deleteQuietly(unfinished);
+    }
+  }
+
+  /** Makes an empty folder the user's, and clears what an interrupted initialisation left there. */
+  private void takeFolder(Path place) throws IOException {
+    boolean wasInterrupted = !exists() && Files.exists(place.resolve(UNFINISHED));
+    for (var entry : entries(place)) {
+      if (entry.endsWith("lost+found")) {
+        // A base backup fails at a folder that it can't read. fsck makes this one anew.
+        var _ = entry.toFile().delete();
+      } else if (!wasInterrupted) {
+        throw new IOException("%s is not empty: it has %s".formatted(place, entry.getFileName()));
+      } else if (!entry.endsWith(UNFINISHED)) {
+        Trees.delete(entry);
+      }
+    }
+    user.own(place.toRealPath());
+    Files.setPosixFilePermissions(place, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  private static void moveUp(Path unfinished, Path place) throws IOException {
+    for (var entry : entries(unfinished)) {
+      if (!entry.endsWith(VERSION_FILE)) {
+        Files.move(entry, place.resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+      }
+    }
+    Files.move(
+        unfinished.resolve(VERSION_FILE),
+        place.resolve(VERSION_FILE),
+        StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static List<Path> entries(Path folder) throws IOException {
+    try (var entries = Files.list(folder)) {
+      return entries.toList();
     }
   }
 

@@ -59,7 +59,7 @@ public record ServiceUser(Optional<String> name) {
     var group =
         id("-g", user).orElseThrow(() -> new IllegalStateException("no user '" + user + "'"));
     var wrapped = new ArrayList<>(List.of("setpriv", "--reuid=" + user, "--regid=" + group));
-    wrapped.addAll(List.of("--clear-groups", "--inh-caps=-all", "--no-new-privs", "--"));
+    wrapped.addAll(List.of("--init-groups", "--inh-caps=-all", "--no-new-privs", "--"));
     wrapped.addAll(command);
     return wrapped;
   }

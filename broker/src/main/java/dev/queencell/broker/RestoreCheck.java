@@ -1,0 +1,109 @@
+package dev.queencell.broker;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.http.Settings;
+import dev.queencell.http.process.LogBound;
+import dev.queencell.http.sql.Primary;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Locale;
+
+/**
+ * Examines a restored database before a broker serves it, with that broker's settings. A broker
+ * would make a missing schema anew, and would hand out payloads that it can't open as envelopes.
+ * The backup may be of any release, so only tables that all releases have are read. Changes
+ * nothing.
+ */
+public final class RestoreCheck {
+  private static final Statements SQL = Statements.beside(RestoreCheck.class);
+  private static final int FETCH_ROWS = 16;
+
+  /** Where an envelope is taken for the broker's. Clients may push envelopes of their own. */
+  enum Sealed {
+    /** Nowhere: the operator accepts that a key is lost. */
+    IGNORED,
+    /** In queues with encryption, and in entries. */
+    USUAL,
+    /** Also in queues whose encryption is off, since it may have been on. */
+    ANYWHERE
+  }
+
+  private RestoreCheck() {}
+
+  /** Prints what the database holds, or why it must not be served. Takes a {@link Sealed}. */
+  @SuppressWarnings("SystemOut")
+  public static void main(String[] arguments) {
+    try {
+      var settings = new Settings(System.getenv());
+      LogBound.keep(settings);
+      var engine = BrokerConfig.read(settings).engine();
+      var sealed = Sealed.valueOf(arguments[0].toUpperCase(Locale.ROOT));
+      try (var session = engine.database().open("restore-check", Primary.NO_TIMEOUT)) {
+        System.out.println(check(session, engine.cipher(), sealed));
+      }
+    } catch (IllegalStateException | SQLException e) {
+      System.err.println(e.getMessage());
+      System.exit(1);
+    }
+  }
+
+  private static String check(Connection session, PayloadCipher cipher, Sealed sealed)
+      throws SQLException {
+    // Rows are fetched in pieces only inside a transaction.
+    session.setAutoCommit(false);
+    var tx = new Tx(session, SQL);
+    if (!tx.holds("restore/has_table", "queen.flyway_schema_history")
+        || !tx.holds("restore/has_rows")) {
+      throw new IllegalStateException(
+          "the backup of pg has no messages: the schema queen or its rows are missing");
+    }
+    if (sealed != Sealed.IGNORED) {
+      var queues = sealed == Sealed.ANYWHERE;
+      requireKeys(session, cipher, SQL.named("restore/segments").formatted(queues));
+      requireKeys(session, cipher, SQL.named("restore/dead_letters").formatted(queues));
+      if (tx.holds("restore/has_table", "queen.entries")) {
+        requireKeys(session, cipher, SQL.named("restore/entries"));
+      }
+    }
+    return "%d queues, %d stored messages, %d dead letters"
+        .formatted(
+            tx.number("restore/queue_count"),
+            tx.number("restore/message_count"),
+            tx.number("restore/letter_count"));
+  }
+
+  /** The query gives a place in words, a segment's codec or null, and the stored bytes. */
+  private static void requireKeys(Connection session, PayloadCipher cipher, String query)
+      throws SQLException {
+    try (var statement = session.createStatement()) {
+      statement.setFetchSize(FETCH_ROWS);
+      var rows = statement.executeQuery(query);
+      while (rows.next()) {
+        var bytes = rows.getBytes("bytes");
+        boolean lacksKey =
+            rows.getObject("codec") == null
+                ? cipher.lacksKeyOf(bytes, 0, bytes.length)
+                : lacksKey(cipher, SegmentCodec.unpack(rows.getShort("codec"), bytes));
+        if (lacksKey) {
+          throw new IllegalStateException(
+              ("%s has sealed payloads that no encryption key opens; name their key in the new home's"
+                      + " conf/broker.local.env, or accept their loss with --without-key")
+                  .formatted(rows.getString("place")));
+        }
+      }
+    }
+  }
+
+  private static boolean lacksKey(PayloadCipher cipher, byte[] frames) {
+    for (var frame = new Frames.Reader(frames); frame.next(); ) {
+      if (cipher.lacksKeyOf(frames, frame.payloadOffset(), frame.payloadLength())) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

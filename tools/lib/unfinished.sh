@@ -1,0 +1,74 @@
+# An `up` that was cut off (kill, hang-up, reboot) leaves the folder unfinished-up/ in the home. The folder holds
+# the settings from before that `up`, which come back when an `up` fails. The next `up` stops what the
+# first one had started, and goes on with the first one's options.
+
+# What an `up` changes before it knows that its options work.
+UP_SETTINGS=(cell.env secrets/{pg,statepg}-external-password)
+
+unfinished_up() { printf '%s/unfinished-up' "$QUEENCELL_HOME"; }
+
+# settings_before: the folder with the cell.env of the last `up` that was finished.
+settings_before() { if [[ -d $(unfinished_up) ]]; then unfinished_up; else printf '%s' "$QUEENCELL_HOME"; fi; }
+
+# setting_of FOLDER NAME: QUEENCELL_NAME as the cell.env in that folder has it.
+setting_of() (
+  variable=QUEENCELL_$2
+  if [[ $2 == HOME ]]; then variable=HOME_WRITTEN_IN; fi
+  unset "$variable"
+  if QUEENCELL_HOME=$1 load_cell_env; then printf '%s' "${!variable:-}"; fi
+)
+
+mark_unfinished_up() {
+  local draft one
+  if [[ -d $(unfinished_up) ]]; then return 0; fi
+  draft=$(unfinished_up).draft
+  rm -rf -- "$draft"
+  mkdir -m 0700 -- "$draft" "$draft/secrets"
+  for one in "${UP_SETTINGS[@]}"; do
+    if [[ -f $QUEENCELL_HOME/$one ]]; then cp -p -- "$QUEENCELL_HOME/$one" "$draft/$one" && sync -- "$draft/$one"; fi
+  done
+  mv -- "$draft" "$(unfinished_up)"
+  sync -- "$(unfinished_up)" "$QUEENCELL_HOME"
+}
+
+# remove_mark FOLDER: renamed first, so that half a mark is never found.
+remove_mark() {
+  if [[ ! -d $1 ]]; then return 0; fi
+  rm -rf -- "$1.draft"
+  mv -- "$1" "$1.draft"
+  sync -- "$QUEENCELL_HOME"
+  rm -rf -- "$1.draft"
+}
+
+# restore_settings: the options of an `up` that failed are not remembered.
+restore_settings() {
+  local one
+  if [[ ! -d $(unfinished_up) ]]; then return 0; fi
+  for one in "${UP_SETTINGS[@]}"; do
+    if [[ -f $(unfinished_up)/$one ]]; then cp -p -- "$(unfinished_up)/$one" "$QUEENCELL_HOME/$one"; else rm -f -- "$QUEENCELL_HOME/$one"; fi
+  done
+  remove_mark "$(unfinished_up)"
+}
+
+stop_unfinished_up() {
+  local name
+  if [[ ! -f $QUEENCELL_HOME/cell.env || ! -e $QUEENCELL_HOME/up ]]; then return 0; fi
+  stop_left_training
+  set_backend
+  for name in $(cell_units | tac); do stop_unit "$name"; done
+  remove_cap
+  rm -f -- "$QUEENCELL_HOME/up"
+}
+
+# refuse_missing_data: a data folder that has held a database is empty when its disk is not mounted.
+refuse_missing_data() {
+  local name before
+  before=$(settings_before)
+  # The plan is written down once the databases are made.
+  if [[ -z $(setting_of "$before" PLANNED_CPUS) ]]; then return 0; fi
+  for name in $(cell_units); do
+    if [[ $name != *pg || -f $QUEENCELL_HOME/$name/PG_VERSION || $(setting_of "$before" "${name^^}_MODE") == external ]]; then continue; fi
+    die "$QUEENCELL_HOME/$name has held a database of this cell and has none now; is its disk mounted? Where the data is lost for good, restore a backup into another home, or begin anew after down --purge" \
+      "$(quoted ls -la "$QUEENCELL_HOME/$name/")"
+  done
+}
