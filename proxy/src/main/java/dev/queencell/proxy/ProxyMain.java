@@ -160,16 +160,7 @@ public final class ProxyMain implements AutoCloseable {
     metrics.gauges(
         "quota_used_ratio", "The used share of a cluster's quota", () -> fullestQuotas(reconciler));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
-    if (tls != null) {
-      metrics.gauge(
-          "tls_certificate_expiry_timestamp_seconds",
-          "When the certificate in use expires",
-          () -> tls.notAfter().getEpochSecond());
-    }
-    metrics.gauge(
-        "state_failing",
-        "1 while the tenant state does not answer questions about clusters and keys",
-        () -> directory.isStateFailing() ? 1 : 0);
+    addAlertGauges(metrics, tls, directory);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     tenants = opened(new EdgeApi(config.host(), config.port(), tls, edge, knowsTenants));
     var warmUp = opened(new WarmUp(config.warmUpMs()));
@@ -184,6 +175,19 @@ public final class ProxyMain implements AutoCloseable {
                 BuildIdentity.read(),
                 warmUp));
     warmUp.start(metrics::requestCount, new ProxyRehearsal(config));
+  }
+
+  private static void addAlertGauges(EdgeMetrics metrics, Tls tls, Directory directory) {
+    if (tls != null) {
+      metrics.gauge(
+          "tls_certificate_expiry_timestamp_seconds",
+          "When the certificate in use expires",
+          () -> tls.notAfter().getEpochSecond());
+    }
+    metrics.gauge(
+        "state_failing",
+        "1 while the tenant state does not answer questions about clusters and keys",
+        () -> directory.isStateFailing() ? 1 : 0);
   }
 
   private SharedLimits share(StateClient state, int replicas, EdgeMetrics metrics) {
