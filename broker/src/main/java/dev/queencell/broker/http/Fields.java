@@ -92,9 +92,9 @@ public final class Fields {
   }
 
   /** Refuses every other field: an operation that destroys data ignores nothing. */
-  public Fields only(String... known) {
+  public Fields only(List<String> known) {
     for (var name : values.keySet()) {
-      if (has(name) && !List.of(known).contains(name)) {
+      if (has(name) && !known.contains(name)) {
         throw wrong(
             Utf8.storable(name, Limits.NAME_BYTES_MAX),
             "is unknown; this operation takes " + String.join(", ", known));

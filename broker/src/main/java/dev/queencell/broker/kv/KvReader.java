@@ -17,6 +17,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
 import java.math.BigDecimal;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
@@ -30,6 +31,10 @@ final class KvReader {
   private static final int RIDER_KEYS_MAX = 256;
   static final long TTL_SECONDS_MAX = 1_000L * 365 * 86_400;
   private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
+
+  /** With the fields of a put, which clients send that build all operations in one shape. */
+  private static final List<String> DELETE_FIELDS =
+      List.of("op", "ns", "key", "expect", "required", "value", "ttlSeconds", "forever");
 
   private final UUID tenant;
   private final boolean inTransaction;
@@ -58,9 +63,7 @@ final class KvReader {
         }
         yield new Put(key(fields), value(fields), ttlMicros(fields), 0L, required);
       }
-      case "delete" ->
-          new Delete(
-              key(fields.only("op", "ns", "key", "expect", "required")), expect(fields), required);
+      case "delete" -> new Delete(key(fields.only(DELETE_FIELDS)), expect(fields), required);
       case "check" -> new Check(key(fields), expect(fields.require("expect")), required);
       case "incr" -> {
         if (fields.raw("expect") != null) {

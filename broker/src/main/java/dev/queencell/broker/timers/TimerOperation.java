@@ -8,6 +8,7 @@ import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import java.util.Base64;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
@@ -64,7 +65,7 @@ sealed interface TimerOperation {
     return switch (op) {
       case "cancel" ->
           new Cancel(
-              keyOf(tenant, fields.only("op", "queue", "timerKey", "txn")),
+              keyOf(tenant, fields.only(List.of("op", "queue", "timerKey", "txn"))),
               fields.textOr(null, "txn", TXN_BYTES_MAX));
       case "schedule", "reschedule" ->
           new Schedule(
