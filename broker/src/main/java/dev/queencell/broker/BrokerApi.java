@@ -102,7 +102,7 @@ public final class BrokerApi implements AutoCloseable {
       BuildIdentity build,
       WarmUp warmUp) {
     var tenancy = new Tenancy(config.tenancyHeader(), calls::requireHere);
-    var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax());
+    var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax(), tenancy);
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
     var store = new EntryStore(calls, gates.cipher());
@@ -118,6 +118,7 @@ public final class BrokerApi implements AutoCloseable {
     var messages = new Messages(engine, gates.pushes());
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
     var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
+    new ShareMeters(meters, calls).register(bodies);
     store.measure(meters);
     firing.measure(meters);
     ephemeral.measure(meters);

@@ -136,7 +136,8 @@ public final class ApiFixture implements AutoCloseable {
         ? cell.calls()
         : new WriterCalls(
             new Terms(),
-            new ReadSessions(new Database("jdbc:postgresql://127.0.0.1:0/none", "", "")));
+            new ReadSessions(
+                new Database("jdbc:postgresql://127.0.0.1:0/none", "", ""), engine.shares()));
   }
 
   /** The real engine, once it owns the database. */

@@ -21,7 +21,9 @@ class BrokerArchitectureTest {
   private static final List<String> ON_ENTRIES =
       List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");
 
-  /** Each package with those that it may use; the root puts all of them together. */
+  /**
+   * Each package with those that it may use; all may use "share", and the root puts them together.
+   */
   private static final Map<String, List<String>> MAY_USE =
       new TreeMap<>(
           Map.ofEntries(
@@ -100,6 +102,7 @@ class BrokerArchitectureTest {
               Map.entry("move", List.of("http", "writer", "engine", "crypto", "store")),
               Map.entry("journal", List.of("store")),
               Map.entry("store", List.of()),
+              Map.entry("share", List.of()),
               Map.entry("crypto", List.of("store")),
               Map.entry("auth", List.of())));
 
@@ -115,7 +118,11 @@ class BrokerArchitectureTest {
       var own = packageOf(type);
       for (var used : used(type)) {
         var other = packageOf(used);
-        boolean allowed = own.isEmpty() || own.equals(other) || MAY_USE.get(own).contains(other);
+        boolean allowed =
+            own.isEmpty()
+                || own.equals(other)
+                || other.equals("share")
+                || MAY_USE.get(own).contains(other);
         if (!allowed) {
           against.add(own + " uses " + (other.isEmpty() ? "the root" : other));
         }

@@ -183,7 +183,7 @@ class BrokerProcessIT {
     return launch(database, port).start();
   }
 
-  private static JavaProcess.Launch launch(TestDatabase database, int port) {
+  static JavaProcess.Launch launch(TestDatabase database, int port) {
     return JavaProcess.ofClass(MAIN)
         .env("PORT", Integer.toString(port))
         .env("PG_HOST", database.host())

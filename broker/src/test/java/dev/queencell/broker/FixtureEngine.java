@@ -13,6 +13,7 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.http.sql.PrimaryStatus;
@@ -33,6 +34,8 @@ import tools.jackson.databind.node.ObjectNode;
  * that finds nothing parks until {@link #serve} or its cancellation.
  */
 public final class FixtureEngine implements Engine {
+  private final Shares shares = new Shares(Shares.ANSWER_BYTES);
+
   static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
   static final UUID PARTITION = UUID.fromString("00000000-0000-0000-0000-00000000002a");
   static final Instant TIME = Instant.parse("2026-01-02T03:04:05.123456Z");
@@ -237,4 +240,9 @@ public final class FixtureEngine implements Engine {
 
   @Override
   public void close() {}
+
+  @Override
+  public Shares shares() {
+    return shares;
+  }
 }

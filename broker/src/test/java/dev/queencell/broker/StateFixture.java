@@ -6,6 +6,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.journal.LostSession;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
@@ -35,6 +36,10 @@ final class StateFixture implements AutoCloseable {
   private final DocumentedClient neighbour;
 
   StateFixture(TestDatabase database) {
+    this(database, new Shares(Shares.ANSWER_BYTES));
+  }
+
+  StateFixture(TestDatabase database, Shares shares) {
     this.database = database;
     engine =
         OwnerEngine.open(
@@ -45,6 +50,7 @@ final class StateFixture implements AutoCloseable {
                     1 << 20)
                 .with(CIPHER)
                 .with(lostSession)
+                .with(shares)
                 .with(new RetentionConfig(100, 1_000, 30, 30)));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =

@@ -19,7 +19,8 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
   }
 
   private JsonOut list(ApiRequest request) {
-    var browser = new MessageBrowser(calls, cipher, request.tenant(), request.query());
+    var browser =
+        new MessageBrowser(calls, cipher, request.tenant(), request.query(), request.pageBytes());
     var page = browser.list();
     if (browser.scannedBytes() > 0) {
       // The proxy adds it to the tenant's usage.
@@ -35,7 +36,7 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
     return Optional.ofNullable(PartitionId.parse(request.path("partitionId")))
         .flatMap(
             id -> calls.onWriter(tenant, writer -> MessageLookup.in(writer, tenant, id, cipher)))
-        .flatMap(lookup -> calls.read(session -> lookup.find(session, key, lastOffset)))
+        .flatMap(lookup -> lookup.find(calls, key, lastOffset))
         .orElseThrow(() -> Refusals.notFound("Message"))
         .withPayloads();
   }

@@ -2,7 +2,8 @@ package dev.queencell.broker.browse;
 
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.sql.Statements;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -18,9 +19,12 @@ import java.util.PriorityQueue;
  * Walks over the segments of several partitions, newest first over all of them, from an instant
  * back to an instant. Merges the partitions by their next segment, so that it reads little more
  * than what is asked of it; where the instant lies in the past, each partition is entered by a
- * search, since time grows with the offset. Reads no frames. For one thread and one session.
+ * search, since time grows with the offset. Reads no frames. Each statement is a read of its own.
+ * For one thread.
  */
 final class BrowseWalk {
+  private static final Statements SQL = Statements.beside(BrowseWalk.class);
+
   /** Segments that are read of a partition at once when its turn comes again. */
   private static final int STEP_SEGMENTS = 64;
 
@@ -29,7 +33,7 @@ final class BrowseWalk {
           .thenComparingLong(head -> head.partition().id())
           .reversed();
 
-  private final Tx tx;
+  private final WriterCalls calls;
   private final long fromMicros;
   private final Map<Long, BrowsedPartition> partitions = new HashMap<>();
 
@@ -37,8 +41,8 @@ final class BrowseWalk {
   private final PriorityQueue<Deque<SegmentHead>> strands =
       new PriorityQueue<>(Comparator.comparing(Deque::getFirst, NEWEST_FIRST));
 
-  BrowseWalk(Tx tx, List<BrowsedPartition> walked, Window window) throws SQLException {
-    this.tx = tx;
+  BrowseWalk(WriterCalls calls, List<BrowsedPartition> walked, Window window) {
+    this.calls = calls;
     this.fromMicros = Times.micros(window.from());
     walked.forEach(partition -> partitions.put(partition.id(), partition));
     long toMicros = Times.micros(window.toMinuteEnd());
@@ -47,7 +51,7 @@ final class BrowseWalk {
     while (!open.isEmpty()) {
       var ids = open.stream().mapToLong(search -> search.partitionId).toArray();
       var offsets = open.stream().mapToLong(search -> search.probe).toArray();
-      var heads = tx.byId("find_segments_at", this::head, ids, offsets);
+      var heads = calls.read(SQL, tx -> tx.byId("find_segments_at", this::head, ids, offsets));
       open.forEach(search -> search.see(heads.get(search.partitionId), toMicros));
       open.removeIf(search -> search.low > search.high);
     }
@@ -59,14 +63,16 @@ final class BrowseWalk {
   }
 
   /** The next segments; none at the end. */
-  List<SegmentHead> next(int segmentsMax) throws SQLException {
+  List<SegmentHead> next(int segmentsMax) {
     var heads = new ArrayList<SegmentHead>();
     while (heads.size() < segmentsMax && !strands.isEmpty()) {
       var strand = strands.remove();
       var head = strand.removeFirst();
       if (strand.isEmpty() && head.base() > head.partition().firstOffset()) {
         long id = head.partition().id();
-        strand.addAll(tx.list("read_heads_back", this::head, id, head.base(), STEP_SEGMENTS));
+        strand.addAll(
+            calls.read(
+                SQL, tx -> tx.list("read_heads_back", this::head, id, head.base(), STEP_SEGMENTS)));
       }
       if (!strand.isEmpty()) {
         add(strand);

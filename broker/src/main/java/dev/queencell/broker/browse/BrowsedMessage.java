@@ -83,7 +83,11 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
         .put("payload", payload);
   }
 
-  Document listRow(Segment segment, Frames.Reader frame, PayloadCipher cipher) {
+  /**
+   * The row of the message in a segment; it is stored in the segment that begins at {@code base}.
+   */
+  Document listRow(Segment segment, long base, PayloadCipher cipher) {
+    var frame = segment.frameAt(offset);
     var key = TransactionKey.of(frame);
     var queueMode = readers.positions().stream().filter(Position::isQueueMode).toList();
     var groups = readers.positions().stream().filter(position -> !position.isQueueMode());
@@ -95,7 +99,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
         .put("queueStatus", statusAmong(queueMode))
         .put("busStatus", busStatus)
         .put("payloadAvailable", true)
-        .put("segment", Document.of("seq", segment.base()).put("frameIdx", offset - segment.base()))
+        .put("segment", Document.of("seq", base).put("frameIdx", offset - base))
         .put("queuePriority", partition.options().priority());
   }
 

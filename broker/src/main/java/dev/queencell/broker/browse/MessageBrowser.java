@@ -11,9 +11,6 @@ import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,8 +28,8 @@ import java.util.stream.Stream;
  * that ends at a limit says so.
  *
  * <p>Browses beside the writer, which tells which partitions there are and how far their readers
- * are; the segments are read on a session for reads. Only a {@link PayloadSearch} reads messages
- * that are left out.
+ * are; each segment is a read of its own, so that other tenants' reads come between. Only a {@link
+ * PayloadSearch} reads messages that are left out.
  */
 final class MessageBrowser {
   private static final Statements SQL = Statements.beside(MessageBrowser.class);
@@ -50,9 +47,6 @@ final class MessageBrowser {
   /** Messages that one page looks at, those included that it leaves out or skips. */
   static final int MESSAGES_MAX = 200_000;
 
-  /** A page is closed behind the message whose payload passes this. */
-  static final long PAGE_BYTES_MAX = 16L * 1024 * 1024;
-
   /** Segments whose readers and dead letters are asked for at once. */
   private static final int CHUNK_SEGMENTS = 64;
 
@@ -68,6 +62,9 @@ final class MessageBrowser {
   private final Scope scope;
   private final PayloadSearch search;
 
+  /** A page is closed behind the message that passes this; it shows each payload twice. */
+  private final long pageBytes;
+
   /** Null for all; so are the statuses. */
   private final String partitionName;
 
@@ -82,7 +79,9 @@ final class MessageBrowser {
 
   private record Address(long partitionId, long offset) {}
 
-  MessageBrowser(WriterCalls calls, PayloadCipher cipher, UUID tenant, Query query) {
+  MessageBrowser(
+      WriterCalls calls, PayloadCipher cipher, UUID tenant, Query query, long pageBytes) {
+    this.pageBytes = pageBytes;
     this.calls = calls;
     this.cipher = cipher;
     page = Page.of(query, LIMIT_DEFAULT);
@@ -115,7 +114,7 @@ final class MessageBrowser {
     List<Document> messages =
         candidates.partitions.isEmpty() || page.limit() == 0
             ? List.of()
-            : calls.read(session -> new Selection(session).fill(candidates.partitions));
+            : new Selection().fill(candidates.partitions);
     return Document.of("messages", messages)
         .put("mode", candidates.mode)
         .put("total", messages.size())
@@ -131,7 +130,7 @@ final class MessageBrowser {
     var found = new ArrayList<Partition>();
     var groups = new HashSet<String>();
     int visited = 0;
-    for (var queue : writer.directory.queues()) {
+    for (var queue : writer.directory.queuesOf(scope.tenant())) {
       if (scope.holds(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task)) {
         groups.addAll(queue.groups.keySet());
         var partitions =
@@ -165,21 +164,15 @@ final class MessageBrowser {
 
   /** Picks the messages of the page by their fate and their payload, then reads them. */
   private final class Selection {
-    private final Connection session;
-    private final Tx tx;
+
     private final Map<SegmentHead, List<BrowsedMessage>> picked = new LinkedHashMap<>();
     private int seen;
 
     /** Messages that fit, those before the page included. */
     private int fitting;
 
-    Selection(Connection session) {
-      this.session = session;
-      this.tx = new Tx(session, SQL);
-    }
-
-    List<Document> fill(List<BrowsedPartition> partitions) throws SQLException {
-      var walk = new BrowseWalk(tx, partitions, window);
+    List<Document> fill(List<BrowsedPartition> partitions) {
+      var walk = new BrowseWalk(calls, partitions, window);
       int segments = 0;
       while (!isFull()) {
         var chunk = walk.next(CHUNK_SEGMENTS);
@@ -200,16 +193,19 @@ final class MessageBrowser {
       return fitting == page.offset() + page.limit();
     }
 
-    private void pick(List<SegmentHead> chunk) throws SQLException {
+    private void pick(List<SegmentHead> chunk) {
       var readers = calls.onWriter(scope.tenant(), writer -> readers(writer, chunk));
       var dead =
           Set.copyOf(
-              tx.list(
-                  "dead_offsets",
-                  row -> new Address(row.getLong(1), row.getLong(2)),
-                  chunk.stream().mapToLong(head -> head.partition().id()).toArray(),
-                  chunk.stream().mapToLong(SegmentHead::base).toArray(),
-                  chunk.stream().mapToLong(SegmentHead::end).toArray()));
+              calls.read(
+                  SQL,
+                  tx ->
+                      tx.list(
+                          "dead_offsets",
+                          row -> new Address(row.getLong(1), row.getLong(2)),
+                          chunk.stream().mapToLong(head -> head.partition().id()).toArray(),
+                          chunk.stream().mapToLong(SegmentHead::base).toArray(),
+                          chunk.stream().mapToLong(SegmentHead::end).toArray())));
       for (var head : chunk) {
         if (readers.containsKey(head.partition().id()) && !search.isSpent()) {
           pick(head, readers.get(head.partition().id()), dead);
@@ -217,13 +213,13 @@ final class MessageBrowser {
       }
     }
 
-    private void pick(SegmentHead head, Readers readers, Set<Address> dead) throws SQLException {
+    private void pick(SegmentHead head, Readers readers, Set<Address> dead) {
       long first = Math.max(head.base(), head.partition().firstOffset());
       for (long at = head.end() - 1; at >= first && !isFull() && seen < MESSAGES_MAX; at--) {
         seen++;
         boolean isDead = dead.contains(new Address(head.partition().id(), at));
         var message = new BrowsedMessage(head.partition(), readers, at, isDead);
-        if (hasWantedStatus(message) && search.fits(session, head, at)) {
+        if (hasWantedStatus(message) && search.fits(calls, head, at)) {
           fitting++;
           if (fitting > page.offset()) {
             picked.computeIfAbsent(head, _ -> new ArrayList<>()).add(message);
@@ -232,19 +228,20 @@ final class MessageBrowser {
       }
     }
 
-    private List<Document> read() throws SQLException {
+    private List<Document> read() {
       var rows = new ArrayList<Document>();
       long bytes = 0;
       for (var entry : picked.entrySet()) {
-        var segment = bytes < PAGE_BYTES_MAX ? entry.getKey().read(session).orElse(null) : null;
+        var segment = bytes < pageBytes ? calls.read(entry.getKey()::read).orElse(null) : null;
         for (var message : entry.getValue()) {
-          if (segment == null || bytes >= PAGE_BYTES_MAX) {
+          if (segment == null || bytes >= pageBytes) {
             complete = false;
             break;
           }
-          var frame = segment.frameAt(message.offset());
-          rows.add(message.listRow(segment, frame, cipher));
-          bytes += frame.payloadLength();
+          // A copy, so that the page does not hold whole segments.
+          var alone = segment.only(message.offset());
+          rows.add(message.listRow(alone, segment.base(), cipher));
+          bytes += 2L * alone.frames().length;
         }
       }
       return rows;

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -24,6 +25,7 @@ record MessageLookup(BrowsedPartition partition, Readers readers, PayloadCipher 
   private static final int FIND_SEGMENTS_MAX = 5_000;
 
   private static final int FIND_STEP_SEGMENTS = 50;
+  private static final long FIND_STEP_BYTES = 2L * 1024 * 1024;
 
   /** Why a message is a dead letter. */
   record Failure(String error, int retryCount) {}
@@ -37,21 +39,30 @@ record MessageLookup(BrowsedPartition partition, Readers readers, PayloadCipher 
         .map(found -> new MessageLookup(BrowsedPartition.of(found), Readers.of(found), cipher));
   }
 
-  /** The newest message with a key, at or below an offset. */
-  Optional<Document> find(Connection session, TransactionKey key, long lastOffset)
-      throws SQLException {
-    var reader = new SegmentReader(session);
+  /** The newest message with a key, at or below an offset; other reads come between the steps. */
+  Optional<Document> find(WriterCalls calls, TransactionKey key, long lastOffset) {
     var source = SegmentReader.Source.of(partition.id());
     long below = Math.min(partition.nextOffset() - 1, lastOffset) + 1;
     for (int seen = 0; seen < FIND_SEGMENTS_MAX && below > partition.firstOffset(); ) {
-      var step = reader.backward(source, partition.firstOffset(), below, 0, FIND_STEP_SEGMENTS);
+      long before = below;
+      var step =
+          calls.read(
+              session ->
+                  new SegmentReader(session)
+                      .backward(
+                          source,
+                          partition.firstOffset(),
+                          before,
+                          0,
+                          FIND_STEP_SEGMENTS,
+                          FIND_STEP_BYTES));
       if (step.isEmpty()) {
         break;
       }
       for (var segment : step) {
         var found = newestIn(segment, key, partition.firstOffset(), lastOffset);
         if (found >= 0) {
-          return Optional.of(detail(session, segment, found));
+          return Optional.of(calls.read(session -> detail(session, segment, found)));
         }
       }
       seen += step.size();

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.sql.Connection;
@@ -21,12 +22,14 @@ final class PayloadSearch {
   private static final int TEXT_BYTES_MAX = 256;
   private static final long READ_BYTES_MAX = 64L * 1024 * 1024;
   private static final long NANOS_MAX = 5_000_000_000L;
+  private static final long NANOS_WITH_WAITS_MAX = 15_000_000_000L;
 
   private final String text;
   private final TransactionKey key;
   private final PayloadCipher cipher;
   private final long beginNanos = System.nanoTime();
   private long readBytes;
+  private long spentNanos;
 
   /** The segment that was searched last, and its messages that fit. */
   private SegmentHead searched;
@@ -57,13 +60,16 @@ final class PayloadSearch {
   /** Whether no further segment may be searched. */
   boolean isSpent() {
     return searches()
-        && (readBytes >= READ_BYTES_MAX || System.nanoTime() - beginNanos >= NANOS_MAX);
+        && (readBytes >= READ_BYTES_MAX
+            || spentNanos >= NANOS_MAX
+            || System.nanoTime() - beginNanos >= NANOS_WITH_WAITS_MAX);
   }
 
   /** Whether a message fits; the first question about a segment reads the segment. */
-  boolean fits(Connection session, SegmentHead head, long offset) throws SQLException {
+  boolean fits(WriterCalls calls, SegmentHead head, long offset) {
     if (searches() && !head.equals(searched)) {
-      search(session, head);
+      // The search stands inside the turn, so that its time is charged too.
+      spentNanos += calls.read(session -> search(session, head));
     }
     return !searches() || fitting.get((int) (offset - head.base()));
   }
@@ -72,7 +78,9 @@ final class PayloadSearch {
     return text != null || key != null;
   }
 
-  private void search(Connection session, SegmentHead head) throws SQLException {
+  /** Returns the time that it took. */
+  private long search(Connection session, SegmentHead head) throws SQLException {
+    long startNanos = System.nanoTime();
     searched = head;
     fitting.clear();
     var found = head.read(session);
@@ -84,6 +92,7 @@ final class PayloadSearch {
         fitting.set(i, hasId && (text == null || isIn(frame.payload())));
       }
     }
+    return System.nanoTime() - startNanos;
   }
 
   private boolean isIn(Slice stored) {

@@ -38,30 +38,33 @@ public record DeadLetterRoutes(
       "Push maintenance mode is on: nothing was changed. Try again when it is off.";
 
   public void register(ApiRoutes routes) {
-    routes.get("/api/v1/dlq", request -> list(request.tenant(), request.query()));
+    routes.get("/api/v1/dlq", this::list);
     routes.delete("/api/v1/dlq", request -> purge(request.tenant(), request.query()));
     routes.post("/api/v1/dlq/{id}/replay", this::replay);
     routes.delete(ADDRESS, this::delete);
     routes.post(ADDRESS + "/retry", this::retry);
   }
 
-  private JsonOut list(UUID tenant, Query query) {
+  private JsonOut list(ApiRequest request) {
+    var tenant = request.tenant();
+    var query = request.query();
     var page = Page.of(query, LIMIT_DEFAULT);
     var queue = query.storable("queue");
     var group = query.storable("consumerGroup");
-    var letters =
+    var found =
         deadLetters.list(
             tenant,
             queue,
             group,
             signature(query),
             errorContains(query),
-            page.limit(),
-            page.offset());
+            page,
+            request.pageBytes());
     return new Document()
-        .rows("messages", letters, this::row)
+        .rows("messages", found.letters(), this::row)
         .put("pagination", page)
-        .put("total", letters.size())
+        .put("total", found.letters().size())
+        .putUnlessNull("complete", found.complete() ? null : false)
         .withPayloads();
   }
 

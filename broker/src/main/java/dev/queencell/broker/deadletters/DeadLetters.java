@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Page;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.DeadLetterRemoval;
@@ -18,6 +19,7 @@ import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
@@ -32,7 +34,8 @@ import java.util.function.Supplier;
  * deletes their queue. Thread-safe.
  *
  * <p>Reads dead letters beside the writer, and removes them through it. One removal at a time per
- * term: so what was read of a row is still true when the writer decides, and no row is moved twice.
+ * tenant and term: so what was read of a row is still true when the writer decides, and no row is
+ * moved twice.
  */
 public record DeadLetters(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(DeadLetters.class);
@@ -90,8 +93,12 @@ public record DeadLetters(WriterCalls calls) {
     return headers == null ? null : Slice.of(headers);
   }
 
-  /** Payloads of one page; it ends behind the one that passes this. */
-  private static final long PAGE_BYTES_MAX = 16L * 1024 * 1024;
+  /**
+   * Some dead letters.
+   *
+   * @param complete false when the page has ended at its bytes
+   */
+  public record Letters(List<DeadLetter> letters, boolean complete) {}
 
   /** As long as the column {@code signature} gets. */
   private static final int SIGNATURE_CHARS_MAX = 300;
@@ -100,40 +107,42 @@ public record DeadLetters(WriterCalls calls) {
   private static final long TURN_MS_MAX = 15_000;
 
   /**
-   * A page of a tenant's dead letters, newest first; it ends early rather than grow too large.
+   * A page of a tenant's dead letters, newest first; it ends behind the one that passes {@code
+   * bytesMax}.
    *
    * @param queue null for all
    * @param group null for all
    * @param signature null for all
+   * @param errorContains a text of the error, in any case; null for all
    */
-  public List<DeadLetter> list(
-      UUID tenant, String queue, String group, String signature, int limit, int offset) {
-    return list(tenant, queue, group, signature, null, limit, offset);
-  }
-
-  /** The same, of the letters whose error has a text in any case; null for all. */
-  List<DeadLetter> list(
+  public Letters list(
       UUID tenant,
       String queue,
       String group,
       String signature,
       String errorContains,
-      int limit,
-      int offset) {
-    return calls.read(
-        SQL,
-        tx ->
-            tx.list(
-                "dead_letters_page",
-                DeadLetter::of,
-                tenant,
-                queue,
-                group,
-                signature,
-                limit,
-                offset,
-                PAGE_BYTES_MAX,
-                errorContains));
+      Page page,
+      long bytesMax) {
+    record Found(DeadLetter letter, int all) {}
+    Tx.Row<Found> row = found -> new Found(DeadLetter.of(found), found.getInt("found"));
+    var rows =
+        calls.read(
+            SQL,
+            tx ->
+                tx.list(
+                    "dead_letters_page",
+                    row,
+                    tenant,
+                    queue,
+                    group,
+                    signature,
+                    page.limit(),
+                    page.offset(),
+                    bytesMax,
+                    errorContains));
+    return new Letters(
+        rows.stream().map(Found::letter).toList(),
+        rows.isEmpty() || rows.getFirst().all == rows.size());
   }
 
   /** Deletes the dead letters of one message, of every group; returns how many. */
@@ -309,9 +318,9 @@ public record DeadLetters(WriterCalls calls) {
     return text;
   }
 
-  /** Runs something while nobody else removes dead letters. */
+  /** Runs something while nobody else removes the tenant's dead letters. */
   static <T> T inTurn(Term term, UUID tenant, Supplier<T> turn) {
-    var turns = term.deadLetterTurns();
+    var turns = term.deadLetterTurns(tenant);
     try {
       if (!turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
         throw new EngineUnavailableException("too many dead letters are being moved", null);

@@ -103,9 +103,8 @@ record ReplayJobs(WriterCalls calls) {
 
   /** The running jobs of all tenants, behind every start that is under way. */
   List<ReplayJob> running(Term term) {
-    var jobs =
-        DeadLetters.inTurn(
-            term, null, () -> calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of)));
+    term.tenantsInDeadLetterTurn().forEach(tenant -> DeadLetters.inTurn(term, tenant, () -> true));
+    var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
     // A single replay that the term before has handed over holds no turn: the jobs come behind it.
     for (var job : jobs) {
       if (term.moving.refusal(job.tenant()) == null) {

@@ -46,6 +46,9 @@ public final class ReplayRunner implements AutoCloseable {
     volatile String waitsFor;
     int faults;
 
+    /** The job of a heavy tenant skips its steps until then. */
+    long pacedUntilNanos = System.nanoTime();
+
     Run(ReplayJob job) {
       tenant = job.tenant();
       pace = new ReplayPace(job.order().perSecond(), System.nanoTime());
@@ -116,10 +119,14 @@ public final class ReplayRunner implements AutoCloseable {
       }
       return;
     }
+    if (System.nanoTime() - run.pacedUntilNanos < 0) {
+      return;
+    }
     int letters = run.pace.take(System.nanoTime());
     if (letters == 0) {
       return;
     }
+    long beginNanos = System.nanoTime();
     try {
       var step = jobs.step(term, run.tenant, id, letters).filter(done -> done.job().isRunning());
       run.faults = 0;
@@ -134,6 +141,8 @@ public final class ReplayRunner implements AutoCloseable {
         jobs.end(run.tenant, id, ReplayJob.State.FAILED, e.getMessage());
       }
     }
+    calls.shares().pace.charge(run.tenant, System.nanoTime() - beginNanos);
+    run.pacedUntilNanos = System.nanoTime() + calls.shares().pace.waitNanos(run.tenant);
     if (run.waitsFor != null) {
       run.pace.rest(System.nanoTime());
     }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.share.Shares;
 import dev.queencell.http.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;
@@ -111,6 +112,9 @@ public interface Engine extends AutoCloseable {
 
   /** What the metrics pages show of tenants, queues and sessions. */
   Metering metering();
+
+  /** What tenants share of heap and turns. */
+  Shares shares();
 
   /** Counters since start and gauges of now. */
   EngineStats stats();

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Segment;
 import java.util.List;
 import java.util.UUID;
@@ -10,12 +11,22 @@ import java.util.UUID;
  * @param leaseId covers every claim; null for an auto-acknowledged pop or an empty answer
  * @param policy what the group's conflation policy did
  * @param width partitions that autopilot chose; 0: it chose nothing
+ * @param bytes of the messages, each with {@link #MESSAGE_OVERHEAD_BYTES}: about the size of the
+ *     answer
  */
-public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int width) {
+public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int width, long bytes) {
+  /** Keys, ids and names of one message in an answer, beside its frame. */
+  public static final int MESSAGE_OVERHEAD_BYTES = 420;
+
   public static final PopResult EMPTY = new PopResult(null, List.of());
 
   public PopResult(UUID leaseId, List<Claim> claims) {
-    this(leaseId, claims, Policy.PLAIN, 0);
+    this(leaseId, claims, Policy.PLAIN, 0, 0);
+  }
+
+  /** What the answer counts in its tenant's share. */
+  public long sharedBytes() {
+    return bytes > TenantShares.SMALL_BYTES ? bytes : 0;
   }
 
   /**

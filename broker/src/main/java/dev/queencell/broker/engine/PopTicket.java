@@ -27,4 +27,9 @@ public interface PopTicket {
    * watches the client allows it. Taking it back ends a hold without messages.
    */
   default void allowHold(boolean allowed) {}
+
+  /**
+   * Lets go of the result's segments, once its messages have been copied. Its lease stays known.
+   */
+  default void copied() {}
 }

@@ -5,19 +5,20 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Entries;
 import dev.queencell.broker.writer.EntryRemoval;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.sql.Tx;
-import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -27,8 +28,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A thread that works off the due entries of one kind: fires timers, or prunes expired keys. It
- * sleeps until the next entry is due, reads the due rows from the head of their index, and gives
- * each tenant's rows to the writer as a rider. Entries that are not due cost nothing.
+ * sleeps until the next entry is due, reads some due rows of each tenant that has any, and gives
+ * each tenant's rows to the writer as a rider. A tenant with more due rows then stands behind the
+ * others, and is paced like other long work. The thread's reads wait for no tenant's. Entries that
+ * are not due cost nothing.
  */
 public final class DueEntries implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DueEntries.class);
@@ -39,16 +42,20 @@ public final class DueEntries implements AutoCloseable {
   /** Expired keys are invisible already; they gather for so long, to share a commit. */
   private static final long PRUNE_LATE_MICROS = 2_000_000;
 
+  /** One step serves so many tenants, which divide its rows and bytes among them. */
+  private static final int STEP_TENANTS = 32;
+
+  private static final long STEP_BYTES = 4L * 1024 * 1024;
+
   private final WriterCalls calls;
   private final EntryKey.Kind kind;
   private final BooleanSupplier paused;
   private final Function<List<Entry>, Rider> riderOf;
   private final Thread thread;
 
-  /** Tenants whose rider failed, and until when: their rows must not hold up those of others. */
-  private final Map<UUID, Long> resting = new HashMap<>();
+  /** Since when the tenants' entries are due that a step has left behind. */
+  private final Map<UUID, Long> overdue = new ConcurrentHashMap<>();
 
-  private volatile long oldestDueMicros = Entry.NEVER;
   private volatile boolean closed;
 
   /** Starts the thread. */
@@ -71,14 +78,20 @@ public final class DueEntries implements AutoCloseable {
   }
 
   private void run() {
-    long lateMicros = kind == EntryKey.Kind.KV ? PRUNE_LATE_MICROS : 0;
+    long epoch = 0;
     try {
       while (!closed) {
         var term = calls.termNow();
+        if (term != null && term.epoch != epoch) {
+          epoch = term.epoch;
+          overdue.clear();
+        }
         if (term == null) {
           TimeUnit.MICROSECONDS.sleep(LOOK_MICROS);
-        } else if (term.writer.entries.nextDue(kind).take(lateMicros, LOOK_MICROS)) {
-          term.writer.entries.nextDue(kind).notAfter(step(term));
+        } else {
+          step(
+              term,
+              term.writer.entries.nextDue(kind).take(STEP_TENANTS, lateMicros(), LOOK_MICROS));
         }
       }
     } catch (InterruptedException e) {
@@ -86,66 +99,90 @@ public final class DueEntries implements AutoCloseable {
     }
   }
 
-  /** Works off some due entries; returns when to look again. */
-  private long step(Term term) {
-    var entries = term.writer.entries;
-    if (entries.sums.of(null, kind).entries() == 0) {
-      oldestDueMicros = Entry.NEVER;
-      return Entry.NEVER;
+  private long lateMicros() {
+    return kind == EntryKey.Kind.KV ? PRUNE_LATE_MICROS : 0;
+  }
+
+  /** Works off some due entries of each tenant, and names when to look at the tenant again. */
+  private void step(Term term, List<UUID> tenants) {
+    if (tenants.isEmpty()) {
+      return;
     }
-    long now = entries.nowMicros();
-    resting.values().removeIf(until -> until <= now);
+    var entries = term.writer.entries;
     try {
-      boolean isPaused = paused.getAsBoolean();
-      if (!isPaused) {
-        workOff(term, now);
-      }
-      long next = calls.read(EntryStore.SQL, this::readNextDue);
-      oldestDueMicros = next;
-      return isPaused
-          ? Math.max(next, now + LOOK_MICROS)
-          : resting.values().stream().reduce(next, Math::min);
+      long beginNanos = System.nanoTime();
+      var resting = paused.getAsBoolean() ? Set.copyOf(tenants) : workOff(term, tenants);
+      long eachNanos = (System.nanoTime() - beginNanos) / tenants.size();
+      var found =
+          calls.readAtOnce(
+              EntryStore.SQL, tx -> tx.list("entries/next_due", Next.class, tenants, kind.word()));
+      tenants.forEach(overdue::remove);
+      found.forEach(next -> lookAgain(entries, next, resting.contains(next.tenant), eachNanos));
+      return;
     } catch (EngineUnavailableException e) {
       LOG.debug("due entries of the kind {} wait: {}", kind.word(), e.getMessage());
     } catch (RuntimeException e) {
       LOG.warn("due entries of the kind {} are held up", kind.word(), e);
     }
-    return entries.nowMicros() + LOOK_MICROS;
+    for (var tenant : tenants) {
+      overdue.putIfAbsent(tenant, entries.nowMicros());
+      entries.nextDue(kind).notAfter(tenant, entries.nowMicros() + LOOK_MICROS);
+    }
   }
 
-  private void workOff(Term term, long now) {
-    var due = calls.read(EntryStore.SQL, tx -> readDue(tx, now));
+  /** The first entry of a tenant that is, or will be, due. */
+  record Next(UUID tenant, long dueAtMicros) {}
+
+  private void lookAgain(Entries entries, Next next, boolean rests, long tookNanos) {
+    long now = entries.nowMicros();
+    long atMicros = next.dueAtMicros;
+    if (atMicros <= now - lateMicros()) {
+      overdue.put(next.tenant, atMicros);
+      var pace = calls.shares().pace;
+      pace.charge(next.tenant, tookNanos);
+      atMicros = now - lateMicros() + pace.waitNanos(next.tenant) / 1_000;
+    }
+    entries
+        .nextDue(kind)
+        .notAfter(next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
+  }
+
+  /** Returns the tenants whose rider has failed. */
+  private Set<UUID> workOff(Term term, List<UUID> tenants) {
+    long now = term.writer.entries.nowMicros();
+    int rows = EntryRemoval.ENTRIES_MAX / tenants.size();
+    long bytes = STEP_BYTES / tenants.size();
+    var due =
+        calls.readAtOnce(
+            EntryStore.SQL,
+            tx -> tx.list("entries/due", Entry::of, tenants, kind.word(), now, rows, bytes));
     var started = new HashMap<UUID, CompletableFuture<Boolean>>();
     due.stream()
         .collect(Collectors.groupingBy(entry -> entry.key().tenant()))
         .forEach(
             (tenant, own) ->
                 started.put(tenant, TransactionCalls.start(term, tenant, riderOf.apply(own))));
+    var failed = new HashSet<UUID>();
     started.forEach(
         (tenant, done) -> {
           try {
             WriterCalls.joined(done);
           } catch (EngineUnavailableException e) {
-            resting.put(tenant, term.writer.entries.nowMicros() + LOOK_MICROS);
+            failed.add(tenant);
           }
         });
-  }
-
-  private long readNextDue(Tx tx) throws SQLException {
-    var skipped = List.copyOf(resting.keySet());
-    return tx.one("entries/next_due", Long.class, kind.word(), skipped).orElse(Entry.NEVER);
-  }
-
-  private List<Entry> readDue(Tx tx, long now) throws SQLException {
-    var skipped = List.copyOf(resting.keySet());
-    return tx.list("entries/due", Entry::of, kind.word(), now, skipped, EntryRemoval.ENTRIES_MAX);
+    return failed;
   }
 
   /** For how long the oldest due entry has waited; 0 when none is due. */
   public double lagSeconds() {
-    return Optional.ofNullable(calls.termNow())
-        .map(term -> Math.max(0, term.writer.entries.nowMicros() - oldestDueMicros) / 1e6)
-        .orElse(0.0);
+    var term = calls.termNow();
+    if (term == null) {
+      return 0;
+    }
+    var entries = term.writer.entries;
+    long oldest = overdue.values().stream().reduce(entries.nextDue(kind).firstMicros(), Math::min);
+    return Math.max(0, entries.nowMicros() - oldest) / 1e6;
   }
 
   @Override

@@ -2,7 +2,7 @@ package dev.queencell.broker.entries;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.http.Meters;
-import dev.queencell.broker.http.TenantShares;
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import tools.jackson.databind.util.RawValue;
 
@@ -30,14 +31,9 @@ public final class EntryStore {
 
   private static final int SPACES_MAX = 100_000;
 
-  /** Stored bytes in all answers under way. */
-  public static final long ANSWERS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
-
   /** Room for the largest value of a key, so that every page makes progress. */
   private static final long PAGE_BYTES_MIN = 96 * 1024;
 
-  private final TenantShares answers =
-      new TenantShares(ANSWERS_BYTES_MAX, "too many large answers are under way");
   private final WriterCalls calls;
   private final TransactionCalls transactions;
   private final PayloadCipher cipher;
@@ -70,8 +66,21 @@ public final class EntryStore {
    */
   public TenantShares.Share share(UUID tenant, boolean forPages) {
     return forPages
-        ? answers.take(tenant, PAGE_BYTES_MIN, EntryPage.BYTES_MAX)
-        : answers.take(tenant, 0, 0);
+        ? calls.shares().reserve(tenant, PAGE_BYTES_MIN, EntryPage.BYTES_MAX)
+        : calls.shares().answers.open(tenant);
+  }
+
+  /**
+   * Reads for a request whose changes are durable: a 429 would tell its client to send it again.
+   */
+  public static <T> T afterChanges(Supplier<T> reading) {
+    try {
+      return reading.get();
+    } catch (HttpProblem refusal) {
+      throw refusal.status() == 429
+          ? HttpProblem.unavailable(refusal.getMessage(), "overloaded", HttpProblem.Done.UNKNOWN)
+          : refusal;
+    }
   }
 
   /** The time by which entries are due. */

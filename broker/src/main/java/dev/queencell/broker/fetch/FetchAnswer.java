@@ -82,8 +82,7 @@ final class FetchAnswer {
         .read(
             session ->
                 new SegmentReader(session)
-                    .forwardUnpacked(
-                        view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
+                    .forward(view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
         .forEach(this::writeSegment);
     if (next > view.entry().offset()) {
       return view;

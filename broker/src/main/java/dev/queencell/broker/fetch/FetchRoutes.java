@@ -5,10 +5,10 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
-import dev.queencell.broker.http.TenantShares;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.ClientWatch;
@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class FetchRoutes {
 
-  /** Answers have a sixteenth of the heap, and waiting fetches have another. */
+  /** Waiting fetches have a sixteenth of the heap. */
   private static final long BUDGET_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
   private static final int ANSWER_BYTES_MIN = 16 * 1024;
@@ -41,8 +41,7 @@ public final class FetchRoutes {
   private final Maintenance maintenance;
   private final PayloadCipher cipher;
   private final ChangedPartitions changed;
-  private final TenantShares answers =
-      new TenantShares(BUDGET_BYTES, "too many answers to fetches are under way");
+
   private final TenantShares waits = new TenantShares(BUDGET_BYTES, "too many waiting fetches");
   private final LongAdder requests;
   private final LongAdder records;
@@ -69,10 +68,10 @@ public final class FetchRoutes {
     var fetch = request.body(FetchRequest::read);
     var views = awaitViews(request, tenant, fetch);
     int bytesMin = Math.min(ANSWER_BYTES_MIN, fetch.bytesMax());
-    var share = request.hold(answers.take(tenant, bytesMin, fetch.bytesMax()));
+    var share = request.reserve(bytesMin, fetch.bytesMax());
     var answer = new FetchAnswer(calls, cipher, tenant, share.bytes());
     var json = answer.write(views);
-    share.resize(json.buffer().length);
+
     requests.increment();
     records.add(answer.records());
     return json;
@@ -127,7 +126,7 @@ public final class FetchRoutes {
     refuseWhilePaused();
     var tenant = request.tenant();
     var body = request.body();
-    var share = request.hold(answers.take(tenant, ANSWER_BYTES_MIN, LIST_BYTES_MAX));
+    var share = request.reserve(ANSWER_BYTES_MIN, LIST_BYTES_MAX);
     return changed.answer(tenant, Fields.of(body), (int) (share.bytes() / LIST_ROW_BYTES));
   }
 }

@@ -1,13 +1,19 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.StalledAnswer;
 import io.javalin.http.Context;
 import java.io.IOException;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Sends answers, each in one write of known length. */
+/**
+ * Sends answers, each in one write of known length. A large one is cut when its client stops
+ * reading.
+ */
 public final class Answer {
   private Answer() {}
 
@@ -16,6 +22,9 @@ public final class Answer {
   }
 
   public static void send(Context ctx, int status, byte[] json, int length) throws IOException {
+    if (length > TenantShares.SMALL_BYTES) {
+      StalledAnswer.watch(ctx, Shares.STALL_MS_MAX);
+    }
     var response = ctx.res();
     response.setStatus(status);
     response.setContentType("application/json");

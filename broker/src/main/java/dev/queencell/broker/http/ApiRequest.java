@@ -3,7 +3,12 @@ package dev.queencell.broker.http;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.Utf8;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.Json;
+import dev.queencell.http.route.Feature;
+import dev.queencell.http.route.RouteClass;
 import io.javalin.http.Context;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +22,16 @@ import tools.jackson.databind.node.ObjectNode;
  * first asks for it. Used by one thread.
  */
 public final class ApiRequest {
+
+  /** The bound of a list that has none in the table of routes. */
+  private static final long LIST_BYTES_MAX = 16L * 1024 * 1024;
+
   public final Context ctx;
+
+  /** Whose shares and turns the request takes; unlike {@link #tenant} it refuses nothing. */
+  final UUID payer;
+
+  private long pageBytes;
   private final ApiRoutes api;
   private final List<AutoCloseable> held = new ArrayList<>();
   private UUID tenant;
@@ -27,6 +41,7 @@ public final class ApiRequest {
   ApiRequest(Context ctx, ApiRoutes api) {
     this.ctx = ctx;
     this.api = api;
+    this.payer = api.tenancy().named(ctx.header(Tenancy.HEADER));
   }
 
   public UUID tenant() {
@@ -74,6 +89,48 @@ public final class ApiRequest {
   public <T extends AutoCloseable> T hold(T share) {
     held.add(share);
     return share;
+  }
+
+  /** Reserves heap for the answer, see {@link Shares#reserve}. */
+  public Share reserve(long bytesMin, long bytesMax) {
+    return hold(api.engine().shares().reserve(payer, bytesMin, bytesMax));
+  }
+
+  /** Whether the route only reads, and the size of its answer follows from what is stored. */
+  boolean isListing() {
+    var route = Routing.of(ctx);
+    // A single key is read often, and its value takes a share of its own.
+    boolean reads =
+        route.routeClass() == RouteClass.READ
+            || (route.routeClass() == RouteClass.GATED_READ && route.feature() != Feature.KV);
+    return reads && route.method().equals("GET");
+  }
+
+  void reservePage() {
+    long bytesMax =
+        Routing.of(ctx).answerBytesMax() > 0 ? Routing.of(ctx).answerBytesMax() : LIST_BYTES_MAX;
+    var answers = api.engine().shares().answers;
+    // A small list must not fail because other tenants have used the budget up.
+    pageBytes = Math.min(bytesMax, answers.allowance(payer));
+    if (pageBytes == 0) {
+      pageBytes = reserve(TenantShares.SMALL_BYTES, bytesMax).bytes();
+    } else {
+      hold(answers.open(payer)).resize(pageBytes);
+    }
+  }
+
+  /** The bytes behind which a page of a listing ends. */
+  public long pageBytes() {
+    return pageBytes;
+  }
+
+  /** Gives back what was reserved for an answer that has been written. */
+  void releaseReserved() {
+    for (var each : held) {
+      if (each instanceof Share share && share.isOf(api.engine().shares().answers)) {
+        share.close();
+      }
+    }
   }
 
   void release() throws Exception {

@@ -1,30 +1,30 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
-import dev.queencell.http.Interrupts;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Reads request bodies under one budget of bytes, so that clients can't fill the memory together
  * either. A body's share is taken before it is read and given back when its request is done, since
- * slices of it live until then. Waiting is fair, and {@link Uploads} that stand still are ended
- * meanwhile; a body of unannounced length takes the share of the largest one until its length is
- * known.
+ * slices of it live until then. A tenant holds half of the budget at most, unless it has only one
+ * body, and waits for more. {@link Uploads} that stand still are ended meanwhile; a body of
+ * unannounced length takes the share of the largest one until its length is known.
  *
  * <p>Small bodies are not counted: connections bound them, and nobody's acknowledgement has to wait
  * behind somebody's slow upload. Thread-safe.
  */
 public final class BodyBudget {
-  /** The permits of a semaphore are ints; counted in units, they reach beyond 2 GiB. */
-  private static final int UNIT_BYTES = 256;
 
   /** What a connection's own buffers hold anyway. */
   private static final int UNCOUNTED_BYTES_MAX = 16 * 1024;
@@ -35,26 +35,26 @@ public final class BodyBudget {
   private static final String BODY = "queencell.body";
 
   private final int bodyBytesMax;
-  private final int units;
-  private final Semaphore free;
+  private final Tenancy tenancy;
+  private final TenantShares shares;
   private final Uploads uploads;
   private final LongAdder bytesRead = new LongAdder();
 
-  public BodyBudget(long budgetBytes, int bodyBytesMax) {
+  public BodyBudget(long budgetBytes, int bodyBytesMax, Tenancy tenancy) {
     this.bodyBytesMax = bodyBytesMax;
-    this.units = (int) Math.min(Integer.MAX_VALUE, Math.max(1, budgetBytes / UNIT_BYTES));
-    this.free = new Semaphore(units, true);
-    this.uploads = new Uploads(free);
+    this.tenancy = tenancy;
+    this.shares = new TenantShares(budgetBytes, "too many request bytes in flight");
+    this.uploads = new Uploads(() -> shares.waiting() > 0);
   }
 
   /** A body and its share of the budget, held until {@link #close()}. */
-  public final class Body implements AutoCloseable {
+  public static final class Body implements AutoCloseable {
     private final byte[] bytes;
-    private int held;
+    private final Share share;
 
-    private Body(byte[] bytes, int held) {
+    private Body(byte[] bytes, Share share) {
       this.bytes = bytes;
-      this.held = held;
+      this.share = share;
     }
 
     public byte[] bytes() {
@@ -63,8 +63,7 @@ public final class BodyBudget {
 
     @Override
     public void close() {
-      free.release(held);
-      held = 0;
+      share.close();
     }
   }
 
@@ -80,21 +79,19 @@ public final class BodyBudget {
     if (announced > cap) {
       throw tooLarge(cap);
     }
-    int held = take(announced < 0 ? cap : announced);
+    var share = take(ctx, announced < 0 ? cap : announced);
     try (var upload = uploads.open(ctx)) {
       var bytes =
           announced < 0 ? readUnannounced(upload, cap) : readExactly(upload, (int) announced);
-      int needed = unitsOf(bytes.length);
-      free.release(held - needed);
-      held = needed;
+      share.resize(counted(bytes.length));
       bytesRead.add(bytes.length);
       ctx.attribute(BODY, bytes);
-      return new Body(bytes, held);
+      return new Body(bytes, share);
     } catch (IOException e) {
-      free.release(held);
+      share.close();
       throw HttpServer.brokenBody(e);
     } catch (RuntimeException | Error e) {
-      free.release(held);
+      share.close();
       throw e;
     }
   }
@@ -102,32 +99,30 @@ public final class BodyBudget {
   /** The body of a request that may have been read, and given up, before. */
   Body readAgain(Context ctx) {
     byte[] known = ctx.attribute(BODY);
-    return known == null ? read(ctx) : new Body(known, take(known.length));
+    return known == null ? read(ctx) : new Body(known, take(ctx, known.length));
   }
 
   /**
-   * Takes the share of a body that is yet to be read; false when it would have to wait for one, or
-   * is over the cap. Whoever gets true calls {@link #giveBack} when the request is done.
+   * Takes the share of a body that is yet to be read; null when it would have to wait for one, or
+   * is over the cap. The caller closes the share when the request is done.
    */
-  public boolean tryTake(long bytes) {
-    int needed = unitsOf(bytes);
-    boolean taken = bytes <= bodyBytesMax && (needed == 0 || free.tryAcquire(needed));
-    if (taken) {
+  public Share tryTake(AsyncExchange exchange, long bytes) {
+    var tenant = tenancy.named(exchange.header(Tenancy.HEADER));
+    var share = bytes > bodyBytesMax ? null : await(tenant, bytes, 0).orElse(null);
+    if (share != null) {
       bytesRead.add(bytes);
     }
-    return taken;
-  }
-
-  public void giveBack(long bytes) {
-    int held = unitsOf(bytes);
-    if (held > 0) {
-      free.release(held);
-    }
+    return share;
   }
 
   /** Bytes that are not taken at this moment. */
   public long freeBytes() {
-    return (long) free.availablePermits() * UNIT_BYTES;
+    return shares.freeBytes();
+  }
+
+  /** Bodies that wait for a share. */
+  public int waiting() {
+    return shares.waiting();
   }
 
   public long bytesRead() {
@@ -150,25 +145,28 @@ public final class BodyBudget {
     return bytes;
   }
 
-  private int take(long bytes) {
-    int needed = unitsOf(bytes);
-    if (needed == 0) {
-      // Even nothing would have to queue here: the semaphore is fair.
-      return 0;
-    }
-    if (free.availablePermits() < needed || free.hasQueuedThreads()) {
-      uploads.awaited();
-    }
-    if (!Interrupts.await(() -> free.tryAcquire(needed, WAIT_MS_MAX, TimeUnit.MILLISECONDS))) {
-      throw HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO);
-    }
-    return needed;
+  private Share take(Context ctx, long bytes) {
+    var tenant = tenancy.named(ctx.header(Tenancy.HEADER));
+    return await(tenant, bytes, 0)
+        .or(
+            () -> {
+              uploads.awaited();
+              return await(tenant, bytes, WAIT_MS_MAX);
+            })
+        .orElseThrow(
+            () ->
+                HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO));
   }
 
-  private int unitsOf(long bytes) {
-    return bytes <= UNCOUNTED_BYTES_MAX
-        ? 0
-        : (int) Math.min(units, (bytes + UNIT_BYTES - 1) / UNIT_BYTES);
+  private Optional<Share> await(UUID tenant, long bytes, long waitMsMax) {
+    long needed = counted(bytes);
+    return needed == 0
+        ? Optional.of(shares.open(tenant))
+        : shares.await(tenant, needed, needed, waitMsMax);
+  }
+
+  private long counted(long bytes) {
+    return bytes <= UNCOUNTED_BYTES_MAX ? 0 : Math.min(shares.budgetBytes(), bytes);
   }
 
   /** The server looks after what is left of the body. */

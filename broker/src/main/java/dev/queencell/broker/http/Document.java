@@ -29,6 +29,9 @@ public final class Document {
           .withConfigOverride(Instant.class, instants -> instants.setFormat(TIME))
           .build();
 
+  /** A name with a small value. */
+  private static final long FIELD_BYTES = 64;
+
   @JsonValue private final Map<String, Object> fields = new LinkedHashMap<>();
   private int status = 200;
 
@@ -90,7 +93,20 @@ public final class Document {
    * is copied byte for byte.
    */
   public JsonOut withPayloads() {
-    return write(new JsonOut(4096), this);
+    return write(new JsonOut(Math.toIntExact(expectedBytes(this))), this);
+  }
+
+  /** A guess that is rather too large, since a buffer that grows takes three times its size. */
+  private static long expectedBytes(Object value) {
+    return FIELD_BYTES
+        + switch (value) {
+          case Slice payload -> payload.length();
+          case String text -> text.length();
+          case Document document ->
+              document.fields.values().stream().mapToLong(Document::expectedBytes).sum();
+          case List<?> elements -> elements.stream().mapToLong(Document::expectedBytes).sum();
+          case null, default -> 0;
+        };
   }
 
   private static JsonOut write(JsonOut out, Object value) {

@@ -65,6 +65,12 @@ public final class Tenancy {
     return parse(value);
   }
 
+  /** Whose share a request takes; never refuses, which is left to the request's route. */
+  UUID named(String header) {
+    var tenant = enabled && header != null ? Uuids.parse(header) : null;
+    return tenant == null ? DEFAULT_TENANT : tenant;
+  }
+
   private UUID parse(String value) {
     if (value.isBlank()) {
       return DEFAULT_TENANT;

@@ -6,9 +6,9 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Bodies that are being read under a budget. One that comes to a stand, or nearly, holds its share
@@ -20,12 +20,12 @@ final class Uploads {
   /** From one look to the next; what a bad mobile network brings in a second. */
   private static final long BYTES_MIN = 16 * 1024;
 
-  private final Semaphore budget;
+  private final BooleanSupplier somebodyWaits;
   private final Set<Upload> underWay = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean watched = new AtomicBoolean();
 
-  Uploads(Semaphore budget) {
-    this.budget = budget;
+  Uploads(BooleanSupplier somebodyWaits) {
+    this.somebodyWaits = somebodyWaits;
   }
 
   /** The body of a request while it is read; closed by its one reader. */
@@ -47,13 +47,13 @@ final class Uploads {
       do {
         Thread.sleep(LOOK_INTERVAL_MS);
         underWay.forEach(Upload::look);
-      } while (budget.hasQueuedThreads());
+      } while (somebodyWaits.getAsBoolean());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     underWay.forEach(Upload::forget);
     watched.set(false);
-    if (budget.hasQueuedThreads()) {
+    if (somebodyWaits.getAsBoolean()) {
       awaited();
     }
   }

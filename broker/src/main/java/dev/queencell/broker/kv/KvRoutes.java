@@ -78,7 +78,7 @@ public final class KvRoutes {
       }
     }
     operations.add(asked.size());
-    return Document.of("results", batch.results(share.bytes()));
+    return Document.of("results", EntryStore.afterChanges(() -> batch.results(share.bytes())));
   }
 
   private static List<Fields> operationsOf(byte[] body) {
@@ -103,7 +103,9 @@ public final class KvRoutes {
     var tenant = request.tenant();
     var batch = request.hold(new KvBatch(store, tenant, asked, false));
     var answer =
-        store.ride(tenant, batch) ? answerOf.apply(batch.results()) : batch.lostPrecondition(0);
+        store.ride(tenant, batch)
+            ? answerOf.apply(EntryStore.afterChanges(batch::results))
+            : batch.lostPrecondition(0);
     operations.add(asked.size());
     if (answer.path("found").asBoolean(false)) {
       request.ctx.res().setHeader("ETag", "\"" + answer.get("version") + "\"");

@@ -12,6 +12,7 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.message.Messages.Call;
 import dev.queencell.broker.message.Pops.Pop;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import java.util.function.Function;
@@ -75,46 +76,47 @@ public record AsyncMessages(
 
   private boolean withBody(AsyncExchange exchange, Function<byte[], Call<?>> begin) {
     long announced = exchange.bodyBytes();
-    if (announced < 0 || announced > BODY_BYTES_MAX || !bodies.tryTake(announced)) {
+    var share =
+        announced < 0 || announced > BODY_BYTES_MAX ? null : bodies.tryTake(exchange, announced);
+    if (share == null) {
       return false;
     }
     exchange.readBody(
         (int) announced,
         body -> {
           try {
-            answer(exchange, announced, begin.apply(body));
+            answer(exchange, share, begin.apply(body));
           } catch (RuntimeException refusal) {
-            refuse(exchange, announced, refusal);
+            refuse(exchange, share, refusal);
           }
         },
-        () -> refuse(exchange, announced, BodyScan.bad("the connection ended inside it")));
+        () -> refuse(exchange, share, BodyScan.bad("the connection ended inside it")));
     return true;
   }
 
-  private <T> void answer(AsyncExchange exchange, long bodyBytes, Call<T> call) {
+  private <T> void answer(AsyncExchange exchange, Share share, Call<T> call) {
     var _ =
         call.outcome()
             .whenCompleteAsync(
                 (outcome, failure) -> {
                   if (failure != null) {
-                    refuse(exchange, bodyBytes, failure);
+                    refuse(exchange, share, failure);
                     return;
                   }
                   Reply reply;
                   try {
                     reply = call.reply().apply(outcome);
                   } catch (RuntimeException refusal) {
-                    refuse(exchange, bodyBytes, refusal);
+                    refuse(exchange, share, refusal);
                     return;
                   }
-                  bodies.giveBack(bodyBytes);
-                  reply.send(exchange, () -> {});
+                  reply.send(exchange, share, () -> {});
                 },
                 exchange);
   }
 
-  private void refuse(AsyncExchange exchange, long bodyBytes, Throwable why) {
-    bodies.giveBack(bodyBytes);
+  private void refuse(AsyncExchange exchange, Share share, Throwable why) {
+    share.close();
     refusals.send(exchange, why);
   }
 
@@ -185,7 +187,7 @@ public record AsyncMessages(
       return;
     }
     try {
-      pop.reply(result).send(exchange, pop::abandon);
+      pop.reply(result).send(exchange, pop.share, pop::abandon);
     } catch (RuntimeException e) {
       refusals.send(exchange, e);
     }

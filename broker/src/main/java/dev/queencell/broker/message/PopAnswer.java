@@ -36,8 +36,8 @@ final class PopAnswer {
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
 
-  /** Keys, ids and names of one message beside its frame; a first guess of the buffer's size. */
-  private static final int MESSAGE_OVERHEAD_BYTES = 420;
+  /** What an answer has beside its messages; a first guess. */
+  private static final int HEAD_BYTES = 512;
 
   /**
    * The values that autopilot chose without the engine; 0: it did not choose that.
@@ -58,7 +58,7 @@ final class PopAnswer {
     this.result = result;
     this.group = group;
     this.cipher = cipher;
-    this.out = new JsonOut(expectedBytes(result));
+    this.out = new JsonOut(Math.toIntExact(HEAD_BYTES + result.bytes()));
   }
 
   /**
@@ -198,18 +198,5 @@ final class PopAnswer {
     } else {
       to.uuid(result.leaseId());
     }
-  }
-
-  private static int expectedBytes(PopResult result) {
-    long bytes = 512;
-    for (var claim : result.claims()) {
-      for (var run : claim.runs()) {
-        // A part of a segment is guessed by its share of the messages.
-        long part =
-            (long) run.frames().length * run.count() / Math.max(1, run.skip() + run.count());
-        bytes += part + (long) run.count() * MESSAGE_OVERHEAD_BYTES;
-      }
-    }
-    return (int) Math.min(bytes, Integer.MAX_VALUE / 2);
   }
 }

@@ -66,15 +66,15 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
       Answer.nothing(ctx);
       return;
     }
-    var result = Answers.await(pop.result());
-    if (result.leaseId() != null && ClientWatch.hasEnded(ctx)) {
+    if (Answers.await(pop.result()).leaseId() != null && ClientWatch.hasEnded(ctx)) {
       pop.abandon();
       Answer.nothing(ctx);
       return;
     }
-    var reply = pop.reply(result);
+    // No variable holds the result, whose segments would stay for as long as the client takes.
+    var reply = pop.reply(pop.result().join());
     try {
-      reply.send(ctx);
+      reply.send(ctx, pop.share);
     } catch (IOException | RuntimeException e) {
       pop.abandon();
       throw e;

@@ -12,6 +12,7 @@ import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.http.Waits;
 import dev.queencell.http.selector.ClientWatch;
@@ -133,6 +134,10 @@ public final class Pops implements AutoCloseable {
     private final long deadlineNanos;
     private final AtomicBoolean over = new AtomicBoolean();
     private final Runnable endWait;
+
+    /** The heap of its answer, from the result until the client has taken it. */
+    final Share share;
+
     private Runnable onGone;
 
     /** Opens the watch of a long wait; null after the first look. */
@@ -149,6 +154,9 @@ public final class Pops implements AutoCloseable {
       this.endWait = ticket::endWait;
       this.query = query;
       this.queue = queue;
+      this.share = engine.shares().answers.open(query.request().tenant());
+      // On the engine's thread, which gives up its own share right afterwards.
+      var _ = ticket.result().thenAccept(result -> share.resize(result.sharedBytes()));
       this.deadlineNanos = System.nanoTime() + deadlineMs(query.timeoutMs()) * 1_000_000;
     }
 
@@ -248,6 +256,9 @@ public final class Pops implements AutoCloseable {
       try {
         var json = PopAnswer.write(result, queue, query.request().group(), query.chosen(), cipher);
         counters.popAnswerBytes.add(json.size());
+        if (result.sharedBytes() > 0) {
+          ticket.copied();
+        }
         return Reply.of(200, json);
       } catch (RuntimeException | Error e) {
         abandon();
@@ -280,6 +291,7 @@ public final class Pops implements AutoCloseable {
     void abandon() {
       counters.popsAbandoned.increment();
       ticket.cancel();
+      share.close();
     }
   }
 

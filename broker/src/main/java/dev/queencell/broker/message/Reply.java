@@ -2,6 +2,9 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.selector.AsyncExchange;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -20,6 +23,29 @@ record Reply(int status, byte[] json, int length) {
 
   static Reply ok(byte[] json) {
     return new Reply(200, json, json.length);
+  }
+
+  /** Sends the reply under a share, which is closed once the reply has left memory. */
+  void send(Context ctx, Share share) throws IOException {
+    try (share) {
+      share.resize(isLarge() ? json.length : 0);
+      send(ctx);
+    }
+  }
+
+  /** The same without a thread. */
+  void send(AsyncExchange exchange, Share share, Runnable onFailed) {
+    if (isLarge()) {
+      share.resize(json.length);
+      exchange.watchAnswer(Shares.STALL_MS_MAX, share::close);
+    } else {
+      share.close();
+    }
+    send(exchange, onFailed);
+  }
+
+  private boolean isLarge() {
+    return length > TenantShares.SMALL_BYTES;
   }
 
   void send(Context ctx) throws IOException {

@@ -64,7 +64,7 @@ final class Riders implements AutoCloseable {
 
   List<ObjectNode> results() {
     var results = new ArrayList<ObjectNode>();
-    add(results, "kv", kv.results());
+    add(results, "kv", EntryStore.afterChanges(kv::results));
     add(results, "timer", timers.results());
     return results;
   }

@@ -16,6 +16,7 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
@@ -70,7 +71,7 @@ public final class TransactionRoutes {
       try (var riders = new Riders(store, maintenance, tenant, producer, parsed)) {
         var outcome = transactions.execute(request, riders.all());
         if (outcome.reason() == null) {
-          Answer.send(ctx, 200, document(parsed, outcome, riders.results()));
+          Answer.send(ctx, 200, document(parsed, outcome, Payer.as(tenant, riders::results)));
         } else {
           Answer.send(ctx, 200, undone(outcome, riders));
         }

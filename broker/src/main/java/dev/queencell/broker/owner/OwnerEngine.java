@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.AckCalls;
@@ -59,7 +60,7 @@ public final class OwnerEngine implements Engine {
 
   private OwnerEngine(EngineConfig config) {
     database = config.database();
-    reads = new ReadSessions(database);
+    reads = new ReadSessions(database, config.shares());
     calls = new WriterCalls(terms, reads);
     pops = new PopCalls(terms, calls, counters);
     acks = new AckCalls(calls, counters);
@@ -205,6 +206,11 @@ public final class OwnerEngine implements Engine {
   @Override
   public boolean deleteQueue(UUID tenant, String queue) {
     return calls.onWriter(tenant, writer -> QueueTasks.delete(writer, tenant, queue));
+  }
+
+  @Override
+  public Shares shares() {
+    return calls.shares();
   }
 
   @Override

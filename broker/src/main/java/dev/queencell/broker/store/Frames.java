@@ -218,6 +218,13 @@ public final class Frames {
       }
     }
 
+    /** Moves over one frame like {@link #skip}; returns its size in bytes. */
+    public int skipOne() {
+      int bytes = 4 + (int) INT.get(frames, nextAt);
+      nextAt += bytes;
+      return bytes;
+    }
+
     public long idHigh() {
       return (long) LONG.get(frames, at + 5);
     }

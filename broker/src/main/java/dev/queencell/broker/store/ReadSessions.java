@@ -1,22 +1,21 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.broker.share.Payer;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.http.HttpProblem;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A few sessions for reads that people ask for: they run on the request's own thread, beside the
- * writer, and at most {@link #SESSIONS_MAX} at a time, so that they can neither hold the writer up
- * nor take PostgreSQL away from it. Every read has a time limit. Sessions are opened when they are
- * first needed and kept. Thread-safe.
+ * writer, and tenants take turns at them, so that they can neither hold the writer up nor take
+ * PostgreSQL away from it. Every read has a time limit. Sessions are opened when they are first
+ * needed and kept. Thread-safe.
  */
 public final class ReadSessions implements AutoCloseable {
-  /** Reads at one time. */
-  public static final int SESSIONS_MAX = 4;
 
   /** How long a read may wait for its turn. */
   private static final long TURN_MS_MAX = 10_000;
@@ -29,7 +28,8 @@ public final class ReadSessions implements AutoCloseable {
           + " default_transaction_read_only = on";
 
   private final Database database;
-  private final Semaphore turns = new Semaphore(SESSIONS_MAX, true);
+  private final Shares shares;
+  private final AtomicInteger busy = new AtomicInteger();
   private final Deque<Connection> idle = new ArrayDeque<>();
   private boolean closed;
 
@@ -39,19 +39,33 @@ public final class ReadSessions implements AutoCloseable {
     T read(Connection session) throws SQLException;
   }
 
-  public ReadSessions(Database database) {
+  public ReadSessions(Database database, Shares shares) {
     this.database = database;
+    this.shares = shares;
+  }
+
+  public Shares shares() {
+    return shares;
   }
 
   /**
-   * Reads on a session of its own; each statement sees its own snapshot.
+   * Reads in a turn of the {@link Payer}; each statement sees its own snapshot. Long work is
+   * several such reads.
    *
-   * @throws SQLException also when no session becomes free in time
+   * @throws HttpProblem 429 when no turn comes in time
    */
   public <T> T read(Reading<T> reading) throws SQLException {
-    if (!Interrupts.await(() -> turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS))) {
-      throw new SQLException("no session for a read became free in time", "53300");
+    var turn = shares.sessions.take(Payer.tenant(), TURN_MS_MAX);
+    try {
+      return readAtOnce(reading);
+    } finally {
+      turn.end();
     }
+  }
+
+  /** Reads without a turn, on one more session if need be; for the broker's own few threads. */
+  public <T> T readAtOnce(Reading<T> reading) throws SQLException {
+    busy.incrementAndGet();
     try {
       var kept = kept();
       if (kept != null) {
@@ -67,7 +81,7 @@ public final class ReadSessions implements AutoCloseable {
       var session = database.open("read", SILENCE_SECONDS_MAX);
       return read(Database.withSettings(session, SESSION_SETTINGS), reading);
     } finally {
-      turns.release();
+      busy.decrementAndGet();
     }
   }
 
@@ -102,7 +116,7 @@ public final class ReadSessions implements AutoCloseable {
 
   /** Sessions that are open. */
   public int sessions() {
-    return idle() + SESSIONS_MAX - turns.availablePermits();
+    return idle() + busy.get();
   }
 
   @Override

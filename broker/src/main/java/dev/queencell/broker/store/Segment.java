@@ -1,5 +1,7 @@
 package dev.queencell.broker.store;
 
+import java.util.List;
+
 /**
  * The messages of one commit in one partition, unpacked: offsets {@code base} to {@code base +
  * count - 1}. Immutable.
@@ -16,5 +18,30 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
   /** A reader that stands on the message at an offset. */
   public Frames.Reader frameAt(long offset) {
     return Frames.at(frames, (int) (offset - base));
+  }
+
+  /**
+   * The message at an offset as a segment of its own, which keeps the others' bytes out of memory.
+   */
+  public Segment only(long offset) {
+    if (count == 1) {
+      return this;
+    }
+    var frame = frameAt(offset);
+    var alone = new Frames.Writer(0);
+    alone.add(
+        frame.id(),
+        frame.transactionIsId() ? null : frame.transactionId(),
+        frame.traceId(),
+        frame.producer(),
+        frame.payload(),
+        frame.delaySeconds(),
+        frame.headers());
+    return new Segment(offset, 1, createdAtMicros, alone.toBytes());
+  }
+
+  /** The unpacked bytes of some segments. */
+  public static long bytesOf(List<Segment> segments) {
+    return segments.stream().mapToLong(segment -> segment.frames.length).sum();
   }
 }

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reads stored segments and what belongs to them, always by primary key range and never more than
@@ -37,60 +36,111 @@ public final class SegmentReader {
   }
 
   /**
-   * The segments that hold offsets of {@code [from, to)}, in order, but no more than given; at
-   * least one where there is one.
+   * The segments that hold offsets of {@code [from, to)}, in order: no more than given, and none
+   * behind the one whose unpacked frames reach {@code bytesMax} in all.
    */
-  public List<Segment> forward(
-      Source source, long from, long to, int segmentsMax, long packedBytesMax) throws SQLException {
-    return read(source, from, to, segmentsMax, packedBytesMax, Long.MAX_VALUE);
-  }
-
-  /** The same, up to the segment whose unpacked frames reach {@code bytesMax} in all. */
-  public List<Segment> forwardUnpacked(
-      Source source, long from, long to, int segmentsMax, long bytesMax) throws SQLException {
-    return read(source, from, to, segmentsMax, bytesMax, bytesMax);
-  }
-
-  private List<Segment> read(
-      Source source, long from, long to, int segmentsMax, long packedMax, long unpackedMax)
+  public List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax)
       throws SQLException {
-    var segments = new ArrayList<Segment>();
-    var unpacked = new AtomicLong();
-    Tx.Visitor add =
-        row -> {
-          if (unpacked.get() < unpackedMax) {
-            segments.add(segment(row));
-            unpacked.addAndGet(segments.getLast().frames().length);
-          }
-        };
     long id = source.partitionId();
     short slotMax = source.slotMax();
-    tx.visit("read_segments", add, id, slotMax, id, slotMax, from, to, segmentsMax, packedMax);
-    return segments;
+    var found = new Found(segmentsMax, bytesMax);
+    long next = from;
+    while (next < to && found.wantsMore()) {
+      tx.visit(
+          "read_segments",
+          found,
+          id,
+          slotMax,
+          id,
+          slotMax,
+          next,
+          to,
+          found.segmentsLeft(),
+          found.askPacked());
+      next = found.segments.isEmpty() ? to : found.segments.getLast().end();
+    }
+    return found.segments;
+  }
+
+  /** The same for segments in {@code [first, before)}, newest first, none older than given. */
+  public List<Segment> backward(
+      Source source, long first, long before, long notBeforeMicros, int segmentsMax, long bytesMax)
+      throws SQLException {
+    var found = new Found(segmentsMax, bytesMax);
+    long below = before;
+    while (below > first && found.wantsMore()) {
+      tx.visit(
+          "read_segments_back",
+          found,
+          source.partitionId(),
+          source.slotMax(),
+          first,
+          below,
+          notBeforeMicros,
+          found.segmentsLeft(),
+          found.askPacked());
+      below = found.segments.isEmpty() ? first : found.segments.getLast().base();
+    }
+    return found.segments;
   }
 
   /**
-   * Up to {@code segmentsMax} segments in {@code [first, before)}, newest first, none older than
-   * given.
+   * The segments of one read. SQL knows only their packed sizes, so a statement asks for the packed
+   * bytes that probably fill the read. Rows behind the bound are not unpacked.
    */
-  public List<Segment> backward(
-      Source source, long first, long before, long notBeforeMicros, int segmentsMax)
-      throws SQLException {
-    return tx.list(
-        "read_segments_back",
-        SegmentReader::segment,
-        source.partitionId(),
-        source.slotMax(),
-        first,
-        before,
-        notBeforeMicros,
-        segmentsMax);
+  private static final class Found implements Tx.Visitor {
+    /** How much the first statement expects segments to grow. */
+    private static final double FIRST_RATIO = 8;
+
+    final List<Segment> segments = new ArrayList<>();
+    private final int segmentsMax;
+    private final long bytesMax;
+    private long unpacked;
+    private long packed;
+
+    /** Where the last statement stopped if it had that much to give. */
+    private long packedEnd;
+
+    Found(int segmentsMax, long bytesMax) {
+      this.segmentsMax = segmentsMax;
+      this.bytesMax = bytesMax;
+    }
+
+    boolean wantsMore() {
+      return unpacked < bytesMax && segmentsLeft() > 0 && packed >= packedEnd;
+    }
+
+    int segmentsLeft() {
+      return segmentsMax - segments.size();
+    }
+
+    long askPacked() {
+      double ratio = packed == 0 ? FIRST_RATIO : Math.max(1, (double) unpacked / packed);
+      long asked = Math.clamp((long) ((bytesMax - unpacked) / ratio), 1, Integer.MAX_VALUE);
+      packedEnd = packed + asked;
+      return asked;
+    }
+
+    @Override
+    public void visit(ResultSet row) throws SQLException {
+      if (unpacked < bytesMax) {
+        var stored = row.getBytes("frames");
+        segments.add(segment(row, stored));
+        packed += stored.length;
+        unpacked += segments.getLast().frames().length;
+      }
+    }
   }
 
   /** The newest segment that begins below {@code before} and is not younger than given. */
   public Optional<Segment> newest(long partitionId, long before, long notAfterMicros)
       throws SQLException {
-    return tx.one("read_newest", SegmentReader::segment, partitionId, before, notAfterMicros);
+    return tx.one(
+        "read_newest",
+        row -> segment(row, row.getBytes("frames")),
+        partitionId,
+        before,
+        notAfterMicros);
   }
 
   /** For each partition of a queue that got messages since an instant: the first such offset. */
@@ -144,11 +194,11 @@ public final class SegmentReader {
         offsets.values().toArray(Long[]::new));
   }
 
-  private static Segment segment(ResultSet row) throws SQLException {
+  private static Segment segment(ResultSet row, byte[] stored) throws SQLException {
     return new Segment(
         row.getLong("base_offset"),
         row.getInt("message_count"),
         row.getLong("created_at_micros"),
-        SegmentCodec.unpack(row.getShort("codec"), row.getBytes("frames")));
+        SegmentCodec.unpack(row.getShort("codec"), stored));
   }
 }

@@ -14,6 +14,7 @@ import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.WriterCalls;
@@ -33,8 +34,7 @@ public final class StreamRoutes {
   /** A read of state has no pages: a larger answer is refused, never cut. */
   private static final int STATE_ROWS_MAX = 50_000;
 
-  private static final long STATE_BYTES_MAX =
-      Math.min(16L * 1024 * 1024, EntryStore.ANSWERS_BYTES_MAX / 4);
+  private static final long STATE_BYTES_MAX = Math.min(16L * 1024 * 1024, Shares.ANSWER_BYTES / 4);
 
   private final WriterCalls calls;
   private final EntryStore store;

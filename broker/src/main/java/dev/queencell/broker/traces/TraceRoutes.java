@@ -39,14 +39,23 @@ public record TraceRoutes(Traces traces, Tenancy tenancy) {
 
   private JsonOut ofMessage(ApiRequest request) {
     var transactionId = Slice.utf8(request.path("transactionId"));
-    var found = traces.ofMessage(request.tenant(), request.path("partitionId"), transactionId);
-    return Document.of("traces", found).withPayloads();
+    int offset = Math.max(0, request.query().integer("offset", 0));
+    return traces
+        .ofMessage(
+            request.tenant(),
+            request.path("partitionId"),
+            transactionId,
+            offset,
+            request.pageBytes())
+        .withPayloads();
   }
 
   private JsonOut byName(ApiRequest request) {
     var tenant = request.tenant();
     var page = Page.of(request.query(), BY_NAME_DEFAULT);
-    return traces.byName(tenant, request.path("traceName"), page).withPayloads();
+    return traces
+        .byName(tenant, request.path("traceName"), page, request.pageBytes())
+        .withPayloads();
   }
 
   private JsonOut names(ApiRequest request) {

@@ -85,33 +85,63 @@ public record Traces(WriterCalls calls) {
     return new UUID(key.high(), key.low());
   }
 
-  /** The traces of a message, oldest first. */
-  List<Document> ofMessage(UUID tenant, String partitionId, Slice transactionId) {
+  /** The traces of a message, oldest first, up to the one that passes {@code bytesMax}. */
+  Document ofMessage(
+      UUID tenant, String partitionId, Slice transactionId, int offset, long bytesMax) {
     if (PartitionId.parse(partitionId) == null) {
-      return List.of();
+      return document(List.of());
     }
     var partition = UUID.fromString(partitionId);
     var key = key(transactionId);
     var id = transactionId.toBytes();
-    return calls.read(
-        SQL,
-        tx -> tx.list("read_traces", Traces::trace, tenant, partition, key, id, OF_MESSAGE_MAX));
+    Tx.Row<Found> row = found -> new Found(trace(found), found.getInt("found"));
+    return document(
+        calls.read(
+            SQL,
+            tx ->
+                tx.list(
+                    "read_traces",
+                    row,
+                    tenant,
+                    partition,
+                    key,
+                    id,
+                    OF_MESSAGE_MAX,
+                    offset,
+                    bytesMax)));
   }
 
-  /** The traces under a name, newest first. */
-  Document byName(UUID tenant, String name, Page page) {
-    return calls.read(SQL, tx -> byName(tx, tenant, name, page));
+  /** A trace of a page, which has {@code all} traces unless it ends at its bytes. */
+  private record Found(Document trace, int all) {}
+
+  private static Document document(List<Found> page) {
+    boolean complete = page.isEmpty() || page.getFirst().all == page.size();
+    return new Document()
+        .rows("traces", page, Found::trace)
+        .putUnlessNull("complete", complete ? null : false);
   }
 
-  private static Document byName(Tx tx, UUID tenant, String name, Page page) throws SQLException {
+  /** The traces under a name, newest first, up to the one that passes {@code bytesMax}. */
+  Document byName(UUID tenant, String name, Page page, long bytesMax) {
+    return calls.read(SQL, tx -> byName(tx, tenant, name, page, bytesMax));
+  }
+
+  private static Document byName(Tx tx, UUID tenant, String name, Page page, long bytesMax)
+      throws SQLException {
     var traces =
-        tx.list("read_traces_by_name", Addressed::of, tenant, name, page.limit(), page.offset());
+        tx.list(
+            "read_traces_by_name",
+            Addressed::of,
+            tenant,
+            name,
+            page.limit(),
+            page.offset(),
+            bytesMax);
     var ids = traces.stream().mapToLong(trace -> trace.partition.partition()).toArray();
     for (var origin : tx.list("read_places", Origin.class, ids, tenant)) {
       traces.forEach(trace -> trace.nameIfAt(origin));
     }
-    return new Document()
-        .rows("traces", traces, Addressed::document)
+    return document(traces.stream().map(trace -> new Found(trace.document, trace.all)).toList())
         .put("total", tx.number("count_traces_by_name", tenant, name))
         .put("pagination", page);
   }
@@ -120,7 +150,7 @@ public record Traces(WriterCalls calls) {
   record Origin(long id, long queueId, String queueName, String partitionName) {}
 
   /** A trace with its message's address; the names stay null where the partition is gone. */
-  private record Addressed(PartitionId partition, Document document) {
+  private record Addressed(PartitionId partition, Document document, int all) {
     static Addressed of(ResultSet row) throws SQLException {
       var partition = row.getObject("partition_id", UUID.class);
       return new Addressed(
@@ -130,7 +160,8 @@ public record Traces(WriterCalls calls) {
               .put("partition_id", partition)
               .put("queue_name", null)
               .put("partition_name", null)
-              .put("message_payload", null));
+              .put("message_payload", null),
+          row.getInt("found"));
     }
 
     void nameIfAt(Origin origin) {

@@ -234,11 +234,23 @@ final class AckGroup {
     long keptMicros = cursor.partition.queue.retention.hashSeconds() * 1_000_000L;
     long sinceMicros = writer.commit.createdAtMicros() - keptMicros;
     writer.hold(waiter);
+    search(writer, waiter, lookup, sinceMicros);
+  }
+
+  /** Other reads take their turns between the steps. A search ends with its request's time. */
+  private void search(Writer writer, WriterWork<?> waiter, AckLookup lookup, long sinceMicros) {
     writer.reader.read(
-        reader -> lookup.read(reader, sinceMicros),
-        found -> {
-          lookedUp = found;
-          writer.resume(waiter);
+        tenant,
+        reader -> lookup.step(reader, sinceMicros),
+        over -> {
+          if (over) {
+            lookedUp = lookup;
+            writer.resume(waiter);
+          } else if (waiter.future.isDone()) {
+            writer.abandon(waiter);
+          } else {
+            search(writer, waiter, lookup, sinceMicros);
+          }
         });
   }
 

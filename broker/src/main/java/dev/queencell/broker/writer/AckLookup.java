@@ -14,13 +14,14 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The search for acknowledged messages that no lease covers. It reads segments, newest first, until
- * it has passed the cursor and seen every key, or nothing is left that is young enough. Made by the
- * writer's thread, and read by the reader's.
+ * The search for acknowledged messages that no lease covers. It reads segments in steps, newest
+ * first, until it has passed the cursor and seen every key, or nothing is left that is young
+ * enough. Made by the writer's thread, and read by the reader's.
  */
 final class AckLookup {
   private static final int SEGMENTS_MAX = 5_000;
   private static final int STEP_SEGMENTS = 100;
+  private static final long STEP_BYTES = 2L * 1024 * 1024;
 
   /** The cursor when the search began. */
   final long committed;
@@ -30,7 +31,11 @@ final class AckLookup {
 
   private final Source source;
   private final long firstOffset;
-  private final long nextOffset;
+
+  /** The search has seen so many segments, from this offset on. */
+  private int seen;
+
+  private long below;
 
   /** For each key that was seen: its smallest offset. */
   private final Map<TransactionKey, Long> first = new HashMap<>();
@@ -43,22 +48,21 @@ final class AckLookup {
     acknowledged.forEach(key -> keys.merge(key, 1, Integer::sum));
     this.source = cursor.partition.source();
     this.firstOffset = cursor.partition.firstOffset;
-    this.nextOffset = cursor.partition.nextOffset;
+    this.below = cursor.partition.nextOffset;
   }
 
-  AckLookup read(SegmentReader reader, long sinceMicros) throws SQLException {
-    long below = nextOffset;
-    int seen = 0;
-    while (seen < SEGMENTS_MAX && (below > committed + 1 || first.size() < keys.size())) {
-      var step = reader.backward(source, firstOffset, below, sinceMicros, STEP_SEGMENTS);
-      if (step.isEmpty()) {
-        break;
-      }
-      step.forEach(this::scan);
-      seen += step.size();
-      below = step.getLast().base();
+  /** Reads some more segments; true when the search is over. */
+  boolean step(SegmentReader reader, long sinceMicros) throws SQLException {
+    var step = reader.backward(source, firstOffset, below, sinceMicros, STEP_SEGMENTS, STEP_BYTES);
+    if (step.isEmpty()) {
+      return true;
     }
-    return this;
+    step.forEach(this::scan);
+    seen += step.size();
+    below = step.getLast().base();
+    return seen >= SEGMENTS_MAX
+        || below <= firstOffset
+        || (below <= committed + 1 && first.size() == keys.size());
   }
 
   private void scan(Segment segment) {

@@ -2,6 +2,9 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.share.Turns;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.ReadSessions;
@@ -13,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -20,14 +24,21 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Reads for the writer what is not in its memory, beside it: the writer goes on, and the result
  * comes back as work of its own. A read begins only after the commit that was open when it was
  * asked for, so that it sees everything the writer's memory knew then: what is not found is truly
  * gone.
+ *
+ * <p>Tenants take turns, and a read is short: longer work asks again. What is read for a pop counts
+ * in its tenant's share of the answers until the pop has taken it, and without room nothing is
+ * read.
  *
  * <p>Asked by the writer's thread; one session and one thread, one read at a time.
  */
@@ -40,11 +51,27 @@ public final class ColdReader {
   private final Executor later;
   private final TailCache cache;
   private final EngineCounters counters;
+  private final Shares shares;
+
+  /** The heap of each cursor's {@link GroupCursor#fetched}. */
+  private final Map<GroupCursor, Share> fetchedShares = new ConcurrentHashMap<>();
+
   private final List<Runnable> afterCommit = new ArrayList<>();
   private final Map<Partition, List<WantedId>> wantedIds = new HashMap<>();
   private final Set<WantedId> unansweredIds = ConcurrentHashMap.newKeySet();
+  private final Turns turns;
+
+  /** Reads whose turn comes after the term's end are dropped. */
   private final ExecutorService executor =
-      Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("reader").factory());
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().daemon().name("reader").factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
+
   private volatile Connection connection;
 
   /**
@@ -59,7 +86,10 @@ public final class ColdReader {
       Consumer<Exception> failed,
       Executor later,
       TailCache cache,
-      EngineCounters counters) {
+      EngineCounters counters,
+      Shares shares) {
+    this.shares = shares;
+    this.turns = new Turns(1, 1, shares.pace);
     this.opener = opener;
     this.failed = failed;
     this.later = later;
@@ -76,51 +106,118 @@ public final class ColdReader {
   /**
    * Brings the segments from an offset on into the cache, adds them to what was fetched for the
    * cursor, and makes it ready.
+   *
+   * @param before the segments in front of them, which must still be there when the rest comes
    */
-  void fetch(GroupCursor cursor, long from, int messages, Runnable then) {
+  void fetch(
+      PopWork pop,
+      GroupCursor cursor,
+      List<Segment> before,
+      long from,
+      int messages,
+      Runnable then) {
     var partition = cursor.partition;
     var source = partition.source();
     long to = Math.min(partition.nextOffset, from + messages);
-    int moves = cursor.beginFetch();
-    read(
-        reader -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, FETCH_BYTES_MAX),
+    int moves = cursor.moves;
+    cursor.fetched = before;
+    readFor(
+        pop,
+        cursor,
+        (reader, bytesMax) ->
+            reader.forward(
+                source, from, to, FETCH_SEGMENTS_MAX, Math.min(FETCH_BYTES_MAX, bytesMax)),
         segments -> {
           segments.forEach(segment -> cache.add(partition, segment));
           long found = segments.isEmpty() ? to : segments.getFirst().base();
-          if (cursor.moves == moves) {
-            var fetched = new ArrayList<>(cursor.fetched);
-            fetched.addAll(segments);
-            cursor.fetched = fetched;
-          }
           if (cursor.moves == moves && found > from) {
             // Retention has taken what was between: it is stepped over.
             cursor.skipTo = Math.max(cursor.skipTo, found);
           }
-          then.run();
-        });
+        },
+        then);
   }
 
   /**
    * Brings the newest segment below an offset that is not younger than an instant, for a group that
    * wants only the newest message, and makes its cursor ready.
    */
-  void newest(GroupCursor cursor, long before, long notAfterMicros, Runnable then) {
-    var partition = cursor.partition;
+  void newest(PopWork pop, GroupCursor cursor, long before, long notAfterMicros, Runnable then) {
+    long partitionId = cursor.partition.id;
+    cursor.fetched = List.of();
+    // An empty segment says that nothing was found.
+    var none = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
+    readFor(
+        pop,
+        cursor,
+        (reader, _) -> List.of(reader.newest(partitionId, before, notAfterMicros).orElse(none)),
+        _ -> {},
+        then);
+  }
+
+  private interface BoundedReading {
+    List<Segment> read(SegmentReader reader, long bytesMax) throws SQLException;
+  }
+
+  /**
+   * Adds segments to those of a cursor, if its tenant has room when its turn comes.
+   *
+   * @param found sees the segments; not called when nothing was read
+   */
+  private void readFor(
+      PopWork pop,
+      GroupCursor cursor,
+      BoundedReading reading,
+      Consumer<List<Segment>> found,
+      Runnable then) {
     int moves = cursor.beginFetch();
-    read(
-        reader -> reader.newest(partition.id, before, notAfterMicros),
-        found -> {
-          if (cursor.moves == moves) {
-            // An empty segment says that nothing was found.
-            cursor.fetched = List.of(found.orElse(new Segment(0, 0, Long.MAX_VALUE, new byte[0])));
+    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.answers.open(pop.tenant));
+    share.resize(Segment.bytesOf(cursor.fetched));
+    this.<Optional<List<Segment>>>read(
+        pop.tenant,
+        reader -> {
+          long bytesMax = shares.answers.allowance(pop.tenant);
+          if (bytesMax == 0) {
+            return Optional.empty();
+          }
+          var segments = reading.read(reader, bytesMax);
+          share.resize(share.bytes() + Segment.bytesOf(segments));
+          return Optional.of(segments);
+        },
+        segments -> {
+          segments.ifPresent(found);
+          cursor.fetched =
+              Stream.concat(cursor.fetched.stream(), segments.orElse(List.of()).stream()).toList();
+          if (cursor.moves != moves || pop.isOver() || cursor.fetched.isEmpty()) {
+            drop(cursor);
           }
           then.run();
         });
   }
 
+  /** Lets go of what was fetched for a cursor; it may still be in the cache. */
+  void drop(GroupCursor cursor) {
+    cursor.fetched = List.of();
+    var share = fetchedShares.remove(cursor);
+    if (share != null) {
+      share.close();
+    }
+  }
+
   /** Reads whatever a part of the writer wants to know, on this reader's session. */
-  <T> void ask(ReadSessions.Reading<T> question, Consumer<T> then) {
-    afterCommit.add(() -> run(question, then));
+  <T> void ask(UUID tenant, ReadSessions.Reading<T> question, Consumer<T> then) {
+    afterCommit.add(() -> turns.ask(tenant, turn -> begin(turn, () -> run(question, then))));
+  }
+
+  private void begin(Turns.Turn turn, Runnable read) {
+    executor.execute(
+        () -> {
+          try {
+            read.run();
+          } finally {
+            turn.end();
+          }
+        });
   }
 
   /**
@@ -142,6 +239,7 @@ public final class ColdReader {
   private void readIds(Partition partition, List<WantedId> wanted) {
     var source = partition.source();
     read(
+        partition.queue.key.tenant(),
         reader -> ids(reader, source, wanted),
         ids -> wanted.forEach(each -> answer(each, ids.get(each.offset()))));
   }
@@ -167,10 +265,24 @@ public final class ColdReader {
     return ids;
   }
 
-  /** Reads the span {@code (after, end]} into the cache, for an acknowledgement. */
+  /** Reads one message; empty when it is gone. */
+  void message(Partition partition, long offset, Consumer<Optional<Segment>> then) {
+    var source = partition.source();
+    read(
+        partition.queue.key.tenant(),
+        reader ->
+            reader.forward(source, offset, offset + 1, 1, FETCH_BYTES_MAX).stream()
+                .filter(segment -> segment.base() <= offset && offset < segment.end())
+                .map(segment -> segment.only(offset))
+                .findFirst(),
+        then);
+  }
+
+  /** Reads the span {@code (after, end]} of a lease, which one answer has held. */
   void span(Partition partition, long after, long end, Consumer<List<Segment>> then) {
     var source = partition.source();
     read(
+        partition.queue.key.tenant(),
         reader -> reader.forward(source, after + 1, end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
         then);
   }
@@ -179,11 +291,14 @@ public final class ColdReader {
   void startSince(Partition partition, long from, long sinceMicros, Consumer<Long> then) {
     var source = partition.source();
     long to = partition.nextOffset;
-    read(reader -> reader.firstSince(source, from, to, sinceMicros), then);
+    read(
+        partition.queue.key.tenant(),
+        reader -> reader.firstSince(source, from, to, sinceMicros),
+        then);
   }
 
-  <T> void read(Reading<T> reading, Consumer<T> then) {
-    ask(connection -> reading.read(new SegmentReader(connection)), then);
+  <T> void read(UUID tenant, Reading<T> reading, Consumer<T> then) {
+    ask(tenant, connection -> reading.read(new SegmentReader(connection)), then);
   }
 
   /** Starts what was asked for during the pass; its commit is durable. */
@@ -192,7 +307,7 @@ public final class ColdReader {
       wantedIds.forEach(this::readIds);
       wantedIds.clear();
     }
-    afterCommit.forEach(executor::execute);
+    afterCommit.forEach(Runnable::run);
     afterCommit.clear();
   }
 
@@ -209,6 +324,11 @@ public final class ColdReader {
     }
   }
 
+  /** Reads that wait for their turn; asked from anywhere. */
+  public int waiting() {
+    return turns.waiting();
+  }
+
   /** Whether it has opened its session, which it does when it is first needed. */
   boolean isOpen() {
     return connection != null;
@@ -217,6 +337,7 @@ public final class ColdReader {
   /** Closes the session, after the writer's thread has ended. */
   public void close() {
     unansweredIds.forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
+    fetchedShares.values().forEach(Share::close);
     executor.execute(() -> Database.close(connection));
     executor.shutdown();
   }

@@ -20,13 +20,12 @@ final class DeadLetterFiling {
     if (cached != null) {
       segment = cached;
     } else if (readOffset != offset) {
-      delivery.reader.span(
+      delivery.reader.message(
           cursor.partition,
-          offset - 1,
           offset,
-          segments -> {
+          found -> {
             readOffset = offset;
-            segment = segments.isEmpty() ? null : segments.getFirst();
+            segment = found.orElse(null);
             then.run();
           });
       return true;

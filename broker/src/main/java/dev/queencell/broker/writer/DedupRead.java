@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * A read of one partition's stored transaction keys: its window, a search for single keys, or a
@@ -40,7 +41,7 @@ final class DedupRead {
   private static final int STEPS_PER_TURN = 4;
   private static final long MICROS_PER_MS = 1_000;
 
-  /** Segments of one millisecond that are read at once, in number and in packed bytes. */
+  /** Segments of one millisecond that are read at once, in number and in bytes. */
   private static final int SEGMENTS_AT_ONCE = 8;
 
   private static final long BYTES_AT_ONCE = 1024 * 1024;
@@ -53,6 +54,7 @@ final class DedupRead {
     void read(long from, long to) throws SQLException;
   }
 
+  final UUID tenant;
   private final Source keySource;
   private final Source source;
   private final long nextOffset;
@@ -65,6 +67,7 @@ final class DedupRead {
   private SegmentReader segments;
 
   DedupRead(Partition partition, long sinceMicros) {
+    this.tenant = partition.queue.key.tenant();
     this.keySource = partition.keySource();
     this.source = partition.source();
     this.nextOffset = partition.nextOffset;

@@ -218,6 +218,7 @@ final class DedupWindows {
   /** Other reads take their turns between the turns of this one. */
   private void run(DedupRead read, Runnable then) {
     reader.ask(
+        read.tenant,
         read::takeTurn,
         done -> {
           if (done) {

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import java.util.List;
+import dev.queencell.broker.share.TenantShares;
 
 /**
  * Decides when a partition is ready for a group, and when it rests. Nothing polls: a push, an
@@ -17,6 +17,8 @@ public final class Deliveries {
   public final PopDiscovery discovery = new PopDiscovery(this);
   public final RecentErrors errors = new RecentErrors();
   final PopMatch match;
+  final RoomWaits rooms = new RoomWaits(this);
+  final TenantShares answers;
   final OpenCommit commit;
   final Alarms<Runnable> alarms;
   final ColdReader reader;
@@ -31,14 +33,15 @@ public final class Deliveries {
       QueueDirectory directory,
       QueueMinutes history,
       EngineCounters counters,
-      int pollHoldMs) {
+      EngineConfig config) {
     this.commit = commit;
     this.alarms = alarms;
     this.reader = reader;
     this.directory = directory;
     this.history = history;
     this.counters = counters;
-    this.match = new PopMatch(this, pollHoldMs);
+    this.answers = config.shares().answers;
+    this.match = new PopMatch(this, config.pace().pollHoldMs());
   }
 
   /** New messages: every group that reads the partition has something to deliver. */
@@ -79,6 +82,7 @@ public final class Deliveries {
 
   /** Has nobody look at a partition until an instant. */
   void rest(GroupCursor cursor, CursorRest.Why why, long untilNanos) {
+    reader.drop(cursor);
     endRest(cursor);
     var alarm =
         alarms.at(
@@ -102,6 +106,7 @@ public final class Deliveries {
   public void move(GroupCursor cursor, long committed) {
     leases.release(cursor);
     endRest(cursor);
+    reader.drop(cursor);
     cursor.moveTo(committed);
     commit.dirty(cursor);
     ready(cursor);
@@ -121,10 +126,7 @@ public final class Deliveries {
   void fetched(GroupCursor cursor) {
     cursor.fetching = false;
     cursor.group.fetching--;
-    if (!cursor.group.hasWaiting() && !discovery.isWaiting(cursor.group.queue.key.tenant())) {
-      // Whoever wanted it has left; it may be in the cache.
-      cursor.fetched = List.of();
-    }
+
     if (!cursor.isHeld() && cursor.hasPending()) {
       cursor.lineUp(true);
     }
@@ -141,5 +143,10 @@ public final class Deliveries {
     }
     group.lookAtAllPinned();
     touch(group);
+  }
+
+  /** Pops that wait for room for their answer; asked from anywhere. */
+  public int popsWithoutRoom() {
+    return rooms.count;
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import java.util.function.Consumer;
 
@@ -16,6 +17,7 @@ import java.util.function.Consumer;
  * @param watch sees every commit
  * @param answering runs what gives all answers of a commit, so that they can be sent together
  * @param pace how much of the CPU commits may take
+ * @param shares what tenants share of heap and turns
  */
 public record EngineConfig(
     Database database,
@@ -26,7 +28,8 @@ public record EngineConfig(
     RetentionConfig retention,
     CommitWatch watch,
     Consumer<Runnable> answering,
-    CommitPace.Budget pace) {
+    CommitPace.Budget pace,
+    Shares shares) {
 
   /** Without a key, and with retention as it is by default. */
   public EngineConfig(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
@@ -39,7 +42,8 @@ public record EngineConfig(
         RetentionConfig.DEFAULTS,
         CommitWatch.NONE,
         Runnable::run,
-        CommitPace.Budget.DEFAULT);
+        CommitPace.Budget.DEFAULT,
+        new Shares(Shares.ANSWER_BYTES));
   }
 
   /** Entries kept in memory: a quarter as much as of recent segments. */
@@ -50,30 +54,90 @@ public record EngineConfig(
   /** The same with a cipher. */
   public EngineConfig with(PayloadCipher other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, other, retention, watch, answering, pace);
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        other,
+        retention,
+        watch,
+        answering,
+        pace,
+        shares);
   }
 
   /** The same, watched. */
   public EngineConfig with(CommitWatch other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, other, answering, pace);
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        retention,
+        other,
+        answering,
+        pace,
+        shares);
   }
 
   /** The same with a retention of its own. */
   public EngineConfig with(RetentionConfig other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, other, watch, answering, pace);
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        other,
+        watch,
+        answering,
+        pace,
+        shares);
   }
 
   /** The same with answers that are given together in some way. */
   public EngineConfig answering(Consumer<Runnable> other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, watch, other, pace);
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        retention,
+        watch,
+        other,
+        pace,
+        shares);
   }
 
   /** The same at another pace. */
   public EngineConfig with(CommitPace.Budget other) {
     return new EngineConfig(
-        database, ownUrl, tailCacheBytes, dedupBytes, cipher, retention, watch, answering, other);
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        retention,
+        watch,
+        answering,
+        other,
+        shares);
+  }
+
+  /** The same with other shares. */
+  public EngineConfig with(Shares other) {
+    return new EngineConfig(
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        retention,
+        watch,
+        answering,
+        pace,
+        other);
   }
 }

@@ -17,6 +17,7 @@ public final class EngineCounters {
   final LongAdder leasesExpired = new LongAdder();
   final LongAdder redeliveries = new LongAdder();
   public final LongAdder coldReads = new LongAdder();
+
   public final LongAdder takeovers = new LongAdder();
   public final LongAdder parked = new LongAdder();
   public final Widths autopilotOn = new Widths();

@@ -8,6 +8,7 @@ import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 
@@ -27,8 +28,10 @@ public final class Entries {
   private final OpenCommit commit;
   private final MessageClock clock;
   private final Map<EntryKey.Kind, NextDue> nextDue = new EnumMap<>(EntryKey.Kind.class);
-  private final Map<EntryKey.Kind, Long> dueInCommit = new EnumMap<>(EntryKey.Kind.class);
+  private final Map<Holder, Long> dueInCommit = new HashMap<>();
   private long version;
+
+  private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
   record StoredSum(UUID tenant, String kind, long entries, long bytes) {}
 
@@ -47,11 +50,17 @@ public final class Entries {
     var tx = new Tx(session, SQL);
     version = tx.number("entries/last_version");
     for (var row : tx.list("entries/sums", StoredSum.class)) {
-      sums.add(
-          row.tenant(),
-          EntryKey.Kind.of(row.kind()),
-          new EntrySums.Sum(row.entries(), row.bytes()));
+      var kind = EntryKey.Kind.of(row.kind());
+      sums.add(row.tenant(), kind, new EntrySums.Sum(row.entries(), row.bytes()));
+      if (isWorkedOff(kind)) {
+        // A new term knows no instant, so that it looks at once.
+        nextDue(kind).notAfter(row.tenant(), clock.now());
+      }
     }
+  }
+
+  private static boolean isWorkedOff(EntryKey.Kind kind) {
+    return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER;
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
@@ -84,7 +93,9 @@ public final class Entries {
             value);
     write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
     cache.put(key, entry);
-    dueInCommit.merge(key.kind(), dueAtMicros, Math::min);
+    if (isWorkedOff(key.kind())) {
+      dueInCommit.merge(new Holder(key.tenant(), key.kind()), dueAtMicros, Math::min);
+    }
     return entry;
   }
 
@@ -103,7 +114,7 @@ public final class Entries {
             before.value());
     write(entry, 0, 0);
     cache.put(entry.key(), entry);
-    dueInCommit.merge(entry.key().kind(), dueAtMicros, Math::min);
+    dueInCommit.merge(new Holder(entry.key().tenant(), entry.key().kind()), dueAtMicros, Math::min);
     return entry;
   }
 
@@ -132,7 +143,7 @@ public final class Entries {
   /** All changes are durable. */
   void committed() {
     if (!dueInCommit.isEmpty()) {
-      dueInCommit.forEach((kind, micros) -> nextDue(kind).notAfter(micros));
+      dueInCommit.forEach((holder, micros) -> nextDue(holder.kind).notAfter(holder.tenant, micros));
       dueInCommit.clear();
     }
     cache.committed();

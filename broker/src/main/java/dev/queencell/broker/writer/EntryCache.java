@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.http.sql.Statements;
@@ -121,6 +122,7 @@ final class EntryCache {
     }
     var unknown = pinned.stream().filter(key -> !known.containsKey(key)).toList();
     reader.ask(
+        Payer.HOUSE,
         session -> read(new Tx(session, SQL), unknown),
         found -> {
           unknown.forEach(key -> put(key, null));

@@ -124,6 +124,7 @@ public final class GroupStart {
     addCursors(group, false);
     long sinceMicros = group.subscribedFromMicros;
     delivery.reader.read(
+        group.queue.key.tenant(),
         reader -> reader.firstOffsetsSince(group.queue.id, sinceMicros),
         starts -> {
           var placed = new ArrayList<GroupCursor>();

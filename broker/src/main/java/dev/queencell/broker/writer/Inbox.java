@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /**
  * The works that wait for the writer. Tenants take turns: each gather takes a share of every
@@ -33,6 +34,10 @@ public final class Inbox {
   private static final long HURRY_NANOS = 20_000_000;
 
   private final WorkMeters meters;
+
+  /** Is told of each tenant whose work is taken. */
+  private final Consumer<UUID> onTurn;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition filled = lock.newCondition();
   private final Map<UUID, ArrayDeque<Work>> byTenant = new HashMap<>();
@@ -53,7 +58,8 @@ public final class Inbox {
   /** The number of open bursts, see {@link #holdOn}. */
   private int held;
 
-  Inbox(WorkMeters meters) {
+  Inbox(WorkMeters meters, Consumer<UUID> onTurn) {
+    this.onTurn = onTurn;
     this.meters = meters;
   }
 
@@ -195,6 +201,7 @@ public final class Inbox {
 
   private long takeTurn(List<Work> into, int worksMax) {
     var tenant = turns.remove();
+    onTurn.accept(tenant);
     var queue = byTenant.get(tenant);
     long taken = 0;
     for (int i = 0; i < TURN_WORKS && taken < TURN_BYTES && into.size() < worksMax; i++) {

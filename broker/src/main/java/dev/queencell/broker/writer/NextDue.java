@@ -1,47 +1,76 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Entry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The earliest instant at which an entry of one kind may be due. Pending timers and expiries cost
- * no other memory. The writer brings the instant forward; one other thread waits for it and reads
- * the due rows. Thread-safe.
+ * For each tenant the earliest instant at which an entry of one kind may be due. Pending timers and
+ * expiries cost no other memory. The writer brings an instant forward; one other thread waits for
+ * the first one and reads the due rows. Thread-safe.
  */
 public final class NextDue {
-  private final MessageClock clock;
+  private record Look(long atMicros, UUID tenant) {}
 
-  /** A new term knows nothing, so that it looks at once. */
-  private long atMicros;
+  private final MessageClock clock;
+  private final Map<UUID, Look> byTenant = new HashMap<>();
+  private final NavigableSet<Look> byTime =
+      new TreeSet<>(Comparator.comparingLong(Look::atMicros).thenComparing(Look::tenant));
 
   NextDue(MessageClock clock) {
     this.clock = clock;
   }
 
-  /** A durable entry is due at this instant. */
-  public synchronized void notAfter(long micros) {
-    if (micros < atMicros) {
-      atMicros = micros;
+  /** A durable entry of a tenant may be due at this instant. */
+  public synchronized void notAfter(UUID tenant, long micros) {
+    var before = byTenant.get(tenant);
+    if (micros >= (before == null ? Entry.NEVER : before.atMicros)) {
+      return;
+    }
+    if (before != null) {
+      byTime.remove(before);
+    }
+    var look = new Look(micros, tenant);
+    byTenant.put(tenant, look);
+    byTime.add(look);
+    if (byTime.first().equals(look)) {
       notifyAll();
     }
   }
 
+  /** The first of the instants; {@link Entry#NEVER} without one. */
+  public synchronized long firstMicros() {
+    return byTime.isEmpty() ? Entry.NEVER : byTime.first().atMicros;
+  }
+
   /**
-   * Waits for the instant, at most so long. Whoever gets true reads the rows, and names the next
-   * instant.
+   * Waits for the first instant, at most so long, and returns the tenants whose instant has come,
+   * the earliest first. The caller reads their rows, and names their next instants.
    *
    * @param lateMicros how long due entries may gather
    */
-  public synchronized boolean take(long lateMicros, long waitMicrosMax)
+  public synchronized List<UUID> take(int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
     long end = clock.now() + waitMicrosMax;
-    for (long now = clock.now(); atMicros > now - lateMicros; now = clock.now()) {
+    for (long now = clock.now(); firstMicros() > now - lateMicros; now = clock.now()) {
       if (now >= end) {
-        return false;
+        return List.of();
       }
-      TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, atMicros - now + lateMicros));
+      long untilDue = Math.min(end, firstMicros()) - now + lateMicros;
+      TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, untilDue));
     }
-    atMicros = Entry.NEVER;
-    return true;
+    var tenants = new ArrayList<UUID>();
+    while (tenants.size() < tenantsMax && firstMicros() <= clock.now()) {
+      tenants.add(byTime.removeFirst().tenant);
+      byTenant.remove(tenants.getLast());
+    }
+    return tenants;
   }
 }

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -21,7 +22,7 @@ import java.util.UUID;
  * for one pop.
  */
 final class PopClaims {
-  /** An answer is closed behind the message that passes this. */
+  /** An answer is closed behind the message that passes this, or its tenant's allowance. */
   private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
 
   /** Hidden segments that are passed in memory on the way to the newest that may be seen. */
@@ -55,6 +56,14 @@ final class PopClaims {
   private int messages;
   private long bytes;
 
+  /** What the tenant's share of the answers allows this one; 0 without room. */
+  private final long allowance;
+
+  /** The allowance, or more for segments that were read for the pop and hold their room already. */
+  private long bytesMax;
+
+  private boolean lacksRoom;
+
   /** A span that may be taken. */
   private record Offer(GroupCursor cursor, List<Run> runs, int count, long last) {}
 
@@ -64,6 +73,8 @@ final class PopClaims {
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
     this.patient = pop.reads.mayGoOn();
+    this.allowance = Math.min(ANSWER_BYTES_MAX, delivery.answers.allowance(pop.tenant));
+    this.bytesMax = allowance;
     var chosen = pop.request.leaseId();
     this.leaseId = pop.request.autoAck() ? null : chosen == null ? delivery.commit.mint() : chosen;
   }
@@ -74,6 +85,9 @@ final class PopClaims {
     int partitionsMax = partitionsMax(group);
     // Every ready partition gets one look; those that become ready meanwhile stand behind.
     for (int looks = group.ready.size(); looks > 0 && wantsMore(partitionsMax); looks--) {
+      if (waitsForRoom(group.ready.element())) {
+        break;
+      }
       var cursor = group.ready.remove();
       cursor.inReady = false;
       claim(cursor);
@@ -83,9 +97,16 @@ final class PopClaims {
 
   private boolean wantsMore(int partitionsMax) {
     return wanted - coming > 0
-        && bytes < ANSWER_BYTES_MAX
+        && (bytes == 0 || bytes < bytesMax)
         && offers.size() + (patient ? reading.size() : 0) < partitionsMax
         && reading.size() < READS_MAX;
+  }
+
+  private boolean waitsForRoom(GroupCursor cursor) {
+    boolean waits =
+        bytesMax == 0 && cursor.fetched.isEmpty() && !cursor.isHeld() && cursor.hasPending();
+    lacksRoom |= waits;
+    return waits;
   }
 
   private boolean isShadow() {
@@ -111,8 +132,13 @@ final class PopClaims {
 
   /** Looks what this partition has for the pop. */
   void claim(GroupCursor cursor) {
-    if (cursor.isHeld()) {
+    if (cursor.isHeld() || waitsForRoom(cursor)) {
       return;
+    }
+    if (!cursor.fetched.isEmpty()) {
+      bytesMax =
+          Math.max(
+              bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ANSWER_BYTES_MAX));
     }
     look(cursor);
     if (cursor.fetching) {
@@ -151,10 +177,10 @@ final class PopClaims {
     int left = singly ? 1 : wanted - coming;
 
     var seen = new ArrayList<Segment>(1);
-    long bytesBefore = bytes;
+
     boolean missing = false;
     boolean hidden = false;
-    while (!hidden && left > 0 && bytes < ANSWER_BYTES_MAX && offset < partition.nextOffset) {
+    while (!hidden && left > 0 && bytes < bytesMax && offset < partition.nextOffset) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
         missing = true;
@@ -170,21 +196,33 @@ final class PopClaims {
           visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
       hidden = count < there;
       if (count > 0) {
+        count = fit(segment, skip, count);
         runs.add(Run.of(segment, skip, count));
         left -= count;
-        bytes += (long) segment.frames().length * count / segment.count();
+
         offset += count;
       }
     }
-    if (missing && (runs.isEmpty() || patient)) {
-      bytes = bytesBefore;
-      // What is in memory must still be there when the rest comes.
-      cursor.fetched = seen;
-      delivery.reader.fetch(cursor, offset, left, () -> delivery.fetched(cursor));
+    if (missing && (runs.isEmpty() || (patient && bytes < allowance))) {
+      delivery.reader.fetch(pop, cursor, seen, offset, left, () -> delivery.fetched(cursor));
       return;
     }
 
     offer(new Offer(cursor, runs, (int) (offset - start), offset - 1));
+  }
+
+  /**
+   * Counts messages of a segment into the answer until it is full; returns how many, at least one.
+   */
+  private int fit(Segment segment, int skip, int count) {
+    var frames = new Frames.Reader(segment.frames());
+    frames.skip(skip);
+    int taken = 0;
+    do {
+      bytes += frames.skipOne() + PopResult.MESSAGE_OVERHEAD_BYTES;
+      taken++;
+    } while (taken < count && bytes < bytesMax);
+    return taken;
   }
 
   /** Whether the partition's head is not to be seen yet; then it rests until it is. */
@@ -227,7 +265,7 @@ final class PopClaims {
       }
       if (segment == null || segment.base() >= end) {
         long notAfter = visible.nowMicros() - visible.delayMicros();
-        delivery.reader.newest(cursor, end, notAfter, () -> delivery.fetched(cursor));
+        delivery.reader.newest(pop, cursor, end, notAfter, () -> delivery.fetched(cursor));
         return;
       }
       long hidden = visible.untilVisibleMicros(segment);
@@ -243,14 +281,14 @@ final class PopClaims {
         break;
       }
       if (at >= 0) {
-        bytes += segment.frames().length / segment.count();
+        fit(segment, at, 1);
         offer(new Offer(cursor, List.of(Run.of(segment, at, 1)), 1, segment.base() + at));
         return;
       }
       soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
       end = read ? start : segment.base();
     }
-    cursor.fetched = List.of();
+    delivery.reader.drop(cursor);
     if (cursor.hasPending()) {
       rest(cursor, CursorRest.Why.DELAY, Math.min(soonest, NEWEST_REST_MICROS_MAX));
     }
@@ -271,6 +309,10 @@ final class PopClaims {
       offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
       if (!pop.untake()) {
         delivery.pops.leave(pop);
+      } else if (lacksRoom && reading.isEmpty()) {
+        // What it has read in vain may be what takes the room.
+        pop.reads.end(delivery.reader);
+        delivery.rooms.add(pop);
       }
       return false;
     }
@@ -279,7 +321,13 @@ final class PopClaims {
     for (var offer : offers) {
       claims.add(take(offer.cursor(), offer.runs(), offer.count(), offer.last()));
     }
-    pop.serve(new PopResult(leaseId, claims, pop.policy, isShadow() ? 0 : width), messages);
+    var result = new PopResult(leaseId, claims, pop.policy, isShadow() ? 0 : width, bytes);
+    if (result.sharedBytes() > 0) {
+      var share = delivery.answers.open(pop.tenant);
+      share.resize(result.sharedBytes());
+      pop.holds(share);
+    }
+    pop.serve(result, messages);
     if (width > 0) {
       (isShadow() ? delivery.counters.autopilotShadow : delivery.counters.autopilotOn).chose(width);
     }
@@ -290,7 +338,9 @@ final class PopClaims {
 
   private Claim take(GroupCursor cursor, List<Run> runs, int count, long last) {
     var partition = cursor.partition;
-    cursor.fetched = List.of();
+    if (!cursor.fetched.isEmpty()) {
+      delivery.reader.drop(cursor);
+    }
     boolean durable = true;
     long start = cursor.nextWanted();
     int attempt = 1;

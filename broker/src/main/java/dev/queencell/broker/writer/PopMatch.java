@@ -63,7 +63,7 @@ final class PopMatch {
       if (held && !group.ready.isEmpty()) {
         serveParked(group, pop, nanoTime);
       }
-      boolean foundNothing = !pop.isOver() && group.fetching == 0;
+      boolean foundNothing = !pop.isOver() && group.fetching == 0 && !delivery.rooms.holds(pop);
       if (foundNothing && group.polls.holds(nanoTime, pollHoldNanos) && pop.hold()) {
         group.impatient.remove(pop);
         delivery.pops.endAt(pop, nanoTime + pollHoldNanos);

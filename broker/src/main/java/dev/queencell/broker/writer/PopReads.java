@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /**
@@ -48,9 +47,9 @@ final class PopReads {
   }
 
   /** The pop is served or gone; what was read for it and not taken stays in the cache only. */
-  void end() {
+  void end(ColdReader reader) {
     if (haveBegun()) {
-      cursors.stream().filter(each -> !each.fetching).forEach(each -> each.fetched = List.of());
+      cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;
       newestRound = Set.of();
       rounds = 0;

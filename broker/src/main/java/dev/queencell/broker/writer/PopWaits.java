@@ -79,17 +79,22 @@ public final class PopWaits {
   private void timedOut(PopWork pop) {
     if (!pop.isOver() && lastCall(pop)) {
       endAt(pop, System.nanoTime() + LAST_CALL_NANOS);
-      if (pop.group == null) {
-        delivery.discovery.look(pop);
-      } else {
-        pop.group.lookAt(pop.request.partition());
-        delivery.touch(pop.group);
-      }
+      lookAgain(pop);
       return;
     }
     leave(pop);
     if (pop.endEmpty()) {
       countEmpty(pop);
+    }
+  }
+
+  /** Has the next match look for messages for a waiting pop. */
+  void lookAgain(PopWork pop) {
+    if (pop.group == null) {
+      delivery.discovery.look(pop);
+    } else {
+      pop.group.lookAt(pop.request.partition());
+      delivery.touch(pop.group);
     }
   }
 
@@ -99,7 +104,8 @@ public final class PopWaits {
 
   /** A pop waits no more. */
   public void leave(PopWork pop) {
-    pop.reads.end();
+    pop.reads.end(delivery.reader);
+    delivery.rooms.leave(pop);
     if (pop.group == null && delivery.discovery.leave(pop)) {
       delivery.counters.parked.decrement();
     } else if (pop.group != null && pop.group.unpark(pop)) {
@@ -112,10 +118,11 @@ public final class PopWaits {
   }
 
   /**
-   * A pop that does not wait is answered in the pass it came in, unless a read is under way for it.
+   * A pop that does not wait is answered in the pass it came in, unless a read is under way for it
+   * or its answer has no room yet.
    */
   void endIfImpatient(PopWork pop, boolean readUnderWay) {
-    if (pop.waits || readUnderWay || pop.isOver()) {
+    if (pop.waits || readUnderWay || pop.isOver() || delivery.rooms.holds(pop)) {
       return;
     }
     leave(pop);

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.HttpProblem;
 import java.util.List;
 import java.util.UUID;
@@ -75,6 +76,9 @@ public final class PopWork extends Work implements PopTicket {
   private PopResult served;
   private int messages;
 
+  /** The heap of its messages until its caller has them; null while it is not served. */
+  private volatile Share share;
+
   PopWork(PopRequest request, boolean waits, Calls calls) {
     super(request.tenant());
     this.request = request;
@@ -96,6 +100,7 @@ public final class PopWork extends Work implements PopTicket {
       group = null;
       alarm = null;
       served = null;
+      closeShare();
       next =
           isLate()
               ? CompletableFuture.failedFuture(EngineUnavailableException.termOver())
@@ -165,7 +170,7 @@ public final class PopWork extends Work implements PopTicket {
   PopResult nothing() {
     return policy.equals(PopResult.Policy.PLAIN)
         ? PopResult.EMPTY
-        : new PopResult(null, List.of(), policy, 0);
+        : new PopResult(null, List.of(), policy, 0, 0);
   }
 
   /** Whether it is served or at its end. */
@@ -199,6 +204,24 @@ public final class PopWork extends Work implements PopTicket {
     state.set(State.SERVED);
   }
 
+  /** Counts the messages that it is served with in its tenant's share, until it is answered. */
+  void holds(Share messagesShare) {
+    share = messagesShare;
+  }
+
+  private void closeShare() {
+    var held = share;
+    if (held != null) {
+      held.close();
+    }
+  }
+
+  @Override
+  public void copied() {
+    served = new PopResult(future.join().leaseId(), List.of());
+    future.obtrudeValue(served);
+  }
+
   /** Ends a waiting pop with a refusal for its client. */
   void turnAway(HttpProblem refusal) {
     if (state.compareAndSet(State.WAITING, State.DONE)) {
@@ -220,6 +243,7 @@ public final class PopWork extends Work implements PopTicket {
     state.set(State.DONE);
     inDoubt = false;
     future.complete(served);
+    closeShare();
     if (cancelled) {
       calls.giveBack(this, served.leaseId());
     }
@@ -227,6 +251,7 @@ public final class PopWork extends Work implements PopTicket {
 
   @Override
   public void refuse(EngineUnavailableException why) {
+    closeShare();
     if (why.isForNextTerm()) {
       inDoubt = false;
       waitForTerm();

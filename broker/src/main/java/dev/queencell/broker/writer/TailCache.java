@@ -2,6 +2,9 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Segment;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
@@ -10,6 +13,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A segment that all groups complete soon leaves early. It would otherwise grow old in the heap,
  * where only a long collection frees it.
+ *
+ * <p>A tenant that holds more than half of a full cache displaces only its own segments.
  *
  * <p>It makes room for partitions. They and what is kept share twice the budget, so that a heap
  * which is large enough for either is not filled by a million partitions that each have a recent
@@ -25,6 +30,10 @@ final class TailCache {
   private static final int SHARE_YOUNG = 64;
 
   private record Entry(Partition partition, Segment segment) {
+    UUID tenant() {
+      return partition.queue.key.tenant();
+    }
+
     boolean isCompleted() {
       for (var cursor : partition.cursors()) {
         if (cursor.committed < segment.end() - 1) {
@@ -37,6 +46,10 @@ final class TailCache {
 
   private final ArrayDeque<Entry> young = new ArrayDeque<>();
   private final ArrayDeque<Entry> old = new ArrayDeque<>();
+
+  /** The bytes of each tenant among the old segments. */
+  private final Map<UUID, Long> oldBytes = new HashMap<>();
+
   private final long budgetBytes;
   private final LongSupplier partitions;
   private long bytes;
@@ -65,12 +78,27 @@ final class TailCache {
         forget(aged);
       } else {
         old.add(aged);
+        countOld(aged, cost(aged.segment()));
       }
     }
     long room = room();
     while (!old.isEmpty() && (bytes > room || old.element().isCompleted())) {
-      forget(old.remove());
+      var oldest = old.remove();
+      var tenant = partition.queue.key.tenant();
+      if (!oldest.tenant().equals(tenant)
+          && !oldest.isCompleted()
+          && oldBytes.getOrDefault(tenant, 0L) > room / 2) {
+        old.add(oldest);
+      } else {
+        countOld(oldest, -cost(oldest.segment()));
+        forget(oldest);
+      }
     }
+  }
+
+  private void countOld(Entry entry, long more) {
+    oldBytes.merge(
+        entry.tenant(), more, (before, added) -> before + added == 0 ? null : before + added);
   }
 
   private void forget(Entry entry) {
@@ -85,6 +113,9 @@ final class TailCache {
 
   /** Forgets what is kept of a queue that goes, and with it the queue's partitions. */
   void drop(Queue queue) {
+    old.stream()
+        .filter(entry -> entry.partition().queue == queue)
+        .forEach(entry -> countOld(entry, -cost(entry.segment())));
     youngBytes = drop(queue, young);
     bytes = youngBytes + drop(queue, old);
   }

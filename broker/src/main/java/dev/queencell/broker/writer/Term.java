@@ -9,8 +9,11 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +39,7 @@ public final class Term {
 
   private final Database database;
   private final CountDownLatch ended = new CountDownLatch(1);
-  private final Semaphore deadLetterTurns = new Semaphore(1, true);
+  private final Map<UUID, Semaphore> deadLetterTurns = new ConcurrentHashMap<>();
 
   /** Opens the writer's session; its memory is empty and its thread is not started. */
   public Term(long epoch, EngineCounters counters, HighestIds ids, EngineConfig config)
@@ -127,9 +130,16 @@ public final class Term {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);
   }
 
-  /** The turn of those who remove dead letters: one at a time. */
-  public Semaphore deadLetterTurns() {
-    return deadLetterTurns;
+  /** The turn of those who remove a tenant's dead letters: one at a time. */
+  public Semaphore deadLetterTurns(UUID tenant) {
+    return deadLetterTurns.computeIfAbsent(tenant, _ -> new Semaphore(1, true));
+  }
+
+  /** The tenants whose turn for dead letters is taken. */
+  public List<UUID> tenantsInDeadLetterTurn() {
+    return deadLetterTurns.keySet().stream()
+        .filter(tenant -> deadLetterTurns(tenant).availablePermits() == 0)
+        .toList();
   }
 
   /** Sessions to the database that are open for the ownership, the journal and cold reads. */

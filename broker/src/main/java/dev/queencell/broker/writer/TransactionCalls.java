@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
+import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.writer.AckGroup.LeaseRule;
 import java.util.Collection;
 import java.util.HashSet;
@@ -64,7 +65,7 @@ public record TransactionCalls(WriterCalls calls) {
    * @param tenant whose turn it takes; null: the broker's own
    */
   public static CompletableFuture<Boolean> start(Term term, UUID tenant, Rider rider) {
-    var request = new Request(tenant == null ? WriterTask.HOUSE : tenant, List.of(), List.of());
+    var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of());
     var decided = term.start(new TransactionWork(request, List.of(rider)));
     return decided.thenApply(
         outcome -> {

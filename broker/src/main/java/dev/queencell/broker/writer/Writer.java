@@ -87,7 +87,7 @@ public final class Writer {
     this.queues = term.queues;
     this.moving = term.moving;
     this.answering = config.answering();
-    this.inbox = new Inbox(counters.works);
+    this.inbox = new Inbox(counters.works, config.shares().pace::active);
     Executor later =
         task -> {
           var _ = term.tell(null, writer -> task.run());
@@ -97,10 +97,14 @@ public final class Writer {
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader =
-        new ColdReader(() -> term.openFenced("reader"), term::readFailed, later, cache, counters);
-    this.delivery =
-        new Deliveries(
-            commit, alarms, reader, directory, history, counters, config.pace().pollHoldMs());
+        new ColdReader(
+            () -> term.openFenced("reader"),
+            term::readFailed,
+            later,
+            cache,
+            counters,
+            config.shares());
+    this.delivery = new Deliveries(commit, alarms, reader, directory, history, counters, config);
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
     this.entries = new Entries(term.epoch, commit, clock, entryCache);
@@ -317,6 +321,12 @@ public final class Writer {
   /** Remembers work that waits for a read, so that it can be refused if the term ends before. */
   void hold(Work work) {
     held.add(work);
+  }
+
+  /** Forgets held work that has been answered as too late. */
+  void abandon(Work work) {
+    held.remove(work);
+    dedup.release(work);
   }
 
   /** Processes work anew whose read has come back. */

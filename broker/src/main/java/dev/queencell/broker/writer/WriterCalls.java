@@ -5,6 +5,7 @@ import static dev.queencell.broker.engine.EngineUnavailableException.inDoubt;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.http.Waits;
@@ -48,11 +49,27 @@ public final class WriterCalls {
     try {
       return reads.read(reading);
     } catch (SQLException e) {
-      if (Database.sessionLost(e)) {
-        throw new EngineUnavailableException("the database does not answer", null);
-      }
-      throw new IllegalStateException("a read failed", e);
+      throw failure(e);
     }
+  }
+
+  /** Reads without waiting behind tenants' reads; for the threads of due timers and keys. */
+  public <T> T readAtOnce(Statements statements, Query<T> query) {
+    try {
+      return reads.readAtOnce(session -> query.read(new Tx(session, statements)));
+    } catch (SQLException e) {
+      throw failure(e);
+    }
+  }
+
+  private static RuntimeException failure(SQLException e) {
+    return Database.sessionLost(e)
+        ? new EngineUnavailableException("the database does not answer", null)
+        : new IllegalStateException("a read failed", e);
+  }
+
+  public Shares shares() {
+    return reads.shares();
   }
 
   /** A read by named statements. */

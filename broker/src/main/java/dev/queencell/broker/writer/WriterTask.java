@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import static dev.queencell.broker.share.Payer.HOUSE;
+
 import dev.queencell.broker.engine.OptionRefusedException;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -10,9 +12,6 @@ public final class WriterTask<T> extends WriterWork<T> {
   public interface Body<T> {
     T run(Writer writer) throws SQLException;
   }
-
-  /** The writer's own tasks take turns as a tenant of their own. */
-  static final UUID HOUSE = new UUID(0, 0);
 
   private final Body<T> body;
 

@@ -34,25 +34,30 @@ ORDER BY space, key
 LIMIT ?
 
 -- name: due
--- The head of entries_due, up to 4 MiB. A timer needs its value to fire.
+-- For each of some tenants the head of its range of entries_due, up to a number of rows and behind the row that passes
+-- a number of bytes. A timer needs its value to fire.
 SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
-       CASE WHEN kind = 'timer' THEN value END AS value
+  CASE WHEN kind = 'timer' THEN value END AS value
 FROM (
-  SELECT *, sum(bytes) OVER (ORDER BY due_at_micros, version) - bytes AS before
-  FROM (
+  SELECT found.*, sum(bytes) OVER (PARTITION BY tenant ORDER BY due_at_micros, version) - bytes AS before
+  FROM unnest(?::uuid[]) AS asked (id),
+  LATERAL (
     SELECT * FROM queen.entries
-    WHERE kind = ? AND kind IN ('kv', 'timer') AND due_at_micros <= ? AND tenant <> ALL (?::uuid[])
+    WHERE tenant = asked.id AND kind = ? AND kind IN ('kv', 'timer') AND due_at_micros <= ?
     ORDER BY due_at_micros
     LIMIT ?) found) counted
-WHERE before < 4194304
+WHERE before < ?
 ORDER BY due_at_micros, version
 
 -- name: next_due
--- One step of entries_due.
-SELECT due_at_micros FROM queen.entries
-WHERE kind = ? AND kind IN ('kv', 'timer') AND due_at_micros IS NOT NULL AND tenant <> ALL (?::uuid[])
-ORDER BY due_at_micros
-LIMIT 1
+-- One step of entries_due for each of some tenants.
+SELECT asked.id AS tenant, due_at_micros
+FROM unnest(?::uuid[]) AS asked (id),
+LATERAL (
+  SELECT due_at_micros FROM queen.entries
+  WHERE tenant = asked.id AND kind = ? AND kind IN ('kv', 'timer') AND due_at_micros IS NOT NULL
+  ORDER BY due_at_micros
+  LIMIT 1) first
 
 -- name: timer_queues
 -- A range of the primary key of entry_spaces, and the first row of entries_next_timer for each queue.

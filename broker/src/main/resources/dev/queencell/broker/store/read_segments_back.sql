@@ -1,8 +1,14 @@
--- Segments in a range of offsets, newest first, no older than an instant; by primary key range. Looks into no
--- bucket that its queue has never written.
+-- Segments in a range of offsets, newest first, no older than an instant; by primary key range. Stops at a number of
+-- rows and behind the segment that passes a number of bytes (sizes are known without reading). Looks into no bucket
+-- that its queue has never written.
 SELECT base_offset, message_count, codec, created_at_micros, frames
-FROM queen.segments
-WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ? AND base_offset < ?
-  AND created_at_micros >= ?
+FROM (
+  SELECT base_offset, message_count, codec, created_at_micros, frames,
+    sum(octet_length(frames)) OVER (ORDER BY base_offset DESC) - octet_length(frames) AS bytes_before
+  FROM queen.segments
+  WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ? AND base_offset < ? AND created_at_micros >= ?
+  ORDER BY base_offset DESC
+  LIMIT ?
+) s
+WHERE bytes_before < ?
 ORDER BY base_offset DESC
-LIMIT ?

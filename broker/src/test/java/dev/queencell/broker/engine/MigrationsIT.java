@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.http.Page;
 import dev.queencell.broker.store.Database;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.TestDatabase;
@@ -121,9 +122,15 @@ class MigrationsIT {
                   TENANT,
                   "dead",
                   null,
-                  cell.deadLetters().list(TENANT, "dead", null, null, 1, 0).getFirst().signature(),
-                  9,
-                  0)
+                  cell.deadLetters()
+                      .list(TENANT, "dead", null, null, null, new Page(1, 0), 1 << 20)
+                      .letters()
+                      .getFirst()
+                      .signature(),
+                  null,
+                  new Page(9, 0),
+                  1 << 20)
+              .letters()
               .size());
       assertEquals(List.of("6", "7"), texts(now.pop(AGED, 10)));
       now.restart();

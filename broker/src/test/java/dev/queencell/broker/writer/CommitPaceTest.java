@@ -106,7 +106,7 @@ class CommitPaceTest {
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new CommitPace.Budget(1e-9, 3_600_000, 0), start);
     endless.committed(start, start + MS, 1, 1);
-    var inbox = new Inbox(new WorkMeters());
+    var inbox = new Inbox(new WorkMeters(), _ -> {});
     inbox.hurry(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
     inbox.put(work(UUID.randomUUID(), WorkKind.ACK));

@@ -52,6 +52,15 @@ class TailCacheTest {
   }
 
   @Test
+  void aTenantWithMoreThanHalfDisplacesOnlyItsOwnSegments() {
+    var quiet = ofNewTenant();
+    cache.add(quiet, segment(0));
+    addSome();
+    assertNotNull(quiet.cachedAt(0));
+    assertEquals(BUDGET_BYTES, cache.bytes());
+  }
+
+  @Test
   void manyPartitionsTakeTheirRoomFromItAndLeaveAnEighth() {
     partitions.set(200);
     addSome();

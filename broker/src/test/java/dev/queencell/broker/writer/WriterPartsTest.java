@@ -165,7 +165,7 @@ class WriterPartsTest {
 
   @Test
   void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
-    var inbox = new Inbox(new WorkMeters());
+    var inbox = new Inbox(new WorkMeters(), _ -> {});
     var taken = new ArrayList<Work>();
     var writer =
         Thread.ofPlatform()
@@ -190,7 +190,7 @@ class WriterPartsTest {
 
   @Test
   void aFloodOfOneTenantDoesNotKeepAnotherWaiting() throws InterruptedException {
-    var inbox = new Inbox(new WorkMeters());
+    var inbox = new Inbox(new WorkMeters(), _ -> {});
     var flooding = UUID.randomUUID();
     for (int i = 0; i < 1_000; i++) {
       inbox.put(new Item(flooding, "flood" + i));

@@ -230,6 +230,11 @@ abstract class LinkEnd extends AbstractConnection {
     scheduler.schedule(() -> selector.later(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
   }
 
+  /** Runs a task on the selector's thread after a while. */
+  final Scheduler.Task after(long nanos, Runnable task) {
+    return scheduler.schedule(() -> selector.later(task), nanos, TimeUnit.NANOSECONDS);
+  }
+
   private void beat() {
     if (closed) {
       return;

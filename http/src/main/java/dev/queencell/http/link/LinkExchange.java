@@ -6,7 +6,9 @@ import dev.queencell.http.selector.ClientWatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
  * An {@link AsyncExchange} that came over a link. Its head is kept as it came and looked through
@@ -35,6 +37,12 @@ final class LinkExchange implements AsyncExchange {
   private int answerLength;
   private int sent;
   private Runnable onFailed;
+  private Runnable onOver = () -> {};
+
+  // Of an answer that is watched: when its last piece was taken, and the next look at that.
+  private long pieceNanos;
+  private Scheduler.Task nextLook;
+
   private boolean over;
 
   /** Guarded by this: a watch begins on another thread. */
@@ -155,6 +163,25 @@ final class LinkExchange implements AsyncExchange {
   }
 
   @Override
+  public void watchAnswer(long stallMsMax, Runnable told) {
+    link.selector.soonest(
+        () -> {
+          onOver = told;
+          pieceNanos = System.nanoTime();
+          cutIfStalled(TimeUnit.MILLISECONDS.toNanos(stallMsMax));
+        });
+  }
+
+  private void cutIfStalled(long stallNanosMax) {
+    long leftNanos = pieceNanos + stallNanosMax - System.nanoTime();
+    if (leftNanos <= 0) {
+      gone();
+    } else if (!over) {
+      nextLook = link.after(leftNanos, () -> cutIfStalled(stallNanosMax));
+    }
+  }
+
+  @Override
   public void send(HttpProblem problem) {
     problem.headers(this::answerHeader);
     var json = problem.body();
@@ -254,6 +281,7 @@ final class LinkExchange implements AsyncExchange {
     int next = Math.min(answerLength - sent, LinkEnd.PIECE_BYTES_MAX);
     link.say(LinkEnd.Kind.PIECE, number, next).put(answer, sent, next);
     sent += next;
+    pieceNanos = System.nanoTime();
     if (sent == answerLength) {
       link.ifLost(onFailed);
       answer = null;
@@ -277,6 +305,10 @@ final class LinkExchange implements AsyncExchange {
   private void end() {
     over = true;
     link.answered(number);
+    if (nextLook != null) {
+      nextLook.cancel();
+    }
+    onOver.run();
   }
 
   private static int indexOf(byte[] bytes, int from, int end, byte wanted) {

@@ -49,6 +49,14 @@ public interface AsyncExchange extends Executor {
    */
   void send(int status, byte[] json, int length, Runnable onFailed);
 
+  /**
+   * Looks after a large answer that is about to be sent: it fails when the client takes nothing of
+   * it for so long.
+   *
+   * @param onOver is called once when the answer has been written or has failed
+   */
+  void watchAnswer(long stallMsMax, Runnable onOver);
+
   /** Answers with a refusal. */
   void send(HttpProblem problem);
 

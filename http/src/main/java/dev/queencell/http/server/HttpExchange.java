@@ -295,6 +295,11 @@ public final class HttpExchange implements AsyncExchange {
   }
 
   @Override
+  public void watchAnswer(long stallMsMax, Runnable onOver) {
+    StalledAnswer.watch(request, stallMsMax, onOver);
+  }
+
+  @Override
   public void send(HttpProblem problem) {
     problem.headers(this::answerHeader);
     var body = problem.body();

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +42,7 @@ class LinkTest {
   private final AtomicInteger linked = new AtomicInteger();
   private final AtomicInteger overHttp = new AtomicInteger();
   private final AtomicInteger lost = new AtomicInteger();
+  private final Semaphore over = new Semaphore(0);
   private final byte[] large = new byte[LARGE_BYTES];
   private final AsyncClient client = new AsyncClient(true);
   private HttpServer server;
@@ -93,6 +95,12 @@ class LinkTest {
         answer(exchange, value.getBytes(ASCII));
       }
       case "/large" -> exchange.send(200, large, large.length, lost::incrementAndGet);
+      case "/watched" -> {
+        // More than the kernel's buffers take.
+        var answer = new byte[16 << 20];
+        exchange.watchAnswer(Long.parseLong(exchange.query()), over::release);
+        exchange.send(200, answer, answer.length, lost::incrementAndGet);
+      }
       case "/nothing" -> exchange.sendNothing();
       case "/refused" ->
           exchange
@@ -402,5 +410,24 @@ class LinkTest {
     }
     assertTrue(head.toString().startsWith("HTTP/1.1 101 "), head.toString());
     return socket;
+  }
+
+  @Test
+  void aWatchedAnswerThatNobodyReadsFailsOverTheLinkAndOverHttp() throws Exception {
+    call("GET", "/watched?50", "", "", TIMEOUT_MS, true);
+    over.acquire();
+    assertEquals(1, lost.get());
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      socket.getOutputStream().write("GET /watched?50 HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(ASCII));
+      over.acquire();
+      assertEquals(2, lost.get());
+    }
+  }
+
+  @Test
+  void aWatchedAnswerThatIsReadEndsWithoutAFailure() throws Exception {
+    assertEquals(16 << 20, call("GET", "/watched?60000", "", "").text().length());
+    over.acquire();
+    assertEquals(0, lost.get());
   }
 }

@@ -1,0 +1,68 @@
+package dev.queencell.broker;
+
+import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Meters;
+import dev.queencell.broker.writer.TenantSums;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
+
+/** The metrics of what tenants share in the broker, and of what they store beside messages. */
+record ShareMeters(Meters meters, WriterCalls calls) {
+  void register(BodyBudget bodies) {
+    var shares = calls.shares();
+    meters.gauge(
+        "queencell.answer.budget.free.bytes", "Free budget of answers", shares.answers::freeBytes);
+    meters.gauge(
+        "queencell.heavy.tenants", "Tenants whose long work is paced", shares.pace::heavyTenants);
+    waiting("bodies", bodies::waiting);
+    waiting(
+        "answers",
+        () ->
+            shares.answers.waiting()
+                + ofTerm(term -> term.writer.delivery.popsWithoutRoom()).getAsDouble());
+    waiting("sessions", shares.sessions::waiting);
+    waiting("listings", shares.listings::waiting);
+    waiting("cold_reads", ofTerm(term -> term.writer.reader.waiting()));
+    refusals("answers", shares.answers::refusals);
+    refusals("sessions", shares.sessions::refusals);
+    refusals("listings", shares.listings::refusals);
+    sum("queencell.named.groups", "Named groups, once for each queue", TenantSums.Sum::groups);
+    sum(
+        "queencell.dead.letter.bytes",
+        "Stored bytes of dead letters",
+        TenantSums.Sum::deadLetterBytes);
+    sum("queencell.trace.bytes", "Stored bytes of traces", TenantSums.Sum::traceBytes);
+  }
+
+  private void waiting(String resource, DoubleSupplier value) {
+    meters.gauge(
+        "queencell.share.waiting",
+        "Requests that wait for room or a turn",
+        value,
+        "resource",
+        resource);
+  }
+
+  private void refusals(String resource, DoubleSupplier value) {
+    meters.counter(
+        "queencell.share.refusals",
+        "Requests that got no room or turn",
+        value,
+        "resource",
+        resource);
+  }
+
+  private void sum(String name, String text, ToDoubleFunction<TenantSums.Sum> part) {
+    meters.gauge(name, text, ofTerm(term -> part.applyAsDouble(term.queues.sums.total())));
+  }
+
+  /** A value of the term that serves; 0 between terms. */
+  private DoubleSupplier ofTerm(ToDoubleFunction<Term> value) {
+    return () -> {
+      var term = calls.termNow();
+      return term == null ? 0 : value.applyAsDouble(term);
+    };
+  }
+}

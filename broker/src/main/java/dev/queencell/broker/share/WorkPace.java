@@ -1,0 +1,123 @@
+package dev.queencell.broker.share;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps long work from using up the cell's CPU. A control group that reaches its cap stops all its
+ * processes for the rest of the period, so taking turns alone would not protect a quiet tenant.
+ *
+ * <p>A tenant's <em>load</em> is the time that its long work took, halved every second. A tenant is
+ * <em>heavy</em> when its load is more than a few short reads make, and another tenant has been
+ * active lately. All heavy tenants together get a part of the CPUs, and wait while that part is
+ * overdrawn. Work counts with its whole duration, because the CPU time of PostgreSQL can't be seen
+ * from here. Thread-safe.
+ */
+public final class WorkPace {
+  /** The part of the CPUs for heavy tenants. */
+  private static final double HEAVY_PART = 0.4;
+
+  private static final long MS = 1_000_000;
+  private static final long LIGHT_NANOS_MAX = 25 * MS;
+  private static final double HALF_LIFE_NANOS = 1_000.0 * MS;
+
+  /** For so long after its last request a tenant counts as active. */
+  private static final long ACTIVE_NANOS = 10_000 * MS;
+
+  /** What a quiet moment saves up; well below a control group's period of 100 ms. */
+  private static final long CREDIT_NANOS = 30 * MS;
+
+  /** One tenant's slow statement must not hold up the other heavy tenants for long. */
+  private static final long DEBT_NANOS_MAX = 200 * MS;
+
+  private final Map<UUID, Load> loads = new HashMap<>();
+  private final LongSupplier clock;
+  private final double cpus;
+
+  /** When heavy tenants may go on. */
+  private long dueNanos;
+
+  private long sweptNanos;
+
+  /** The tenant that was active last, when that was, and when any other tenant was. */
+  private UUID latest;
+
+  private long latestNanos;
+  private long otherNanos;
+
+  private record Load(double nanos, long atNanos) {
+    double at(long nanoTime) {
+      return nanos * Math.pow(0.5, (nanoTime - atNanos) / HALF_LIFE_NANOS);
+    }
+  }
+
+  /**
+   * @param clock like {@link System#nanoTime}
+   */
+  public WorkPace(int processors, LongSupplier clock) {
+    this.clock = clock;
+    this.cpus = processors * HEAVY_PART;
+    dueNanos = clock.getAsLong();
+    sweptNanos = dueNanos;
+    latestNanos = dueNanos - ACTIVE_NANOS;
+    otherNanos = latestNanos;
+  }
+
+  long nanoTime() {
+    return clock.getAsLong();
+  }
+
+  /** Notes that a tenant has asked for something. */
+  public synchronized void active(UUID tenant) {
+    if (tenant.equals(Payer.HOUSE)) {
+      return;
+    }
+    if (!tenant.equals(latest)) {
+      latest = tenant;
+      otherNanos = latestNanos;
+    }
+    latestNanos = nanoTime();
+  }
+
+  /** Adds work that has just ended to its tenant's load. */
+  public synchronized void charge(UUID tenant, long tookNanos) {
+    if (tenant.equals(Payer.HOUSE)) {
+      return;
+    }
+    long now = nanoTime();
+    loads.put(tenant, new Load(load(tenant, now) + tookNanos, now));
+    if (heavyLoad(tenant) > 0) {
+      long owed = Math.max(dueNanos - now, -tookNanos - CREDIT_NANOS) + (long) (tookNanos / cpus);
+      dueNanos = now + Math.min(owed, DEBT_NANOS_MAX);
+    }
+    if (now - sweptNanos > ACTIVE_NANOS) {
+      sweptNanos = now;
+      loads.values().removeIf(load -> load.at(now) < MS);
+    }
+  }
+
+  /** The load of a heavy tenant in nanoseconds; 0 for any other. */
+  synchronized double heavyLoad(UUID tenant) {
+    long now = nanoTime();
+    boolean alone = now - (tenant.equals(latest) ? otherNanos : latestNanos) >= ACTIVE_NANOS;
+    double load = alone ? 0 : load(tenant, now);
+    return load > LIGHT_NANOS_MAX ? load : 0;
+  }
+
+  /** How long a tenant's next step of long work has to wait. */
+  public synchronized long waitNanos(UUID tenant) {
+    return heavyLoad(tenant) > 0 ? Math.max(0, dueNanos - nanoTime()) : 0;
+  }
+
+  /** The number of tenants that are heavy now. */
+  public synchronized long heavyTenants() {
+    return loads.keySet().stream().filter(tenant -> heavyLoad(tenant) > 0).count();
+  }
+
+  private double load(UUID tenant, long now) {
+    var load = loads.get(tenant);
+    return load == null ? 0 : load.at(now);
+  }
+}

@@ -1,0 +1,75 @@
+package dev.queencell.broker.writer;
+
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Pops for which there are messages, but whose tenant has no room for one more answer. They lease
+ * nothing until its clients have taken some answers. A pop with a wait of its own ends empty at its
+ * time; any other one is refused after a while, since its queue is not empty. Used by the writer's
+ * thread.
+ */
+final class RoomWaits {
+  private static final long LOOK_NANOS = 5_000_000;
+  private static final long IMPATIENT_NANOS_MAX = 10_000_000_000L;
+
+  private final Deliveries delivery;
+  private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
+  private boolean looking;
+
+  /** The number of pops, as of the last look; read from anywhere. */
+  volatile int count;
+
+  RoomWaits(Deliveries delivery) {
+    this.delivery = delivery;
+  }
+
+  void add(PopWork pop) {
+    waiting.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
+    if (pop.alarm == null) {
+      pop.alarm = delivery.alarms.at(System.nanoTime() + IMPATIENT_NANOS_MAX, () -> refuse(pop));
+    }
+    if (!looking) {
+      lookSoon();
+    }
+  }
+
+  boolean holds(PopWork pop) {
+    return !waiting.isEmpty() && waiting.getOrDefault(pop.tenant, Set.of()).contains(pop);
+  }
+
+  void leave(PopWork pop) {
+    if (holds(pop)) {
+      waiting.get(pop.tenant).remove(pop);
+    }
+  }
+
+  private void refuse(PopWork pop) {
+    delivery.pops.leave(pop);
+    pop.turnAway(delivery.answers.noRoom());
+  }
+
+  private void lookSoon() {
+    looking = true;
+    delivery.alarms.at(System.nanoTime() + LOOK_NANOS, this::look);
+  }
+
+  private void look() {
+    waiting.forEach(
+        (tenant, pops) -> {
+          if (delivery.answers.allowance(tenant) > 0) {
+            pops.forEach(delivery.pops::lookAgain);
+            pops.clear();
+          }
+        });
+    waiting.values().removeIf(Set::isEmpty);
+    count = waiting.values().stream().mapToInt(Set::size).sum();
+    looking = false;
+    if (!waiting.isEmpty()) {
+      lookSoon();
+    }
+  }
+}

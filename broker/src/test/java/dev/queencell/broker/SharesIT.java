@@ -1,0 +1,198 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.StateFixture.schedule;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * One tenant's large reads and due timers beside another tenant, under a small budget of answers.
+ */
+@Timeout(120)
+class SharesIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  private static final int MIB = 1 << 20;
+  private static final int BUDGET_BYTES = 8 * MIB;
+  private static final Shares SHARES = new Shares(BUDGET_BYTES);
+  private static final String LARGE = "0".repeat(250_000);
+
+  private static StateFixture cell;
+  private final WireClient heavy = new WireClient(cell.api, UUID.randomUUID());
+  private final WireClient quiet = new WireClient(cell.api, UUID.randomUUID());
+
+  @BeforeAll
+  static void open() {
+    cell = new StateFixture(DATABASE, SHARES);
+  }
+
+  @AfterAll
+  static void close() {
+    cell.close();
+  }
+
+  @AfterEach
+  void everyShareIsGivenBack() {
+    Await.until("the budget is whole", () -> SHARES.answers.freeBytes() == BUDGET_BYTES);
+  }
+
+  /** Messages that pack to nearly nothing; their transaction ids count from 0. */
+  private void store(int pushes, int messagesEach, String payload) {
+    for (int push = 0; push < pushes; push++) {
+      var body = Json.object();
+      var items = body.putArray("items");
+      for (int i = 0; i < messagesEach; i++) {
+        items
+            .addObject()
+            .put("queue", "q")
+            .put("transactionId", "" + (push * messagesEach + i))
+            .put("payload", payload);
+      }
+      assertEquals(201, heavy.post("/api/v1/push", body).status());
+    }
+  }
+
+  @Test
+  void aPopOfMessagesThatPackWellEndsAtItsShareAndTheNextOneGoesOn() {
+    store(10, 6, LARGE);
+    var ids = new ArrayList<String>();
+    while (ids.size() < 60) {
+      var got = heavy.pop("q", "batch=2000&autoAck=true");
+      assertTrue(!got.isEmpty() && got.size() <= 12, "messages of one answer: " + got.size());
+      got.forEach(message -> ids.add(message.transactionId()));
+    }
+    assertEquals(IntStream.range(0, 60).mapToObj(Integer::toString).toList(), ids);
+  }
+
+  @Test
+  void readersThatDoNotReadHoldUpOnlyTheirOwnTenantAndLoseNothing() throws IOException {
+    // More than the kernel's buffers take.
+    store(1, 1, "0".repeat(6 * MIB));
+    var sockets = new ArrayList<Socket>();
+    try {
+      for (int i = 0; i < 50; i++) {
+        sockets.add(new Socket());
+        sockets.getLast().setReceiveBufferSize(4096);
+        sockets
+            .getLast()
+            .connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), cell.api.port()));
+        heavy.sendPop(
+            sockets.getLast(),
+            "q",
+            "wait=true&timeout=100000&subscriptionMode=all&consumerGroup=g" + i,
+            "Accept: */*");
+      }
+      var delivery = cell.engine.calls().termNow().writer.delivery;
+      Await.until("all but one pop wait for room", () -> delivery.popsWithoutRoom() == 49);
+      quiet.push("q", "p", "hello");
+      assertEquals(List.of("hello"), WireClient.texts(quiet.pop("q", "")));
+      assertEquals(200, quiet.get("/api/v1/messages").status());
+    } finally {
+      for (var socket : sockets) {
+        socket.close();
+      }
+    }
+    Await.until("the unread message is taken back", () -> leased() == 0);
+    assertEquals(1, heavy.pop("q", "consumerGroup=g0&wait=true").size());
+  }
+
+  private long leased() {
+    return heavy.get("/api/v1/resources/queues/q").json().get("totals").get("processing").asLong();
+  }
+
+  @Test
+  void aLateAcknowledgementSearchesInSteps() {
+    heavy.push("q", "Default", "first");
+    var first = heavy.pop("q", "autoAck=true").getFirst();
+    store(20, 4, LARGE);
+    long before = cell.engine.stats().coldReads();
+    var outcome = heavy.ack(first.transactionId(), first.partitionId(), null, "completed");
+    assertTrue(outcome.findValue("success").asBoolean(), outcome.toString());
+    assertTrue(cell.engine.stats().coldReads() - before >= 6);
+    assertEquals(
+        200, heavy.get("/api/v1/messages/%s/first".formatted(first.partitionId())).status());
+  }
+
+  /** Reads a list page by page; returns the number of pages. */
+  private int pages(String path, String field, int expected) {
+    int pages = 0;
+    int seen = 0;
+    for (boolean complete = false; !complete; pages++) {
+      var page = heavy.get("/api/v1/%s?offset=%d".formatted(path, seen)).json();
+      seen += page.get(field).size();
+      complete = page.path("complete").asBoolean(true);
+    }
+    assertEquals(expected, seen);
+    return pages;
+  }
+
+  @Test
+  void listsOfLargeItemsEndAtTheShareAndSayThatMoreFollow() {
+    store(2, 6, LARGE);
+    var partition = "";
+    for (int i = 0; i < 12; i++) {
+      var message = heavy.pop("q", "batch=1").getFirst();
+      heavy.ack(message, "dlq");
+      partition = message.partitionId();
+      var trace = Json.object().put("transactionId", "0").put("partitionId", partition);
+      trace.putObject("data").put("text", LARGE);
+      trace.putArray("traceNames").add("job");
+      assertEquals(201, heavy.post("/api/v1/traces", trace).status());
+    }
+    assertTrue(pages("messages", "messages", 12) >= 4);
+    assertTrue(pages("dlq", "messages", 12) >= 3);
+    assertTrue(pages("traces/by-name/job", "traces", 12) >= 3);
+    assertTrue(pages("traces/" + partition + "/0", "traces", 12) >= 3);
+  }
+
+  @Test
+  void aTimerDoesNotWaitForTheOlderTimersOfAnotherTenantNorForReadSessions() {
+    var many = cell.tenant();
+    var one = cell.tenant();
+    many.post("system/kv-timers", "{'timersFire':false}");
+    for (int first = 0; first < 2_000; first += 250) {
+      many.post(
+          "timers",
+          IntStream.range(first, first + 250)
+              .mapToObj(n -> schedule("t" + n, -60_000, "t" + n))
+              .collect(Collectors.joining(",", "[", "]")));
+    }
+    one.post("timers", "[" + schedule("t", 0, "mine") + "]");
+    many.post("system/kv-timers", "{'timersFire':true}");
+    var turns =
+        IntStream.range(0, 4)
+            .mapToObj(_ -> SHARES.sessions.take(UUID.randomUUID(), 60_000))
+            .toList();
+    try {
+      Await.until("all have fired", () -> cell.rows(many, "true") + cell.rows(one, "true") == 0);
+    } finally {
+      turns.forEach(turn -> turn.end(0));
+    }
+    var firedAt = timeOf(new WireClient(cell.api, one.tenant()).pop("q", "").getFirst());
+    var last = many.get("messages?limit=1").get("messages").get(0).get("createdAt").asString();
+    assertTrue(firedAt.compareTo(last) < 0, firedAt + " is not before " + last);
+  }
+
+  private static String timeOf(Message message) {
+    return message.json().get("createdAt").asString();
+  }
+}

@@ -1,0 +1,99 @@
+package dev.queencell.broker.share;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.testsupport.Await;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class TurnsTest {
+  private static final long MS = 1_000_000;
+  private final AtomicLong clock = new AtomicLong();
+  private final WorkPace pace = new WorkPace(1, clock::get);
+  private final UUID heavy = UUID.randomUUID();
+  private final UUID quiet = UUID.randomUUID();
+  private final List<UUID> order = new CopyOnWriteArrayList<>();
+  private final List<Turns.Turn> given = new CopyOnWriteArrayList<>();
+
+  private void ask(Turns turns, UUID... tenants) {
+    for (var tenant : tenants) {
+      turns.ask(
+          tenant,
+          turn -> {
+            given.add(turn);
+            order.add(tenant);
+          });
+    }
+  }
+
+  private void work(UUID tenant, long nanos) {
+    clock.addAndGet(nanos);
+    pace.charge(tenant, nanos);
+  }
+
+  @Test
+  void aTenantComesBetweenTheTurnsOfOneThatAskedBefore() {
+    ask(new Turns(1, 1, pace), heavy, heavy, heavy, heavy, quiet);
+    given.get(0).end();
+    given.get(1).end();
+    assertEquals(List.of(heavy, heavy, quiet), order);
+  }
+
+  @Test
+  void oneTenantLeavesAPlaceFree() {
+    ask(new Turns(3, 2, pace), heavy, heavy, heavy, quiet);
+    assertEquals(List.of(heavy, heavy, quiet), order);
+  }
+
+  @Test
+  void aTenantAloneIsNeverSlowedDown() {
+    pace.active(heavy);
+    pace.active(Payer.HOUSE);
+    work(heavy, 1_000 * MS);
+    assertEquals(0, pace.waitNanos(heavy));
+  }
+
+  @Test
+  void besideAnotherTenantLongWorkGetsTwoFifthsOfTheTime() {
+    long worked = 0;
+    while (clock.get() < 60_000 * MS) {
+      pace.active(quiet);
+      pace.active(heavy);
+      clock.addAndGet(pace.waitNanos(heavy));
+      work(heavy, 10 * MS);
+      worked += 10 * MS;
+    }
+    assertEquals(0.4, (double) worked / clock.get(), 0.01);
+    assertEquals(0, pace.waitNanos(quiet));
+  }
+
+  @Test
+  void heavyTenantsWaitForThePaceAndThenTheLessLoadedComesFirst() {
+    var heavier = UUID.randomUUID();
+    pace.active(quiet);
+    work(heavier, 500 * MS);
+    work(heavy, 100 * MS);
+    var turns = new Turns(2, 2, pace);
+    ask(turns, heavier, heavy, quiet);
+    assertEquals(List.of(quiet), order);
+
+    given.getFirst().end(0);
+    clock.addAndGet(pace.waitNanos(heavy));
+    Await.until("the pace lets a heavy tenant go on", () -> order.size() == 2);
+    assertEquals(List.of(quiet, heavy), order);
+    assertEquals(1, turns.waiting());
+  }
+
+  @Test
+  void aRequestWithoutATurnIsToldToComeAgainAndLeavesTheLine() {
+    var turns = new Turns(1, 1, pace);
+    ask(turns, heavy);
+    assertEquals(429, assertThrows(HttpProblem.class, () -> turns.take(quiet, 1)).status());
+    assertEquals(0, turns.waiting());
+  }
+}
