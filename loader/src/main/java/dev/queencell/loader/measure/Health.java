@@ -9,6 +9,7 @@ package dev.queencell.loader.measure;
  * @param lateEvents events that the pacer itself served more than 5 ms late
  * @param connectionWaits requests that the loader kept back since all its connections were in use
  * @param pushes that left in the steady window
+ * @param latencyP99Micros the longer of the push latency and the end-to-end latency
  */
 public record Health(
     double cores,
@@ -19,8 +20,13 @@ public record Health(
     long latenessMaxMicros,
     long lateEvents,
     long connectionWaits,
-    long pushes) {
+    long pushes,
+    long latencyP99Micros) {
   private static final long LATENESS_P99_MAX_MICROS = 5_000;
+
+  /** A smaller part of the latency is not the loader's doing: the server was slow by itself. */
+  private static final double LATENESS_SHARE_MIN = 0.25;
+
   private static final double CPU_SHARE_MAX = 0.85;
   private static final double WAITING_SHARE_MAX = 0.01;
 
@@ -37,7 +43,10 @@ public record Health(
         lateness.getTotalCount() == 0 ? 0 : lateness.getMaxValue(),
         lateEvents,
         connectionWaits,
-        lateness.getTotalCount());
+        lateness.getTotalCount(),
+        Math.max(
+            latencies.steady(Series.PUSH).getValueAtPercentile(99),
+            latencies.steady(Series.END_TO_END).getValueAtPercentile(99)));
   }
 
   /** A saturated loader measures itself. */
@@ -47,7 +56,8 @@ public record Health(
 
   /** The reason in words; empty when it is not saturated. */
   public String saturation() {
-    if (latenessP99Micros > LATENESS_P99_MAX_MICROS) {
+    if (latenessP99Micros > LATENESS_P99_MAX_MICROS
+        && latenessP99Micros >= LATENESS_SHARE_MIN * latencyP99Micros) {
       return "pushes left %.1f ms late at p99 (limit %d ms)"
           .formatted(latenessP99Micros / 1000.0, LATENESS_P99_MAX_MICROS / 1000);
     }
