@@ -10,6 +10,7 @@ import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.RoundOfProducers;
+import dev.queencell.loader.pace.TwoRates;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantPlans;
 import dev.queencell.loader.provision.TenantsFile;
@@ -28,6 +29,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
@@ -38,6 +40,9 @@ public final class CloudMode {
   public static final OptionSet OPTIONS = CloudOptions.SET;
 
   private static final String HOST_SUFFIX = ".queencell.localhost";
+
+  /** How many tenants of a staggered run configure their queues at once. */
+  private static final int STAGGERED_SETUPS = 64;
 
   private final RunFrame frame;
   private final Options options;
@@ -68,7 +73,8 @@ public final class CloudMode {
     var transport = frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
     var all =
         IntStream.range(0, tenants.size()).mapToObj(i -> member(i, tenants.get(i), transport));
-    var members = all.gather(Gatherers.mapConcurrent(tenants.size(), this::configure)).toList();
+    int atOnce = options.get(CloudOptions.STAGGER) ? STAGGERED_SETUPS : tenants.size();
+    var members = all.gather(Gatherers.mapConcurrent(atOnce, this::configure)).toList();
     boolean verify = options.get(RunOptions.VERIFY);
     var ledger = new Ledger(members.size(), options.get(CloudOptions.PARTITIONS), verify);
     var bench = new Bench(options, members, ledger);
@@ -76,19 +82,49 @@ public final class CloudMode {
     for (int i = 0; i < consumersEach; i++) {
       members.forEach(member -> consumers.add(new Consumer(bench, member, bench.pop(member))));
     }
+    if (options.get(CloudOptions.STAGGER)) {
+      stagger(consumers);
+    }
     frame.load(load(bench), consumers);
     return frame.conclude(verify);
   }
 
+  private void stagger(List<Consumer> consumers) {
+    long spanMs = options.get(RunOptions.RAMP_SEC) * 1000L / 2;
+    int waitMs = options.get(RunOptions.POP_TIMEOUT);
+    for (int i = 0; i < consumers.size(); i++) {
+      int firstWaitMs = 1 + ThreadLocalRandom.current().nextInt(waitMs);
+      consumers.get(i).stagger(spanMs * i / consumers.size(), firstWaitMs);
+    }
+  }
+
   private PacedLoad load(Bench bench) {
-    // How many tenants produce: the fraction, rounded up.
-    int active = (int) Math.ceil(bench.members.size() * options.get(CloudOptions.ACTIVE_FRACTION));
+    int busy = options.get(CloudOptions.BUSY_TENANTS);
+    int others = active(bench.members.size()) - busy;
     double perTenant = options.get(CloudOptions.PER_TENANT_RATE);
     double total = options.get(CloudOptions.RATE);
-    var aim =
-        new RoundOfProducers(
-            active, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
-    return PacedLoad.of(bench, perTenant > 0 ? perTenant * active : total, aim);
+    double othersRate = perTenant > 0 ? perTenant * others : total;
+    double busyRate = options.get(CloudOptions.BUSY_RATE) * busy;
+    if (busy == 0) {
+      return PacedLoad.of(bench, othersRate, round(others));
+    }
+    if (others == 0) {
+      return PacedLoad.of(bench, busyRate, round(busy));
+    }
+    double rate = busyRate + othersRate;
+    return PacedLoad.of(bench, rate, new TwoRates(round(busy), round(others), busyRate / rate));
+  }
+
+  private RoundOfProducers round(int tenants) {
+    return new RoundOfProducers(
+        tenants, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
+  }
+
+  /** How many of the tenants produce: their number, or else the fraction, rounded up. */
+  private int active(int tenants) {
+    int byFraction = (int) Math.ceil(tenants * options.get(CloudOptions.ACTIVE_FRACTION));
+    int named = options.get(CloudOptions.ACTIVE_TENANTS);
+    return named > 0 ? named : byFraction;
   }
 
   private List<Certificate> trusted() throws IOException {
@@ -131,6 +167,11 @@ public final class CloudMode {
    * @throws BadOptionException naming the options
    */
   private void check(int tenants) {
+    if (active(tenants) > tenants || options.get(CloudOptions.BUSY_TENANTS) > active(tenants)) {
+      throw new BadOptionException(
+          "-active-tenants takes at most the %d tenants, and -busy-tenants at most the active ones"
+              .formatted(tenants));
+    }
     if (options.get(RunOptions.FAULT).count(Fault.CROSS) > 0 && tenants < 2) {
       throw new BadOptionException("-fault takes cross with at least two tenants only");
     }

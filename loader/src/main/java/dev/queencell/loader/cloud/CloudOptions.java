@@ -45,6 +45,24 @@ final class CloudOptions {
       Option.integer("consumers-per-tenant", 1, 0, 10_000, "", "consumers of each tenant");
   static final Option<Double> ACTIVE_FRACTION =
       Option.decimal("active-fraction", 1, 0.0001, 1, "", "share of the tenants that produce");
+  static final Option<Integer> ACTIVE_TENANTS =
+      Option.integer(
+          "active-tenants", 0, 0, 100_000, "", "tenants that produce; 0 = use -active-fraction");
+  static final Option<Integer> BUSY_TENANTS =
+      Option.integer(
+          "busy-tenants",
+          0,
+          0,
+          100_000,
+          "",
+          "how many of the producing tenants send at -busy-rate");
+  static final Option<Double> BUSY_RATE =
+      Option.decimal("busy-rate", 10, 0.001, 1e7, "messages/s", "offered per busy tenant");
+  static final Option<Boolean> STAGGER =
+      Option.flag(
+          "stagger",
+          false,
+          "tenants connect one after the other in the first half of the ramp, and their long polls end at different times");
   static final Option<Integer> MIN_POP_WAIT =
       Option.integer("min-pop-wait", 0, 0, 60_000, "ms", "queue option");
   static final Option<Boolean> SKIP_CONFIGURE =
@@ -67,7 +85,7 @@ final class CloudOptions {
           .with(RunOptions.PENDING_RETENTION, RunOptions.LEASE_TIME, RunOptions.DEDUP_WINDOW)
           .with(MIN_POP_WAIT, SKIP_CONFIGURE, RunOptions.VERIFY, RunOptions.FAIL_ON_VERIFY)
           .with(RunOptions.FAULT, RunOptions.FAULT_TENANT, RunOptions.OUT, RunOptions.RUN_ID)
-          .with(RunOptions.NOTE, RunOptions.SEND);
+          .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER);
 
   private CloudOptions() {}
 }

@@ -20,6 +20,7 @@ public final class Meter {
   public final Tally<Counter> total = new Tally<>(Counter.class);
   public final Tally<Counter> steady = new Tally<>(Counter.class);
   public final Latencies latencies = new Latencies();
+  public final TenantLatencies steadyByTenant = new TenantLatencies();
   private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
 
   public Meter(Window window) {

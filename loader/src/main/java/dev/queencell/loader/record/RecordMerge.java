@@ -83,6 +83,8 @@ public final class RecordMerge {
     long start = merged.path("steadyStartEpochMs").asLong();
     long end = Math.max(start, merged.path("steadyEndEpochMs").asLong());
     merged.put("steadyEndEpochMs", end).put("steadySeconds", (end - start) / 1000.0);
+    // The records hold no histogram for each tenant, so the tenants' percentiles can't be joined.
+    merged.putNull("tenantP99Ms");
     merged.put("verified", records.stream().allMatch(r -> r.path("verified").asBoolean(false)));
     Histograms.setPercentiles(
         merged, series -> Histograms.decode(merged.at("/histograms/" + series.tag()).asString()));
@@ -107,7 +109,7 @@ public final class RecordMerge {
     }
     var loader = (ObjectNode) merged.get("loader");
     for (var entry : record.path("loader").properties()) {
-      if (entry.getKey().startsWith("lateness")) {
+      if (entry.getKey().matches("(lateness|latency).*")) {
         join(loader, entry.getKey(), record.get("loader"), Math::max);
       } else if (entry.getValue().isNumber()) {
         sum(loader, entry.getKey(), record.get("loader"));

@@ -60,6 +60,7 @@ public record RunRecord(ObjectNode json) {
     json.set("steadyTotals", meter.steady.json());
     set("errors", meter.errors());
     Histograms.setPercentiles(json, meter.latencies::steady);
+    json.set("tenantP99Ms", meter.steadyByTenant.p99OverTenants());
     var histograms = json.putObject("histograms");
     for (var series : Series.values()) {
       histograms.put(series.tag(), Histograms.encode(meter.latencies.steady(series)));

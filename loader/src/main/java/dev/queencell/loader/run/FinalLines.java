@@ -20,6 +20,8 @@ record FinalLines(Console console, ObjectNode record) {
   private static final String LATENCY =
       " ms: mean {mean:.2f} p50 {p50:.2f} p90 {p90:.2f} p95 {p95:.2f} p99 {p99:.2f}"
           + " p99.9 {p999:.2f} max {max:.2f} ({count})";
+  private static final String TENANTS =
+      "a tenant's own p99  ms: p50 {p50:.2f} p99 {p99:.2f} max {max:.2f} ({tenants} tenants)";
   private static final String LOADER =
       "loader {cores:.2f} of {availableCores} cores, late p99 {lateMs:.2f} ms,"
           + " gc {gcMs} ms in {gcCount} pauses";
@@ -42,6 +44,9 @@ record FinalLines(Console console, ObjectNode record) {
     latency("push, from send", "pushFromSendLatencyMs");
     latency("ack", "ackLatencyMs");
     latency("end to end", "latencyMs");
+    if (record.hasNonNull("tenantP99Ms")) {
+      line(record.get("tenantP99Ms"), TENANTS);
+    }
     var loader = record.withObjectProperty("loader").deepCopy();
     line(loader.put("lateMs", health.latenessP99Micros() / 1000.0), LOADER);
     if (health.saturated()) {

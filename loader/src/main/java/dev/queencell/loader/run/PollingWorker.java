@@ -45,6 +45,10 @@ public abstract class PollingWorker {
   private volatile Thread thread;
   private int turn;
   private boolean parked;
+  private long startDelayMs;
+
+  /** How long the next long poll waits, where that differs from the option; else 0. */
+  private int nextWaitMs;
 
   /** Makes a worker that is not started yet, and that asks these pops in turn. */
   protected PollingWorker(Bench bench, Member member, PopRequest... pops) {
@@ -60,6 +64,15 @@ public abstract class PollingWorker {
 
   /** Deals with a pop that is not empty. */
   protected abstract void handle(PopResult popped);
+
+  /**
+   * Delays the worker's start and shortens its first long poll, so that many workers neither
+   * connect nor time out together. Call it before {@link #start}.
+   */
+  public final void stagger(long startDelayMs, int firstWaitMs) {
+    this.startDelayMs = startDelayMs;
+    nextWaitMs = bench.options.get(RunOptions.POP_WAIT) ? firstWaitMs : 0;
+  }
 
   /** Begins, if it hasn't; returns at once. */
   public final synchronized void start() {
@@ -82,6 +95,7 @@ public abstract class PollingWorker {
   }
 
   private void run() {
+    pause(startDelayMs);
     while (!stopped) {
       try {
         consume();
@@ -123,7 +137,9 @@ public abstract class PollingWorker {
     }
     try {
       turn = (turn + 1) % pops.length;
-      var popped = member.client().pop(pops[turn]);
+      var request = nextWaitMs > 0 ? pops[turn].waitUpTo(nextWaitMs) : pops[turn];
+      nextWaitMs = 0;
+      var popped = member.client().pop(request);
       long now = bench.now();
       bench.meter.count(Counter.POP_REQUESTS, 1, now);
       bench.meter.count(Counter.EMPTY_POPS, popped.isEmpty() ? 1 : 0, now);
@@ -193,6 +209,9 @@ public abstract class PollingWorker {
     var meter = bench.meter;
     long due = meter.window.runStartNanos + stamp.scheduledMicros * 1000;
     meter.time(Series.END_TO_END, receivedNanos - due, due);
+    if (bench.members.size() > 1 && meter.window.contains(due)) {
+      meter.steadyByTenant.record(member.index(), receivedNanos - due);
+    }
   }
 
   /** Counts the delivery of the stamp's message, and times a first delivery. */

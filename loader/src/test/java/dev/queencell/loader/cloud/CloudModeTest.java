@@ -116,6 +116,17 @@ class CloudModeTest {
   }
 
   @Test
+  void busyTenantsSendAtTheirOwnRateAndEachTenantHasItsOwnP99() throws Exception {
+    var record =
+        run("-active-tenants 2 -busy-tenants 1 -busy-rate 75 -per-tenant-rate 25 -stagger");
+
+    assertEquals("PASS", record.path("verdict").asString(), this::report);
+    assertEquals(75, record.at("/tenants/0/delivered").asInt());
+    assertEquals(25, record.at("/tenants/1/delivered").asInt());
+    assertEquals(2, record.at("/tenantP99Ms/tenants").asInt());
+  }
+
+  @Test
   void aBrokerIsAskedForItsBuildAndToldTheTenantByItsHeader() throws Exception {
     var record = run("-target broker -rate 50");
 
