@@ -4,6 +4,7 @@ import dev.queencell.http.Interrupts;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.merge.MergeCommand;
+import dev.queencell.loader.neighbours.NeighboursMode;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
 import dev.queencell.loader.options.OptionSet;
@@ -53,6 +54,7 @@ public record LoaderMain(
     Body provision =
         call -> ProvisionMode.run(call.options(), environment, out, interruption::isRaised);
     modes.put("provision", new Mode(ProvisionMode.OPTIONS, provision));
+    modes.put("neighbours", new Mode(NeighboursMode.OPTIONS, NeighboursMode::run));
     return modes;
   }
 

@@ -17,13 +17,14 @@ class LoaderArchitectureTest {
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("dev.queencell.loader");
 
-  private static final List<String> MODES = List.of("cloud", "throughput", "pipeline", "app");
+  private static final List<String> MODES =
+      List.of("cloud", "throughput", "pipeline", "app", "neighbours");
 
   /** Who may use a layer, beside the modes where it says so. */
   private static final Map<String, List<String>> USERS =
       Map.of(
           "merge", List.of("main"),
-          "provision", List.of("main", "cloud"),
+          "provision", List.of("main", "cloud", "neighbours"),
           "run", List.of("main", "modes"),
           "record", List.of("run", "merge", "modes"),
           "measure", List.of("run", "record", "provision", "merge", "modes"),
@@ -68,8 +69,10 @@ class LoaderArchitectureTest {
   }
 
   @Test
-  void theProductsClientIsTheOnlyWayOut() {
+  void theProductsClientIsTheOnlyWayOutButForNeighboursThatMisbehave() {
     noClasses()
+        .that()
+        .resideOutsideOfPackage("..neighbours..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.net.http..", "org.apache.hc..", "java.sql..")

@@ -104,7 +104,17 @@ public final class ProvisionMode {
   }
 
   private static String token(Options options, Home home, Map<String, String> environment) {
-    var token = options.get(TOKEN, environment.getOrDefault("QUEENCELL_ADMIN_TOKEN", "").strip());
+    var given = options.get(TOKEN);
+    return given == null ? adminToken(home, environment) : given;
+  }
+
+  /**
+   * The admin token of the environment, or else of the file that it or the home names.
+   *
+   * @throws BadOptionException when there is none
+   */
+  public static String adminToken(Home home, Map<String, String> environment) {
+    var token = environment.getOrDefault("QUEENCELL_ADMIN_TOKEN", "").strip();
     if (!token.isEmpty()) {
       return token;
     }

@@ -1,0 +1,115 @@
+package dev.queencell.loader.neighbours;
+
+import static dev.queencell.loader.neighbours.Bodies.KIB;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.queencell.http.Interrupts;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/** The neighbours whose programs are slow, leak connections, or ignore refusals. */
+final class BadClients {
+  static final List<Kind> KINDS =
+      List.of(
+          new Kind(
+              "slow-uploads", "free: 20 pushes of 1 MiB at 80 KiB/s each", BadClients::slowUploads),
+          new Kind(
+              "stalled-uploads",
+              "free: 5 pushes of 1 MiB a second stop halfway",
+              BadClients::stalledUploads),
+          new Kind("connections", "free: leaks 4,000 connections", BadClients::connections),
+          new Kind("parked", "pro: 1,000 long polls", BadClients::parked),
+          new Kind(
+              "ignores-429",
+              "free: 8 workers push, whatever the answer",
+              BadClients::ignoresRefusals),
+          new Kind("wrong-key", "8 workers repeat one wrong key", t -> wrongKeys(t, _ -> "same")),
+          new Kind(
+              "wrong-keys",
+              "8 workers try a new wrong key each time",
+              t -> wrongKeys(t, Integer::toString)),
+          new Kind(
+              "console", "free: 8 workers of a session ask for the usage", BadClients::console),
+          // Last, since it uses up the sign-ins of the loader's address for a minute.
+          new Kind("sign-ins", "a script signs in 20 times a second", BadClients::signIns));
+
+  private static final String PUSH = "/api/v1/push";
+  private static final String POP = "/api/v1/pop/queue/jobs";
+
+  /** The bound of workers that never pause. */
+  private static final int FLOOD_PER_SECOND = 2000;
+
+  private static final int WORKERS = 8;
+
+  private BadClients() {}
+
+  private static byte[] largePush() {
+    return Bodies.push("files", Bodies.random(250 * KIB), 4, 1).getBytes(UTF_8);
+  }
+
+  private static Runnable slowUploads(Trial trial) {
+    var api = trial.tenant("free").api;
+    var body = largePush();
+    Trial.Upload trickle =
+        socket -> {
+          for (int at = 0; at < body.length && !trial.isOver(); at += 8 * KIB) {
+            socket.getOutputStream().write(body, at, Math.min(8 * KIB, body.length - at));
+            Interrupts.sleep(100);
+          }
+        };
+    return trial.paced(100, 20, 20, _ -> trial.leaveOpen(api, "POST", PUSH, body.length, trickle));
+  }
+
+  private static Runnable stalledUploads(Trial trial) {
+    var api = trial.tenant("free").api;
+    var body = largePush();
+    Trial.Upload half = socket -> socket.getOutputStream().write(body, 0, body.length / 2);
+    return trial.paced(
+        5, Integer.MAX_VALUE, 500, _ -> trial.leaveOpen(api, "POST", PUSH, body.length, half));
+  }
+
+  private static Runnable connections(Trial trial) {
+    var api = trial.tenant("free").api;
+    return trial.paced(4000, 4000, 1, _ -> trial.leaveOpen(api, "GET", POP, 0, _ -> {}));
+  }
+
+  private static Runnable parked(Trial trial) {
+    var tenant = trial.tenant("pro");
+    tenant.withoutRateLimits(
+        () -> {
+          for (int n = 0; n < 1000; n++) {
+            trial.leaveOpen(
+                tenant.api, "GET", POP + n % 50 + "?wait=true&timeout=60000", 0, _ -> {});
+          }
+          Interrupts.sleep(1000);
+        });
+    return () -> {};
+  }
+
+  private static Runnable ignoresRefusals(Trial trial) {
+    var api = trial.tenant("free").api;
+    var push = Bodies.push("jobs", "1", 1, 1);
+    return trial.repeat(FLOOD_PER_SECOND, WORKERS, _ -> api.post(PUSH, push));
+  }
+
+  private static Runnable wrongKeys(Trial trial, IntFunction<String> key) {
+    var proxy = trial.tenant("free").anonymous;
+    return trial.repeat(
+        FLOOD_PER_SECOND,
+        WORKERS,
+        n -> proxy.with("Authorization", "Bearer qk_" + key.apply(n)).get(POP));
+  }
+
+  private static Runnable signIns(Trial trial) {
+    var tenant = trial.tenant("free");
+    var signIn = tenant.addPerson();
+    return trial.repeat(20, 25, _ -> tenant.anonymous.post("/auth/login", signIn));
+  }
+
+  private static Runnable console(Trial trial) {
+    var tenant = trial.tenant("free");
+    var cookie = tenant.anonymous.must("POST", "/auth/login", tenant.addPerson()).cookie();
+    var session = tenant.anonymous.with("Cookie", cookie);
+    return trial.repeat(FLOOD_PER_SECOND, WORKERS, _ -> session.get("/api/console/usage"));
+  }
+}

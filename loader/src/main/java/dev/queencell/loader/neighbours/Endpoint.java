@@ -1,0 +1,140 @@
+package dev.queencell.loader.neighbours;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.queencell.http.Json;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.hc.client5.http.config.ConnectionConfig;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ContentType;
+import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
+import org.apache.hc.core5.util.Timeout;
+import tools.jackson.databind.JsonNode;
+
+/** A server of the cell, and the headers of one caller. Repeats no request. Thread-safe. */
+record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) {
+  private static final int CONNECTIONS_MAX = 1000;
+  private static final int TIMEOUT_MS = 40_000;
+  private static final int RECEIVE_BUFFER_BYTES = 64 * 1024;
+
+  /** The rest of a longer answer is read and dropped, to keep the loader's heap small. */
+  private static final int KEPT_BYTES_MAX = 1024 * 1024;
+
+  /**
+   * The answer to a request.
+   *
+   * @param status 0 when the connection failed
+   * @param cookie what the server set; empty for none
+   */
+  record Answer(int status, byte[] body, String cookie) {
+    boolean isOk() {
+      return status / 100 == 2;
+    }
+
+    JsonNode json() {
+      return Json.mapper().readTree(body);
+    }
+
+    /** The status as it is counted. */
+    String outcome() {
+      return status == 0 ? "no answer" : Integer.toString(status);
+    }
+  }
+
+  /** Connections for endpoints; the caller closes them. */
+  static CloseableHttpClient newPool() {
+    var timeout = Timeout.ofMilliseconds(TIMEOUT_MS);
+    var connections =
+        PoolingHttpClientConnectionManagerBuilder.create()
+            .setMaxConnTotal(CONNECTIONS_MAX)
+            .setMaxConnPerRoute(CONNECTIONS_MAX)
+            .setDefaultConnectionConfig(
+                ConnectionConfig.custom()
+                    .setConnectTimeout(timeout)
+                    .setSocketTimeout(timeout)
+                    .build())
+            .build();
+    return HttpClients.createMinimal(connections);
+  }
+
+  Endpoint with(String header, String value) {
+    var all = new HashMap<>(headers);
+    all.put(header, value);
+    return new Endpoint(http, url, all);
+  }
+
+  Answer get(String path) {
+    return call("GET", path, null);
+  }
+
+  Answer post(String path, String body) {
+    return call("POST", path, body.getBytes(UTF_8));
+  }
+
+  /** Sends a request; {@code body} may be null. */
+  Answer call(String method, String path, byte[] body) {
+    var request = ClassicRequestBuilder.create(method).setUri(url + path);
+    headers.forEach(request::addHeader);
+    if (body != null) {
+      request.setEntity(body, ContentType.APPLICATION_JSON);
+    }
+    try {
+      return http.execute(request.build(), Endpoint::read);
+    } catch (IOException e) {
+      return new Answer(0, e.toString().getBytes(UTF_8), "");
+    }
+  }
+
+  /**
+   * Sends a request of the set-up.
+   *
+   * @throws SetupFailedException unless the server does it
+   */
+  Answer must(String method, String path, String body) {
+    var answer = call(method, path, body == null ? null : body.getBytes(UTF_8));
+    if (!answer.isOk()) {
+      var said = new String(answer.body(), 0, Math.min(200, answer.body().length), UTF_8);
+      throw new SetupFailedException(
+          "%s %s: %s %s".formatted(method, path, answer.outcome(), said));
+    }
+    return answer;
+  }
+
+  /** Connects and sends only a request's head. The caller sends the body, reads, and closes. */
+  Socket begin(String method, String path, int bodyBytes) throws IOException {
+    var head = new StringBuilder(method + " " + path + " HTTP/1.1\r\n");
+    headers.forEach((name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
+    head.append("Content-Length: ").append(bodyBytes).append("\r\n\r\n");
+    var socket = new Socket();
+    try {
+      socket.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
+      socket.connect(new InetSocketAddress(url.getHost(), url.getPort()), TIMEOUT_MS);
+      socket.getOutputStream().write(head.toString().getBytes(UTF_8));
+      return socket;
+    } catch (IOException e) {
+      socket.close();
+      throw e;
+    }
+  }
+
+  private static Answer read(ClassicHttpResponse response) throws IOException {
+    var body = new byte[0];
+    if (response.getEntity() != null) {
+      var content = response.getEntity().getContent();
+      body = content.readNBytes(KEPT_BYTES_MAX);
+      content.transferTo(OutputStream.nullOutputStream());
+    }
+    var cookie = response.getFirstHeader("Set-Cookie");
+    return new Answer(
+        response.getCode(), body, cookie == null ? "" : cookie.getValue().split(";", 2)[0]);
+  }
+}

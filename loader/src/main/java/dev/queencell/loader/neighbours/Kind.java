@@ -1,0 +1,21 @@
+package dev.queencell.loader.neighbours;
+
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A way of being a heavy neighbour.
+ *
+ * @param does what the heavy tenant does, for people
+ * @param prepare makes the tenant and stores its data; returns the load, which ends with the trial
+ */
+record Kind(String name, String does, Function<Trial, Runnable> prepare) {
+  static final Kind NONE = new Kind("none", "no neighbour: the machine's own noise", _ -> () -> {});
+
+  static List<Kind> all() {
+    return Stream.of(List.of(NONE), HeavyWriters.KINDS, HeavyReaders.KINDS, BadClients.KINDS)
+        .flatMap(List::stream)
+        .toList();
+  }
+}

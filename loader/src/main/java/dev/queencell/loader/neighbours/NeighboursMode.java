@@ -1,0 +1,186 @@
+package dev.queencell.loader.neighbours;
+
+import dev.queencell.http.Interrupts;
+import dev.queencell.http.Json;
+import dev.queencell.loader.measure.Reason;
+import dev.queencell.loader.measure.WholeFile;
+import dev.queencell.loader.options.BadOptionException;
+import dev.queencell.loader.options.Exit;
+import dev.queencell.loader.options.Home;
+import dev.queencell.loader.options.Option;
+import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.options.Options;
+import dev.queencell.loader.provision.ProvisionMode;
+import dev.queencell.loader.run.Invocation;
+import dev.queencell.loader.run.RunOptions;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+
+/** The mode {@code neighbours}, from its options to its table, record and exit code. */
+public final class NeighboursMode {
+  private static final Option<String> KINDS =
+      Option.text(
+          "kinds",
+          null,
+          "[a-z0-9-]+(,[a-z0-9-]+)*",
+          "names, by commas",
+          "the kinds of neighbour to try (all)");
+  private static final Option<Boolean> LIST = Option.flag("list", false, "only print the kinds");
+  private static final Option<Integer> SECONDS =
+      Option.integer("seconds", 10, 1, 60, "s", "length of the load of each kind");
+  private static final Option<Integer> QUIET_TENANTS =
+      Option.integer("quiet-tenants", 3, 1, 50, "", "tenants that send 10 messages a second each");
+  private static final Option<Double> P99_MS =
+      Option.decimal(
+          "p99-ms", 250, 1, 600_000, "ms", "the highest p99 that a quiet tenant may have");
+
+  /** The mode's options. */
+  public static final OptionSet OPTIONS =
+      OptionSet.ofMode(
+              "neighbours",
+              "Runs quiet tenants beside one heavy tenant at a time, and tells whether they notice.")
+          .with(Home.HOME, KINDS, LIST, SECONDS, QUIET_TENANTS, P99_MS, RunOptions.OUT);
+
+  private static final int WARM_UP_SECONDS = 2;
+
+  private final Invocation call;
+  private final Options options;
+  private final Home home;
+  private final Endpoint controlPlane;
+  private final URI proxy;
+
+  private NeighboursMode(Invocation call, Home home, Endpoint controlPlane) {
+    this.call = call;
+    this.home = home;
+    this.controlPlane = controlPlane;
+    options = call.options();
+    proxy = URI.create(home.get("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711"));
+  }
+
+  /** Runs the mode; returns the exit code. */
+  public static int run(Invocation call) throws InterruptedException {
+    var kinds = kinds(call.options().get(KINDS));
+    if (call.options().get(LIST)) {
+      kinds.forEach(kind -> call.out().printf("%-16s %s%n", kind.name(), kind.does()));
+      return 0;
+    }
+    var home = Home.find(call.options(), call.environment());
+    var state = URI.create(home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
+    var token = Map.of("x-queen-cp-token", ProvisionMode.adminToken(home, call.environment()));
+    try (var pool = Endpoint.newPool()) {
+      return new NeighboursMode(call, home, new Endpoint(pool, state, token)).run(kinds);
+    } catch (IOException e) {
+      call.out().println("set-up failed: " + Reason.of(e));
+    } catch (SetupFailedException e) {
+      call.out().println("set-up failed: " + e.getMessage());
+    }
+    return Exit.SETUP_FAILED;
+  }
+
+  private static List<Kind> kinds(String names) {
+    return names == null
+        ? Kind.all()
+        : Arrays.stream(names.split(",", -1)).distinct().map(NeighboursMode::kind).toList();
+  }
+
+  private static Kind kind(String name) {
+    return Kind.all().stream()
+        .filter(kind -> kind.name().equals(name))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new BadOptionException(
+                    "-kinds has '%s'; -list prints the names that it takes".formatted(name)));
+  }
+
+  private int run(List<Kind> kinds) throws IOException, InterruptedException {
+    checkProxy();
+    var out = Files.createDirectories(Path.of(options.get(RunOptions.OUT)));
+    var outcomes = new ArrayList<Outcome>();
+    try (var quiet = newTrial()) {
+      var tenants =
+          Stream.generate(() -> quiet.tenant("pro", "timers").api)
+              .limit(options.get(QUIET_TENANTS))
+              .toList();
+      runQuiet(tenants, WARM_UP_SECONDS);
+      call.out().println(Outcome.HEADING);
+      for (var kind : kinds) {
+        if (!call.interruption().isRaised()) {
+          outcomes.add(tryKind(kind, tenants));
+          call.out().println(outcomes.getLast().row());
+          write(out.resolve("neighbours.json"), outcomes, outcomes.size() < kinds.size());
+        }
+      }
+    }
+    if (call.interruption().isRaised()) {
+      return Exit.INTERRUPTED;
+    }
+    call.out().println("VERDICT: " + Outcome.verdict(outcomes, options.get(P99_MS)));
+    return outcomes.stream().allMatch(Outcome::passes) ? 0 : Exit.VERDICT_FAILED;
+  }
+
+  private void checkProxy() {
+    if (!proxy.getScheme().equals("http")) {
+      throw new SetupFailedException("this mode needs a proxy without TLS; take a cell of its own");
+    }
+    var health = new Endpoint(controlPlane.http(), proxy, Map.of()).must("GET", "/healthz", null);
+    if (!health.json().path("enforce").asBoolean(false)) {
+      throw new SetupFailedException(
+          "the proxy enforces no limits; `tools/tenant.sh enforce on` makes it");
+    }
+  }
+
+  private Trial newTrial() {
+    return new Trial(controlPlane, proxy, home.get("QUEENCELL_CELL_SLUG", "bench"));
+  }
+
+  private Outcome tryKind(Kind kind, List<Endpoint> quietTenants)
+      throws IOException, InterruptedException {
+    try (var trial = newTrial()) {
+      var load = kind.prepare().apply(trial);
+      trial.endIn(options.get(SECONDS));
+      // The quiet tenants have begun by then, so they meet even a load that is a single call.
+      var heavy =
+          Thread.ofPlatform()
+              .daemon()
+              .start(
+                  () -> {
+                    if (Interrupts.sleep(300)) {
+                      load.run();
+                    }
+                  });
+      var results = runQuiet(quietTenants, options.get(SECONDS));
+      heavy.join();
+      return Outcome.of(kind, results, trial.answers(), options.get(P99_MS));
+    } catch (SetupFailedException e) {
+      return Outcome.notTried(kind, e.getMessage());
+    }
+  }
+
+  private static List<QuietRun.Result> runQuiet(List<Endpoint> tenants, int seconds)
+      throws InterruptedException {
+    try (var threads = Executors.newCachedThreadPool()) {
+      var runs = tenants.stream().map(api -> new QuietRun(api, seconds)).toList();
+      return threads.invokeAll(runs).stream().map(Future::resultNow).toList();
+    }
+  }
+
+  private void write(Path file, List<Outcome> outcomes, boolean partial) throws IOException {
+    var record = Json.object().put("kind", "neighbours").put("partial", partial);
+    record.put("verdict", Outcome.verdict(outcomes, options.get(P99_MS)));
+    record.put("p99LimitMs", options.get(P99_MS)).put("seconds", options.get(SECONDS));
+    record.put("quietTenants", options.get(QUIET_TENANTS));
+    record.put("cellCpus", home.get("QUEENCELL_CELL_CPUS", null));
+    record.put("cellMemGib", home.get("QUEENCELL_CELL_MEM", null));
+    WholeFile.write(file, record.putPOJO("kinds", outcomes));
+  }
+}

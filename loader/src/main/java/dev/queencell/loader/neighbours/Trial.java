@@ -1,0 +1,118 @@
+package dev.queencell.loader.neighbours;
+
+import dev.queencell.http.Interrupts;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
+
+/**
+ * One kind's run: its tenants, its open connections, the instant at which its load ends, and the
+ * answers that the heavy tenant got. Closing the trial closes the connections and deletes the
+ * tenants.
+ */
+final class Trial implements AutoCloseable {
+  private static final long POLL_MS = 50;
+
+  private final Endpoint controlPlane;
+  private final URI proxy;
+  private final String cell;
+  private final List<TrialTenant> tenants = new ArrayList<>();
+  private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
+  private final Map<String, Integer> answers = new ConcurrentSkipListMap<>();
+  private volatile long endNanos = System.nanoTime();
+
+  /** Writes to a connection on which the head of a request was sent. */
+  interface Upload {
+    void send(Socket socket) throws IOException;
+  }
+
+  Trial(Endpoint controlPlane, URI proxy, String cell) {
+    this.controlPlane = controlPlane;
+    this.proxy = proxy;
+    this.cell = cell;
+  }
+
+  TrialTenant tenant(String plan, String... features) {
+    tenants.add(new TrialTenant(controlPlane, proxy, cell, plan, features));
+    return tenants.getLast();
+  }
+
+  void endIn(int seconds) {
+    endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+  }
+
+  boolean isOver() {
+    return System.nanoTime() - endNanos >= 0;
+  }
+
+  /** How often the heavy tenant got each status. */
+  Map<String, Integer> answers() {
+    return Map.copyOf(answers);
+  }
+
+  /** A load that repeats a call at a rate until the end, with at most so many calls under way. */
+  Runnable repeat(double perSecond, int atOnce, IntFunction<Endpoint.Answer> call) {
+    return paced(perSecond, Integer.MAX_VALUE, atOnce, n -> call.apply(n).outcome());
+  }
+
+  /** A load that makes so many calls together, once. */
+  Runnable together(int count, IntFunction<Endpoint.Answer> call) {
+    return paced(Double.MAX_VALUE, count, count, n -> call.apply(n).outcome());
+  }
+
+  /** A load that calls at a rate, until the end or the count. A call returns its outcome. */
+  Runnable paced(double perSecond, int count, int atOnce, IntFunction<String> call) {
+    return () -> {
+      var places = new Semaphore(atOnce);
+      var threads = Executors.newVirtualThreadPerTaskExecutor();
+      long start = System.nanoTime();
+      for (int next = 0; next < count && !isOver(); ) {
+        if (Interrupts.await(() -> places.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS))) {
+          int number = next++;
+          threads.execute(
+              () -> {
+                answers.merge(call.apply(number), 1, Integer::sum);
+                places.release();
+              });
+          long due = start + (long) (next * 1e9 / perSecond);
+          LockSupport.parkNanos(Math.min(due, endNanos) - System.nanoTime());
+        }
+      }
+      threads.shutdown();
+    };
+  }
+
+  /** Begins a request on a new connection, which stays open and unread until the trial closes. */
+  String leaveOpen(Endpoint api, String method, String path, int bodyBytes, Upload upload) {
+    try {
+      var socket = api.begin(method, path, bodyBytes);
+      sockets.add(socket);
+      upload.send(socket);
+      return "left open";
+    } catch (IOException e) {
+      return "cut off";
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    endIn(0);
+    for (var socket : sockets) {
+      socket.close();
+    }
+    for (var tenant : tenants) {
+      tenant.close();
+    }
+  }
+}
