@@ -163,7 +163,7 @@ summarise() {
   fi
   measure_jar summary --out "$OUT" --run-id "$RUN_ID" || note "no summary; the files of the run are in $OUT"
   # A series writes one report, at its end.
-  if ! any exists "$OUT"/{ladder,compare,bench}.json; then report_for_console; fi
+  if ! any exists "$OUT"/{ladder,compare,bench,capacity}.json; then report_for_console; fi
 }
 
 clean_up() {

@@ -12,17 +12,20 @@ WARMUP_DEFAULT=30
 QUIET_TRIES=10
 QUIET_PAUSE_S=15
 
+# Set by a script whose cell must enforce limits, and by one that ends with a report.
+NEEDS_ENFORCING='' WRITES_REPORT=''
+
 point_usage() {
-  cat <<'END'
+  cat <<END
 The cell, as for vm-cell.sh; one that is up with these caps is measured as it is. Otherwise it is
 brought up, and afterwards taken down or given its former caps again:
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
   --keep-up           leave the cell as it was measured
 
 Every point starts with an EMPTY broker: all messages that it had are gone.
-  --seconds N         length of a point's load                          (default 45)
-  --drain N           longest wait for what is left afterwards, seconds (default 45)
-  --warmup N          seconds of a ramp before it, which don't count    (default 30)
+  --seconds N         length of a point's load                          (default $SECONDS_DEFAULT)
+  --drain N           longest wait for what is left afterwards, seconds (default $DRAIN_DEFAULT)
+  --warmup N          seconds of a ramp before it, which don't count    (default $WARMUP_DEFAULT)
   --force             measure on a machine that others use, too; the records say so
   --out DIR           where the points and tables go        (default: a new folder in out/)
 END
@@ -39,14 +42,19 @@ series_options() {
   check_whole --seconds "$OPT_SECONDS" 1 86400
   check_whole --drain "$OPT_DRAIN" 0 86400
   check_whole --warmup "$OPT_WARMUP" 0 3600
+  take_cell_options
+  if [[ -n $OPT_FORCE ]]; then export QUEENCELL_FORCE_POINT=1; fi
+  if [[ -n $OPT_RESUME && -z $OPT_OUT ]]; then wrong_use "--resume needs --out, the folder of the $kind"; fi
+  refuse_loader_options 'out|run-id|home|rate|rate-events|per-tenant-rate|ramp-sec|duration|drain|target|h|help'
+}
+
+# take_cell_options: sets UP_OPTIONS, for the cell that is to be measured.
+take_cell_options() {
   take_whole_machine
   UP_OPTIONS=()
   add_given UP_OPTIONS cell-cpus cell-mem cap port-base
   # An address has a password in it, which belongs into no list of processes and no log.
   if [[ -n $OPT_PG ]]; then export QUEENCELL_PG=$OPT_PG; fi
-  if [[ -n $OPT_FORCE ]]; then export QUEENCELL_FORCE_POINT=1; fi
-  if [[ -n $OPT_RESUME && -z $OPT_OUT ]]; then wrong_use "--resume needs --out, the folder of the $kind"; fi
-  refuse_loader_options 'out|run-id|home|rate|rate-events|per-tenant-rate|ramp-sec|duration|drain|target|h|help'
 }
 
 # begin_series OPTION…: writes the plan into OUT. What the jar refuses is the caller's mistake.
@@ -72,9 +80,38 @@ finish_series() {
   say ''
   measure_jar "$SERIES_KIND" show --out "$OUT" || shown=$?
   say "points, $SERIES_KIND.json and $SERIES_KIND.csv: $OUT"
-  report_for_console
+  if [[ -n $WRITES_REPORT ]] && ((shown == 0)); then write_report; else report_for_console; fi
   if ((status == 0)); then status=$shown; fi
   end_points "$status"
+}
+
+write_report() {
+  if "$QUEENCELL_ROOT/tools/report.sh" "$OUT" >/dev/null; then say "the report: $OUT/report.html"; fi
+}
+
+# begin_points NAME: makes the folder OUT and its log, sets the traps, and builds the jars.
+begin_points() {
+  resolve_home "$OPT_HOME"
+  POINT_HOME=$QUEENCELL_HOME
+  find_jdk
+  make_out "${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}"
+  POINT_LOG=$OUT/$1.log
+  say "$(date -u +%FT%TZ) $SAY_AS begins" >>"$POINT_LOG" || die "can't write $POINT_LOG"
+  CHILD='' CHILD_IS_POINT=false INTERRUPTED=false SIGNALS=0 PUT_BACK='' WORK=$(mktemp -d)
+  trap end_points EXIT
+  trap on_signal INT TERM HUP
+  # First, so that the scripts and their jar agree. There may be no home yet for the build's log.
+  mkdir -- "$WORK/log"
+  QUEENCELL_HOME=$WORK step 'build the jars' need_jars
+}
+
+provide_cell() {
+  if cell_is_up; then
+    say "measuring the cell in $QUEENCELL_HOME as it is: $(cell_caps_text)"
+  else
+    step 'bring the cell up' bring_up_cell
+  fi
+  stop_if_interrupted
 }
 
 # run_series KIND NAME: a whole series, from the command line that was read to its table. The script has
@@ -84,26 +121,10 @@ run_series() {
   local line
   local -a next
   SERIES_KIND=$1
-  resolve_home "$OPT_HOME"
-  POINT_HOME=$QUEENCELL_HOME
-  find_jdk
-  make_out "${OPT_OUT:-out/$2-$(date +%Y%m%d-%H%M%S)}"
-  POINT_LOG=$OUT/$2.log
-  say "$(date -u +%FT%TZ) $SAY_AS begins" >>"$POINT_LOG" || die "can't write $POINT_LOG"
-  CHILD='' CHILD_IS_POINT=false INTERRUPTED=false SIGNALS=0 PUT_BACK='' WORK=$(mktemp -d)
-  trap end_points EXIT
-  trap on_signal INT TERM HUP
-  # First, so that the scripts and their jar agree. There may be no home yet for the build's log.
-  mkdir -- "$WORK/log"
-  QUEENCELL_HOME=$WORK step 'build the jars' need_jars
+  begin_points "$2"
   begin
   trap finish_series EXIT
-  if cell_is_up; then
-    say "measuring the cell in $QUEENCELL_HOME as it is: $(cell_caps_text)"
-  else
-    step 'bring the cell up' bring_up_cell
-  fi
-  stop_if_interrupted
+  provide_cell
   provision_all
   while line=$(measure_jar "$SERIES_KIND" next --out "$OUT") && ! $INTERRUPTED; do
     if [[ -z $line ]]; then return 0; fi
@@ -162,9 +183,9 @@ stop_if_interrupted() { if $INTERRUPTED; then exit 130; fi; }
 
 same_number() { [[ -z $1 ]] || awk -v a="$1" -v b="$2" 'BEGIN {exit !(a + 0 == b + 0)}'; }
 
-# cell_is_up: with the caps asked for, and a budget made for them.
+# cell_is_up: with the caps asked for, a budget made for them, and limits enforced where that is needed.
 cell_is_up() {
-  load_running_cell &&
+  load_running_cell && [[ -z $NEEDS_ENFORCING || $QUEENCELL_ENFORCE == 1 ]] &&
     same_number "$OPT_CELL_CPUS" "$QUEENCELL_CELL_CPUS" && same_number "$OPT_CELL_MEM" "$QUEENCELL_CELL_MEM" &&
     same_number "$QUEENCELL_CELL_CPUS" "$QUEENCELL_PLANNED_CPUS" && same_number "$QUEENCELL_CELL_MEM" "$QUEENCELL_PLANNED_MEM"
 }
@@ -179,11 +200,11 @@ cell_caps_text() {
 bring_up_cell() {
   PUT_BACK=down
   if load_running_cell; then
-    FORMER_CPUS=$QUEENCELL_CELL_CPUS FORMER_MEM=$QUEENCELL_CELL_MEM
+    FORMER_CPUS=$QUEENCELL_CELL_CPUS FORMER_MEM=$QUEENCELL_CELL_MEM FORMER_ENFORCE=$QUEENCELL_ENFORCE
     PUT_BACK=former
     child_or_die "$QUEENCELL_ROOT/vm-cell.sh" down --home "$QUEENCELL_HOME"
   fi
-  child_or_die "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" "${UP_OPTIONS[@]}"
+  child_or_die "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" "${UP_OPTIONS[@]}" ${NEEDS_ENFORCING:+--enforce 1}
   need_cell
   STEP_NOTE="$(cell_caps_text) in $QUEENCELL_HOME"
 }
@@ -193,7 +214,7 @@ put_back_cell() {
   child "$QUEENCELL_ROOT/vm-cell.sh" down --home "$QUEENCELL_HOME"
   if [[ $PUT_BACK == former ]]; then
     say "bringing it up again with $FORMER_CPUS CPUs and $FORMER_MEM GiB"
-    child "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" --cell-cpus "$FORMER_CPUS" --cell-mem "$FORMER_MEM"
+    child "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" --cell-cpus "$FORMER_CPUS" --cell-mem "$FORMER_MEM" ${NEEDS_ENFORCING:+--enforce "$FORMER_ENFORCE"}
   fi
   if ((STATUS != 0)); then note "the cell could not be put back as it was; see $POINT_LOG"; fi
 }
@@ -224,8 +245,9 @@ provision_tenants() {
   if (($1 > 0)); then step "make the tenants ${2:+of $2 }that are missing" provision "$1"; fi
 }
 
+# provision COUNT [LOADER-OPTION…]
 provision() {
-  child_or_die "$QUEENCELL_ROOT/loader.sh" --home "$POINT_HOME" -mode provision -tenants "$1"
+  child_or_die "$QUEENCELL_ROOT/loader.sh" --home "$POINT_HOME" -mode provision -tenants "$@"
   STEP_NOTE=$(tail -n 1 -- "$POINT_LOG")
 }
 

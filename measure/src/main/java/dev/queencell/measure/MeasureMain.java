@@ -5,6 +5,7 @@ import dev.queencell.measure.relay.RelayCommand;
 import dev.queencell.measure.sample.QuietCommand;
 import dev.queencell.measure.sample.SampleCommand;
 import dev.queencell.measure.series.BenchCommand;
+import dev.queencell.measure.series.CapacityCommand;
 import dev.queencell.measure.series.CompareCommand;
 import dev.queencell.measure.series.LadderCommand;
 import dev.queencell.measure.soak.SoakCommand;
@@ -25,6 +26,7 @@ public final class MeasureMain extends Program {
           SampleCommand.class,
           SummaryCommand.class,
           LadderCommand.class,
+          CapacityCommand.class,
           CompareCommand.class,
           BenchCommand.class,
           SoakCommand.class,

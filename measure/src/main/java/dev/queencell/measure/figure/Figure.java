@@ -9,6 +9,7 @@ import java.util.List;
  * @param id unique in a report; letters, digits, dots and dashes
  * @param title what it shows
  * @param subject the point that it is about; empty when it is about several
+ * @param names of the places on the axis {@code NAMED}; else empty
  * @param steadyFrom start of the steady window on the axis; NaN when there is none
  */
 public record Figure(
@@ -16,6 +17,7 @@ public record Figure(
     String title,
     String subject,
     Axis axis,
+    List<String> names,
     double steadyFrom,
     double steadyTo,
     List<Pane> panes) {
@@ -28,7 +30,11 @@ public record Figure(
     /** Messages per second that were offered. */
     OFFERED,
     /** Rounds of a comparison, from 1. */
-    ROUND
+    ROUND,
+    /** Numbers of tenants. */
+    TENANTS,
+    /** Things without an order, each under its name. */
+    NAMED
   }
 
   /**
@@ -71,6 +77,11 @@ public record Figure(
 
   /** A figure without a steady window. */
   static Figure of(String id, String title, String subject, Axis axis, List<Pane> panes) {
-    return new Figure(id, title, subject, axis, Double.NaN, Double.NaN, panes);
+    return new Figure(id, title, subject, axis, List.of(), Double.NaN, Double.NaN, panes);
+  }
+
+  /** A figure with a place for each name. */
+  static Figure byName(String id, String title, List<String> names, List<Pane> panes) {
+    return new Figure(id, title, "", Axis.NAMED, names, Double.NaN, Double.NaN, panes);
   }
 }

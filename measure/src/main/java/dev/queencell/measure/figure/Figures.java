@@ -3,8 +3,10 @@ package dev.queencell.measure.figure;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Climb;
 import dev.queencell.measure.series.Comparison;
+import dev.queencell.measure.series.Measured;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** All figures of a report, in the order in which they are read. */
 public final class Figures {
@@ -44,6 +46,33 @@ public final class Figures {
             List.of(Percentiles.of(points))));
     groups.addAll(overTime(points));
     return groups.stream().filter(group -> !group.figures().isEmpty()).toList();
+  }
+
+  /** The groups about many tenants, which stand before all others. */
+  public static List<Group> ofTenants(Measured measured) {
+    var capacities = new ArrayList<Figure>();
+    measured
+        .capacities()
+        .values()
+        .forEach(one -> capacities.add(TenantFigures.capacity(one, capacities.size() + 1)));
+    var neighbours = new ArrayList<Figure>();
+    measured
+        .neighbours()
+        .values()
+        .forEach(one -> neighbours.add(TenantFigures.neighbours(one, neighbours.size() + 1)));
+    return Stream.of(
+            new Group(
+                "capacity",
+                "By tenants",
+                "The line without marks is the p99 of the worst hundredth of the tenants.",
+                capacities),
+            new Group(
+                "neighbours",
+                "Beside each neighbour",
+                "From the instant at which a quiet tenant's message was due to its delivery.",
+                neighbours))
+        .filter(group -> !group.figures().isEmpty())
+        .toList();
   }
 
   private static List<Group> overTime(List<Point> points) {

@@ -202,6 +202,13 @@ final class TimeFigures {
         point.record().path("steadyStartEpochMs").asDouble(Double.NaN) - point.startEpochMs();
     double to = from / 1000 + point.record().path("steadySeconds").asDouble(Double.NaN);
     return new Figure(
-        id + "-" + metric, title, point.label(), Axis.SECONDS, from / 1000, to, List.of(panes));
+        id + "-" + metric,
+        title,
+        point.label(),
+        Axis.SECONDS,
+        List.of(),
+        from / 1000,
+        to,
+        List.of(panes));
   }
 }

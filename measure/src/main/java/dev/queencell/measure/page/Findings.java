@@ -36,6 +36,15 @@ public record Findings(String outcome, String headline, List<Note> notes) {
         notes.add(new Note(point.label(), String.join("; ", texts)));
       }
     }
+    if (points.isEmpty() && !measured.neighbours().isEmpty()) {
+      boolean hurt =
+          measured.neighbours().values().stream()
+              .anyMatch(run -> !run.path("verdict").asString("").startsWith("PASS"));
+      return hurt
+          ? new Findings(
+              "fail", "FAIL: a neighbour hurt a quiet tenant, or could not be tried", notes)
+          : new Findings("pass", "PASS: no neighbour hurt a quiet tenant", notes);
+    }
     var unfailed = open.isEmpty() ? "pass" : "open";
     return new Findings(
         failed.isEmpty() ? unfailed : "fail", headline(points, failed, open), notes);

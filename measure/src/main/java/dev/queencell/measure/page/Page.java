@@ -6,6 +6,7 @@ import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.figure.Figures;
 import dev.queencell.measure.figure.Group;
 import dev.queencell.measure.series.Climb;
+import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Comparisons;
 import dev.queencell.measure.series.Measured;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The report as one HTML file, and as text for a pull request. Both are templates, which escape
@@ -45,10 +47,25 @@ public final class Page {
   /** The report about all that lies in some folders. */
   public Page(String title, Instant made, Measured measured) {
     var points = measured.points();
-    var ladders = Climb.of(measured);
-    var comparisons = Comparisons.in(measured);
+    // The points of a ladder over tenants differ in more than their rate and their target.
+    boolean ofRates = measured.capacities().isEmpty();
+    var ladders = Climb.of(measured).stream().filter(one -> ofRates || one.isJudged()).toList();
+    var comparisons =
+        ofRates || !measured.comparisons().isEmpty()
+            ? Comparisons.in(measured)
+            : List.<Comparison>of();
     findings = Findings.of(measured);
-    groups = Figures.of(points, ladders, comparisons);
+    var tenantGroups = Figures.ofTenants(measured);
+    var pointGroups = Figures.of(points, ladders, comparisons);
+    groups = Stream.concat(tenantGroups.stream(), pointGroups.stream()).toList();
+    page.put("tenantGroups", tenantGroups);
+    page.put(
+        "tenants",
+        Stream.concat(
+                measured.capacities().values().stream().map(TenantAnswers::ofCapacity),
+                measured.neighbours().values().stream().map(TenantAnswers::ofNeighbours))
+            .toList());
+    page.put("hasPoints", !points.isEmpty());
     page.put("title", title);
     page.put("made", made);
     page.put("findings", findings);
@@ -56,7 +73,7 @@ public final class Page {
     page.put("costs", Tables.costs(points));
     page.put("ladders", ladders.stream().filter(Climb::isJudged).map(Page::ladder).toList());
     page.put("comparisons", comparisons.stream().map(Compared::new).toList());
-    page.put("groups", groups);
+    page.put("groups", pointGroups);
     page.put("overTime", figures().stream().anyMatch(one -> one.axis() == Figure.Axis.SECONDS));
     page.put("single", points.size() == 1);
     page.put("manyPoints", points.size() > Figures.POINTS_OVER_TIME_MAX);

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
@@ -21,13 +22,25 @@ import tools.jackson.databind.JsonNode;
  * @param points in the order in which they were measured
  * @param ladders the documents of ladders, by folder
  * @param comparisons those of comparisons
+ * @param capacities the documents of ladders over tenants
+ * @param neighbours those of runs beside heavy neighbours, which leave no points
  * @param problems files of series that could not be read, in words
  */
 public record Measured(
     List<Point> points,
     Map<String, JsonNode> ladders,
     Map<String, JsonNode> comparisons,
+    Map<String, JsonNode> capacities,
+    Map<String, JsonNode> neighbours,
     List<String> problems) {
+  /** Points and series of rates, with nothing about tenants. */
+  public Measured(
+      List<Point> points,
+      Map<String, JsonNode> ladders,
+      Map<String, JsonNode> comparisons,
+      List<String> problems) {
+    this(points, ladders, comparisons, Map.of(), Map.of(), problems);
+  }
 
   /**
    * Reads all points of the folders in the order of their starts (of their rates where no start is
@@ -40,13 +53,16 @@ public record Measured(
     var problems = new ArrayList<String>();
     var ladders = new HashMap<String, JsonNode>();
     var comparisons = new HashMap<String, JsonNode>();
+    var capacities = new TreeMap<String, JsonNode>();
+    var neighbours = new TreeMap<String, JsonNode>();
     for (var folder :
         folders.stream().map(Path::toAbsolutePath).map(Path::normalize).distinct().toList()) {
       if (!Files.isDirectory(folder)) {
         throw new IOException(folder + " is no folder");
       }
       var inside = PointReader.runs(folder);
-      if (inside.isEmpty()) {
+      addDocument(folder, SeriesFolder.Kind.NEIGHBOURS, neighbours, problems);
+      if (inside.isEmpty() && !neighbours.containsKey(folder.toString())) {
         throw new IOException(
             "no measured point in %s; `runpt.sh %s RUN-ID -- …` makes one"
                 .formatted(folder, folder));
@@ -54,6 +70,7 @@ public record Measured(
       inside.forEach(runId -> runs.add(folder.resolve(runId)));
       addDocument(folder, SeriesFolder.Kind.LADDER, ladders, problems);
       addDocument(folder, SeriesFolder.Kind.COMPARISON, comparisons, problems);
+      addDocument(folder, SeriesFolder.Kind.CAPACITY, capacities, problems);
     }
     var uses = new HashMap<Path, Integer>();
     runs.forEach(run -> uses.merge(run.getFileName(), 1, Integer::sum));
@@ -64,7 +81,7 @@ public record Measured(
                 Comparator.comparingDouble(Point::startEpochMs)
                     .thenComparingDouble(point -> point.number("offeredPerSec")))
             .toList();
-    return new Measured(points, ladders, comparisons, problems);
+    return new Measured(points, ladders, comparisons, capacities, neighbours, problems);
   }
 
   private static void addDocument(

@@ -23,6 +23,8 @@ record SeriesFolder(Path path, Kind kind) {
     static final Kind LADDER = new Kind("ladder", "ladder");
     static final Kind COMPARISON = new Kind("compare", "comparison");
     static final Kind BENCH = new Kind("bench", "bench");
+    static final Kind CAPACITY = new Kind("capacity", "capacity");
+    static final Kind NEIGHBOURS = new Kind("neighbours", "neighbours");
 
     String json() {
       return stem + ".json";

@@ -88,7 +88,10 @@ public final class PointTable {
 
   private void notes() {
     noteIf(
-        point.flag("loaderSaturated"), "the loader was saturated: this point measures the loader");
+        point.flag("loaderSaturated"),
+        point.text("limitedBy").equals(Limit.CPU_CAP.word())
+            ? "the cell could not follow at its cap; the loader was late as well"
+            : "the loader was saturated: this point measures the loader");
     boolean steady = point.text("window").equals("steady");
     noteIf(!steady, "no steady window on record: the numbers span the whole run");
     noteIf(point.flag("partial"), "the run was cut short");

@@ -72,6 +72,9 @@ final class Summary {
     copy(point.record(), "target", "mode", "partial", "plans");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
+    copy(point.record(), "tenantP99Ms", "backlog");
+    put("shed", point.number("totals.shed"));
+    requestErrors();
     double steadySeconds = point.number("steadySeconds");
     put("steadySeconds", Double.isFinite(steadySeconds) ? steadySeconds : window.seconds());
     out.put("window", Double.isFinite(point.number("steadyStartEpochMs")) ? "steady" : "whole run");
@@ -79,6 +82,20 @@ final class Summary {
     double cores = Double.isFinite(own) ? own : cores("loader");
     put("loaderCores", cores);
     put("loaderCpuMicrosPerMessage", perMessage(cores * MICROS_PER_SECOND));
+  }
+
+  /** Over the whole run: requests that a limit refused, and requests that failed otherwise. */
+  private void requestErrors() {
+    long refused = 0;
+    long failed = 0;
+    for (var error : point.record().path("errors").properties()) {
+      if (error.getKey().matches("\\w+\\.(429|403)(\\..*)?")) {
+        refused += error.getValue().asLong(0);
+      } else {
+        failed += error.getValue().asLong(0);
+      }
+    }
+    out.put("refusedRequests", refused).put("failedRequests", failed);
   }
 
   private void cpu() {
@@ -124,6 +141,7 @@ final class Summary {
 
   private void memory() {
     put(byUnit("memoryPeakBytes", UNITS, this::peakBytes), "slice", peakBytes("slice"));
+    put("memoryBytes", state(point.unit("slice"), "memoryBytes"));
     byUnit("restarts", UNITS, this::restarts);
   }
 

@@ -7,7 +7,7 @@
   const UNKNOWN = '–';
   const BYTES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const NINES = ['0%', '90%', '99%', '99.9%', '99.99%', '99.999%'];
-  const LEFT = 66, PANE_HEIGHT = 62, PANE_HEIGHT_ALONE = 200, PANE_HEAD = 26, FOOT = 40;
+  const LEFT = 66, PANE_HEIGHT = 62, PANE_HEIGHT_ALONE = 200, PANE_HEAD = 26, FOOT = 40, FOOT_OF_NAMES = 90;
   const NAMES_AT_LINES_MAX = 4;
   const PRINTED = {one: 690, half: 336};
   const PICTURE_WIDTH = 960;
@@ -72,7 +72,10 @@
     percentile: (x) => 'p' + (100 * (1 - Math.pow(10, -x))).toFixed(Math.max(0, Math.ceil(x) - 1)),
     offered: (x) => grouped(x, 0) + '/s offered',
     round: (x) => 'round ' + (x + 1),
+    tenants: (x) => grouped(x, 0) + ' tenants',
+    named: (x, figure) => figure.names[x],
   };
+  const hasCategories = (figure) => figure.axis === 'round' || figure.axis === 'named';
 
   // The least round number above, such that its quarters are round too.
   function above(top, unit) {
@@ -162,7 +165,7 @@
     const needed = told(figure).reduce((sum, name) => sum + 30 + 6.4 * name.length, 0);
     return 12 + 20 * Math.max(1, Math.ceil(needed / Math.max(200, width)));
   }
-  const height = (figure, width) => figure.panes.reduce((sum, pane) => sum + PANE_HEAD + paneHeight(figure, pane), head(figure, width) + FOOT);
+  const height = (figure, width) => figure.panes.reduce((sum, pane) => sum + PANE_HEAD + paneHeight(figure, pane), head(figure, width) + (figure.axis === 'named' ? FOOT_OF_NAMES : FOOT));
   const names = (figure) => [...new Set(figure.panes.flatMap((pane) => drawn(pane).map((one) => one.name)))];
   // Names at the ends of lines cover each other where there are many.
   const labelled = (figure) => figure.axis === 'percentile' && names(figure).length <= NAMES_AT_LINES_MAX;
@@ -181,6 +184,9 @@
       const rounds = Math.max(...drawn(figure.panes[0]).map((one) => one.data.length));
       return {...axis, type: 'category', data: Array.from({length: rounds}, (_, i) => 'round ' + (i + 1)), axisTick: {show: false}};
     }
+    if (figure.axis === 'named') {
+      return {...axis, type: 'category', data: figure.names, axisLabel: {color: theme.quiet, interval: 0, rotate: 50}};
+    }
     [axis.min, axis.max] = extent(figure);
     if (figure.axis === 'seconds') {
       axis.minInterval = 1;
@@ -191,8 +197,8 @@
       axis.splitLine = {show: true, lineStyle: {color: theme.rule}};
       axis.axisLabel.formatter = (x) => NINES[x] || '';
     } else {
-      axis.axisLabel.formatter = (x) => grouped(x, 0) + '/s';
-      if (last) Object.assign(axis, {name: 'offered', nameLocation: 'middle', nameGap: 24, nameTextStyle: {color: theme.quiet}});
+      axis.axisLabel.formatter = (x) => grouped(x, 0) + (figure.axis === 'offered' ? '/s' : '');
+      if (last) Object.assign(axis, {name: figure.axis, nameLocation: 'middle', nameGap: 24, nameTextStyle: {color: theme.quiet}});
     }
     return axis;
   }
@@ -212,7 +218,7 @@
     if (pane.logarithmic) {
       const all = drawn(pane).flatMap((one) => one.data.map(([, y]) => y)).filter((y) => known(y) && y > 0);
       axis.min = Math.pow(10, Math.floor(Math.log10(Math.min(...all))));
-      axis.max = Math.pow(10, Math.ceil(Math.log10(Math.max(pane.shared || 0, ...all))));
+      axis.max = Math.pow(10, Math.ceil(Math.log10(Math.max(pane.shared || 0, ...all, ...(figure.axis === 'offered' ? [] : limits(pane).map((one) => one.data[0][1]))))));
       if (axis.max <= axis.min) axis.max = axis.min * 10;
       return axis;
     }
@@ -266,7 +272,7 @@
 
   // A value between two gaps has no line to either side, so it gets a mark of its own.
   function data(figure, one) {
-    if (figure.axis === 'round') return one.data.map(([, y]) => y);
+    if (hasCategories(figure)) return one.data.map(([, y]) => y);
     const kept = one.mark === 'bar' ? one.data.filter(([, y]) => known(y)) : one.data;
     return kept.map((value, i) => {
       const alone = known(value[1]) && !(i > 0 && known(kept[i - 1][1])) && !(i + 1 < kept.length && known(kept[i + 1][1]));
@@ -277,6 +283,7 @@
   // Bars stand as wide as their usual distance, whatever two of them came close together.
   function barWidth(figure, one, width) {
     if (figure.axis === 'round') return 36;
+    if (figure.axis === 'named') return '60%';
     const [from, to] = extent(figure);
     const gaps = one.data.slice(1).map(([x], i) => x - one.data[i][0]).sort((a, b) => a - b);
     const usual = gaps.length ? gaps[gaps.length >> 1] : 1;
@@ -319,8 +326,8 @@
     return (all) => {
       const box = document.createElement('div');
       const title = document.createElement('b');
-      const x = figure.axis === 'round' ? all[0].dataIndex : all[0].axisValue;
-      title.textContent = AXES[figure.axis](Number(x));
+      const x = hasCategories(figure) ? all[0].dataIndex : all[0].axisValue;
+      title.textContent = AXES[figure.axis](Number(x), figure);
       const table = document.createElement('table');
       for (const one of all) {
         const y = Array.isArray(one.value) ? one.value[one.value.length - 1] : one.value;
@@ -341,14 +348,14 @@
   function option(figure, theme, width, title) {
     let top = head(figure, width) + (title ? 30 : 0);
     const grids = [], xs = [], ys = [], all = [], units = [];
-    const widest = labelled(figure) ? Math.min(170, 14 + 7 * Math.max(...names(figure).map((name) => name.length))) : figure.axis === 'offered' ? 40 : 18;
+    const widest = labelled(figure) ? Math.min(170, 14 + 7 * Math.max(...names(figure).map((name) => name.length))) : ['offered', 'tenants'].includes(figure.axis) ? 40 : 18;
     figure.panes.forEach((pane, index) => {
       top += PANE_HEAD;
       grids.push({left: LEFT, right: widest, top, height: paneHeight(figure, pane)});
       top += paneHeight(figure, pane);
       xs.push(xAxis(figure, index, theme));
       ys.push(yAxis(figure, pane, index, theme));
-      drawn(figure.axis === 'round' ? pane : layers(pane)).forEach((one, i) => {
+      drawn(hasCategories(figure) ? pane : layers(pane)).forEach((one, i) => {
         all.push(series(figure, pane, index, one, i, theme, width));
         units.push(pane.unit);
       });
@@ -369,7 +376,7 @@
       tooltip: {
         trigger: 'axis', confine: true, className: 'tip', transitionDuration: 0, backgroundColor: theme.ground, borderColor: theme.quiet,
         borderWidth: 1, padding: 8, textStyle: {color: theme.text, fontSize: 12}, formatter: tip(figure, units, theme),
-        axisPointer: {type: figure.axis === 'round' ? 'shadow' : 'line'},
+        axisPointer: {type: hasCategories(figure) ? 'shadow' : 'line'},
       },
     };
   }

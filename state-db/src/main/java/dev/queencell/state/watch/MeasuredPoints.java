@@ -56,7 +56,7 @@ public final class MeasuredPoints {
 
   private static final String SUMMARY = ".summary.json";
   private static final String REPORT = "report.html";
-  private static final List<String> SERIES = List.of("ladder", "compare", "bench");
+  private static final List<String> SERIES = List.of("ladder", "compare", "bench", "capacity");
   private static final int LISTED_MAX = 200;
   private static final int ENTRIES_MAX = 10_000;
   private static final int SUMMARY_BYTES_MAX = 16 * 1024;

@@ -1,0 +1,281 @@
+package dev.queencell.measure.series;
+
+import dev.queencell.cell.output.Csv;
+import dev.queencell.cell.output.Json;
+import dev.queencell.measure.file.JsonFile;
+import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.Point;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code measure.jar capacity}: what {@code tools/capacity.sh} asks between its points. Two points
+ * for {@link TenantCosts} come first, while the services' heaps are still small, and then a {@link
+ * TenantLadder} for each target.
+ */
+@Command(name = "capacity", description = "Plans a ladder over tenants, and says how many fit.")
+public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
+  private static final String SETTING_FILE = "capacity-setting.json";
+  private static final String ALONE = "cost-alone";
+  private static final String IDLE = "cost-idle";
+  private static final double TENANTS_MAX = 100_000;
+
+  public CapacityCommand() {
+    super(SeriesFolder.Kind.CAPACITY, CapacityPlan.class);
+  }
+
+  @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
+  void begin(
+      @Option(names = "--out", required = true) Path out,
+      @Option(names = "--plan", required = true) String tenantPlan,
+      @Option(names = "--targets", split = ",", required = true) List<String> targets,
+      @Option(names = "--mix", defaultValue = Mix.DEFAULT) String mix,
+      @Option(names = "--tenants", split = ",") List<Double> tenants,
+      @Option(names = "--from", defaultValue = "1000") double from,
+      @Option(names = "--to", defaultValue = "16000") double to,
+      @Option(names = "--step") Double step,
+      @Option(names = "--factor", defaultValue = "2") double factor,
+      @Option(names = "--refine", defaultValue = "2") int refine,
+      @Option(names = "--p99-ms", defaultValue = "250") double p99LimitMs,
+      @Option(names = "--tenant-rate") Double tenantRate,
+      @Option(names = "--price") Double price,
+      @Option(names = "--seconds", required = true) int seconds,
+      @Option(names = "--drain", required = true) int drainSeconds,
+      @Option(names = "--warmup", required = true) int warmupSeconds,
+      @Option(names = "--resume") boolean resume,
+      @Parameters(description = "The loader's options, after --.") List<String> loaderOptions)
+      throws IOException {
+    begin(
+        out,
+        resume,
+        () ->
+            new CapacityPlan(
+                tenantPlan,
+                targets,
+                Mix.parse(mix),
+                counts(tenants, from, Math.max(from, to), step, factor),
+                refine,
+                p99LimitMs,
+                tenantRate,
+                price,
+                loaderOptions == null ? List.of() : loaderOptions,
+                seconds,
+                drainSeconds,
+                warmupSeconds));
+  }
+
+  private static List<Integer> counts(
+      List<Double> listed, double from, double to, Double step, double factor) {
+    var counts = listed;
+    if (counts == null) {
+      counts = step == null ? Rates.byFactor(from, to, factor) : Rates.byStep(from, to, step);
+    }
+    if (counts.stream().anyMatch(count -> !(count >= 2 && count <= TENANTS_MAX))) {
+      throw new IllegalArgumentException("a step takes 2 to 100000 tenants");
+    }
+    return counts.stream().map(Double::intValue).sorted().distinct().toList();
+  }
+
+  @Command(
+      name = "setting",
+      description = "Derives the loads from the cell's plans, and prints them.")
+  void setting(
+      @Option(names = "--out", required = true) Path out,
+      @Option(names = "--plans", required = true) Path plans,
+      @Option(names = "--disk-of", description = "A folder on the database's disk.") Path disk,
+      @Option(names = "--connections-max") Long connectionsMax)
+      throws IOException {
+    var plan = folder(out).plan(CapacityPlan.class);
+    var freeBytes = disk == null ? null : Long.valueOf(Files.getFileStore(disk).getUsableSpace());
+    try {
+      var setting = CapacitySetting.of(plan, JsonFile.read(plans), freeBytes, connectionsMax);
+      JsonFile.write(out.resolve(SETTING_FILE), setting);
+      print(
+          "an active tenant sends %s/s, one at its limit %s/s%n"
+              .formatted(Rates.plain(setting.activePerSec()), Rates.plain(setting.limitPerSec())));
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+
+  @Override
+  Optional<Planned> next(SeriesFolder folder, CapacityPlan plan) throws IOException {
+    var setting = setting(folder);
+    var first = plan.targets().getFirst();
+    var forCosts =
+        List.of(
+            planned(ALONE, first, new Mix.Counts(0, 0, 1, 0), setting),
+            planned(IDLE, first, new Mix.Counts(0, idleTenants(plan), 1, 0), setting));
+    var next = missing(folder, forCosts);
+    for (var ladder : ladders(folder, plan)) {
+      var target = ladder.target();
+      next =
+          next.or(
+              () ->
+                  ladder
+                      .next()
+                      .map(
+                          count ->
+                              planned(
+                                  target + "-" + count, target, plan.mix().of(count), setting)));
+    }
+    return next;
+  }
+
+  /** The words for the script: how many tenants must exist, and then the loader's options. */
+  private static Planned planned(
+      String name, String target, Mix.Counts counts, CapacitySetting setting) {
+    var words =
+        "%d -target %s -tenants %d -active-tenants %d -busy-tenants %d -per-tenant-rate %s -busy-rate %s"
+            .formatted(
+                counts.tenants(),
+                target,
+                counts.connected(),
+                counts.producing(),
+                counts.limit(),
+                Rates.plain(setting.activePerSec()),
+                Rates.plain(setting.limitPerSec()));
+    return new Planned(words, name);
+  }
+
+  private static int idleTenants(CapacityPlan plan) {
+    return plan.tenantCounts().getFirst() - 1;
+  }
+
+  @Command(name = "add", description = "Takes a point in and prints how it went.")
+  void add(
+      @Option(names = "--out", required = true) Path out,
+      @Option(names = "--run-id", required = true) String runId)
+      throws IOException {
+    var plan = folder(out).plan(CapacityPlan.class);
+    var point =
+        Point.whole(out, runId)
+            .orElseThrow(() -> new IOException(runId + " left no whole summary"));
+    write(folder(out), plan);
+    print(CapacityText.line(TenantLadder.Step.of(0, point, plan)) + "\n");
+  }
+
+  @Override
+  boolean show(SeriesFolder folder, CapacityPlan plan) throws IOException {
+    write(folder, plan);
+    var ladders = ladders(folder, plan);
+    print(CapacityText.render(CapacityText.steps(ladders)) + "\n");
+    ladders.forEach(ladder -> print(ladder.answer() + "\n"));
+    var costs = costs(folder, plan, ladders.getFirst());
+    if (costs.isPresent()) {
+      print("\n" + CapacityText.render(CapacityText.costs(costs.get())) + "\n");
+      CapacityText.advice(costs.get()).forEach(line -> print(line + "\n"));
+    }
+    return ladders.getFirst().fit().isPresent();
+  }
+
+  @Override
+  void write(SeriesFolder folder, CapacityPlan plan) throws IOException {
+    var ladders = ladders(folder, plan);
+    var findings =
+        Json.object().put("finished", ladders.stream().allMatch(one -> one.next().isEmpty()));
+    var answers = findings.putArray("answers");
+    var steps = new ArrayList<Map<String, Object>>();
+    for (var ladder : ladders) {
+      answers
+          .addObject()
+          .put("target", ladder.target())
+          .put("tenants", ladder.fit().map(TenantLadder.Step::tenants).orElse(null))
+          .put("limitedBy", ladder.limit().map(TenantLadder.Step::cause).orElse(null))
+          .put("text", ladder.answer());
+      ladder.steps().forEach(step -> steps.add(row(ladder.target(), step)));
+    }
+    findings.putPOJO("steps", steps).putPOJO("stepTable", CapacityText.steps(ladders));
+    var costs = costs(folder, plan, ladders.getFirst());
+    findings.putPOJO("costTable", costs.map(CapacityText::costs).orElse(null));
+    findings.putPOJO("advice", costs.map(CapacityText::advice).orElse(List.of()));
+    findings.put("capacity", costs.map(CapacityText::capacity).orElse(null));
+    var head = row("", new TenantLadder.Step(0, Point.of("", Json.object()), "")).keySet();
+    var csv = new StringBuilder(Csv.line(List.copyOf(head)));
+    steps.forEach(row -> csv.append(Csv.line(new ArrayList<>(row.values()))));
+    folder.write(plan, findings, csv);
+  }
+
+  private static Map<String, Object> row(String target, TenantLadder.Step step) {
+    var row = new LinkedHashMap<String, Object>();
+    row.put("target", target);
+    row.put("tenants", step.tenants());
+    row.put("runId", step.point().runId());
+    row.put("passes", step.passes());
+    row.put("failure", step.passes() ? null : step.failure());
+    for (var metric :
+        List.of(Metric.DELIVERED, Metric.P50, Metric.P99, Metric.CELL_CORES, Metric.THROTTLED)) {
+      row.put(metric.key, Numbers.exact(metric.of(step.point())));
+    }
+    row.put("worstTenantsP99Ms", Numbers.exact(step.worstTenantsP99Ms()));
+    return row;
+  }
+
+  private static Optional<TenantCosts> costs(
+      SeriesFolder folder, CapacityPlan plan, TenantLadder ladder) throws IOException {
+    var alone = folder.point(ALONE);
+    var idle = folder.point(IDLE);
+    if (alone.isEmpty() || idle.isEmpty() || ladder.fit().isEmpty()) {
+      return Optional.empty();
+    }
+    var fit = ladder.fit().get();
+    return Optional.of(
+        new TenantCosts(
+            plan,
+            setting(folder),
+            alone.get(),
+            idle.get(),
+            idleTenants(plan),
+            fit.point(),
+            plan.mix().of(fit.tenants())));
+  }
+
+  private static CapacitySetting setting(SeriesFolder folder) throws IOException {
+    return Json.mapper()
+        .treeToValue(JsonFile.read(folder.path().resolve(SETTING_FILE)), CapacitySetting.class);
+  }
+
+  /** A ladder for each target, of the steps whose summaries are in the folder. */
+  private static List<TenantLadder> ladders(SeriesFolder folder, CapacityPlan plan)
+      throws IOException {
+    var ladders = new ArrayList<TenantLadder>();
+    for (var target : plan.targets()) {
+      var steps = new ArrayList<TenantLadder.Step>();
+      for (int count : measuredCounts(folder.path(), target)) {
+        folder
+            .point(target + "-" + count)
+            .ifPresent(point -> steps.add(TenantLadder.Step.of(count, point, plan)));
+      }
+      ladders.add(new TenantLadder(plan, target, steps));
+    }
+    return ladders;
+  }
+
+  private static Set<Integer> measuredCounts(Path folder, String target) throws IOException {
+    var name = Pattern.compile(Pattern.quote(target) + "-(\\d{1,6})(_\\d+)?\\.summary\\.json");
+    var counts = new TreeSet<Integer>();
+    if (Files.isDirectory(folder)) {
+      try (var files = Files.list(folder)) {
+        files
+            .map(file -> name.matcher(file.getFileName().toString()))
+            .filter(Matcher::matches)
+            .forEach(match -> counts.add(Integer.valueOf(match.group(1))));
+      }
+    }
+    return counts;
+  }
+}

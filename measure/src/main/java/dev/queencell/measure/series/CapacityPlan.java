@@ -1,0 +1,26 @@
+package dev.queencell.measure.series;
+
+import java.util.List;
+
+/**
+ * What a ladder over tenants was asked for. A ladder is resumed only with the same plan.
+ *
+ * @param tenantPlan the code of the plan that the tenants are on
+ * @param targets {@code proxy}, {@code broker} or both; the first one gives the answer
+ * @param tenantCounts the steps, ascending
+ * @param tenantRate messages a second of an active tenant; null to derive it from the tenants' plan
+ * @param price of the cell for a month; null when none was given
+ */
+record CapacityPlan(
+    String tenantPlan,
+    List<String> targets,
+    Mix mix,
+    List<Integer> tenantCounts,
+    int refine,
+    double p99LimitMs,
+    Double tenantRate,
+    Double price,
+    List<String> loaderOptions,
+    int seconds,
+    int drainSeconds,
+    int warmupSeconds) {}

@@ -1,0 +1,132 @@
+package dev.queencell.measure.series;
+
+import dev.queencell.cell.output.TextTable;
+import dev.queencell.measure.file.Numbers;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The tables and the advice of a ladder over tenants, for a terminal and for the report. */
+final class CapacityText {
+  /** The part of the tenants that fit which a cell should be given, to leave room for bursts. */
+  private static final double CAPACITY_SHARE = 0.8;
+
+  private static final List<String> SIZES = List.of("B", "KiB", "MiB", "GiB", "TiB");
+
+  private CapacityText() {}
+
+  /** One line on a step that has just been measured. */
+  static String line(TenantLadder.Step step) {
+    return "p99 %s ms, worst tenants %s ms, %s cores: %s"
+        .formatted(
+            Metric.P99.text(step.point()),
+            Numbers.rounded(step.worstTenantsP99Ms(), 1),
+            Metric.CELL_CORES.text(step.point()),
+            step.passes() ? "passed" : step.failure());
+  }
+
+  /** The steps; the first row is the heading. */
+  static List<List<String>> steps(List<TenantLadder> ladders) {
+    var rows = new ArrayList<List<String>>();
+    rows.add(
+        List.of(
+            "target",
+            "tenants",
+            "delivered/s",
+            "p50 ms",
+            "p99 ms",
+            "worst tenants' p99",
+            "cell cores",
+            "throttled %",
+            "result"));
+    for (var ladder : ladders) {
+      for (var step : ladder.steps()) {
+        var point = step.point();
+        rows.add(
+            List.of(
+                ladder.target(),
+                Integer.toString(step.tenants()),
+                Metric.DELIVERED.text(point),
+                Metric.P50.text(point),
+                Metric.P99.text(point),
+                Numbers.rounded(step.worstTenantsP99Ms(), 1),
+                Metric.CELL_CORES.text(point),
+                Metric.THROTTLED.text(point),
+                step.passes() ? "passed" : step.failure()));
+      }
+    }
+    return rows;
+  }
+
+  /** The costs; the first row is the heading. */
+  static List<List<String>> costs(TenantCosts costs) {
+    var rows = new ArrayList<List<String>>();
+    rows.add(List.of("cost of", "millicores", "memory", "disk", "price a month"));
+    for (var cost : costs.rows()) {
+      rows.add(
+          List.of(
+              cost.of(),
+              digits(cost.cores() * 1000),
+              size(cost.memoryBytes()),
+              size(cost.diskBytes()),
+              digits(cost.price())));
+    }
+    int columns = rows.getFirst().size() - (costs.plan().price() == null ? 1 : 0);
+    return rows.stream().map(row -> row.subList(0, columns)).toList();
+  }
+
+  /** What follows from the costs, a sentence each. */
+  static List<String> advice(TenantCosts costs) {
+    int tenants = costs.counts().tenants();
+    var lines = new ArrayList<String>();
+    lines.add(
+        "An active tenant sends %s/s, and one at its limit %s/s; the disk is for messages that are kept as long as the plan allows."
+            .formatted(
+                Rates.plain(costs.setting().activePerSec()),
+                Rates.plain(costs.setting().limitPerSec())));
+    if (costs.plan().price() != null) {
+      lines.add(
+          "An average tenant costs %s a month.".formatted(digits(costs.plan().price() / tenants)));
+    }
+    costs
+        .firstBound()
+        .ifPresent(
+            bound ->
+                lines.add(
+                    "The first other bound is %s, at about %,d tenants."
+                        .formatted(bound.name(), bound.tenants())));
+    lines.add(
+        "Give the cell a fifth less than fits: tools/tenant.sh cell NAME URL --capacity %d"
+            .formatted(capacity(costs)));
+    return lines;
+  }
+
+  /** The number of clusters with which the cell should count as full. */
+  static long capacity(TenantCosts costs) {
+    long bound = costs.firstBound().map(TenantCosts.Bound::tenants).orElse(Long.MAX_VALUE);
+    return (long) (Math.min(costs.counts().tenants(), bound) * CAPACITY_SHARE);
+  }
+
+  static String render(List<List<String>> rows) {
+    var table = new TextTable(rows.getFirst().toArray(String[]::new));
+    rows.stream().skip(1).forEach(row -> table.row(row.toArray()));
+    return table.render();
+  }
+
+  private static String size(double bytes) {
+    int unit = 0;
+    double value = bytes;
+    for (; value >= 1024 && unit < SIZES.size() - 1; unit++) {
+      value /= 1024;
+    }
+    return Double.isFinite(value) ? digits(value) + " " + SIZES.get(unit) : digits(value);
+  }
+
+  /** Two significant digits, which is all that the difference of two points can tell. */
+  private static String digits(double value) {
+    return Double.isFinite(value)
+        ? BigDecimal.valueOf(value).round(new MathContext(2)).stripTrailingZeros().toPlainString()
+        : Numbers.rounded(value, 0);
+  }
+}

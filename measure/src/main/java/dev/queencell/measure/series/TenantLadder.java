@@ -1,0 +1,159 @@
+package dev.queencell.measure.series;
+
+import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.Point;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * Climbs over the number of tenants at one target, until a step fails. A few steps between the
+ * highest that passed and the next one then narrow the gap. Where the first step fails, the ladder
+ * halves it until one passes. The plan and the measured steps alone say what comes next, so an
+ * interrupted ladder goes on where it ended.
+ *
+ * @param steps ascending by their tenants
+ */
+record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
+  private static final int TENANTS_MIN = 10;
+  private static final double NARROW_ENOUGH = 1.04;
+  private static final double MUCH_THROTTLED = 0.2;
+  private static final double CAP_USED = 0.9;
+
+  /**
+   * A measured number of tenants.
+   *
+   * @param failure why the step does not pass, in words; empty when it does
+   */
+  record Step(int tenants, Point point, String failure) {
+    static Step of(int tenants, Point point, CapacityPlan plan) {
+      return new Step(tenants, point, judge(point, plan.p99LimitMs()));
+    }
+
+    boolean passes() {
+      return failure.isEmpty();
+    }
+
+    /** The p99 that all but the worst hundredth of the tenants stay within. */
+    double worstTenantsP99Ms() {
+      return worstTenantsP99Ms(point);
+    }
+
+    private static double worstTenantsP99Ms(Point point) {
+      double ofTenants = point.number("tenantP99Ms.p99");
+      return Double.isNaN(ofTenants) ? Metric.P99.of(point) : ofTenants;
+    }
+
+    private static String judge(Point point, double p99LimitMs) {
+      if (!point.isVerified()) {
+        return "verdict " + (point.text("verdict").isEmpty() ? "missing" : point.text("verdict"));
+      }
+      for (var count :
+          List.of(
+              List.of("refusedRequests", "requests refused"),
+              List.of("failedRequests", "requests failed"),
+              List.of("shed", "messages shed"),
+              List.of("backlog", "messages not delivered"))) {
+        if (point.number(count.getFirst()) > 0) {
+          return Numbers.rounded(point.number(count.getFirst()), 0) + " " + count.getLast();
+        }
+      }
+      if (!(Metric.P99.of(point) <= p99LimitMs)) {
+        return "p99 %s ms".formatted(Numbers.rounded(Metric.P99.of(point), 0));
+      }
+      double worstMs = worstTenantsP99Ms(point);
+      return worstMs <= p99LimitMs
+          ? ""
+          : "the worst tenants' p99 %s ms".formatted(Numbers.rounded(worstMs, 0));
+    }
+
+    /** What a step that failed ran into. */
+    String cause() {
+      if (!point.isVerified()) {
+        return "the verdict";
+      }
+      if (point.number("refusedRequests") > 0) {
+        return "refusals";
+      }
+      if (Metric.THROTTLED.of(point) >= MUCH_THROTTLED
+          || Metric.CELL_CORES.of(point) >= CAP_USED * point.number("capCpus")) {
+        return "the CPU cap";
+      }
+      if (point.number("failedRequests") > 0) {
+        return "failed requests";
+      }
+      return point.flag("loaderSaturated") ? "the loader" : "latency";
+    }
+  }
+
+  TenantLadder {
+    steps = steps.stream().sorted(Comparator.comparingInt(Step::tenants)).toList();
+  }
+
+  /** The number of tenants to be measured next; nothing when the ladder is done. */
+  Optional<Integer> next() {
+    if (limit().isEmpty()) {
+      int reached = fit().map(Step::tenants).orElse(0);
+      return plan.tenantCounts().stream().filter(count -> count > reached).findFirst();
+    }
+    int high = limit().get().tenants();
+    if (fit().isEmpty()) {
+      return Optional.of(high / 2).filter(count -> count >= TENANTS_MIN);
+    }
+    int low = fit().get().tenants();
+    int between = (int) Math.round(Rates.between(low, high));
+    boolean narrow = high < low * NARROW_ENOUGH || between == low || between == high;
+    return narrow || refinements() >= plan.refine() ? Optional.empty() : Optional.of(between);
+  }
+
+  /** The highest step that passed. */
+  Optional<Step> fit() {
+    return steps.stream().filter(Step::passes).reduce((lower, higher) -> higher);
+  }
+
+  /** The lowest step above {@link #fit}. */
+  Optional<Step> limit() {
+    int fit = fit().map(Step::tenants).orElse(0);
+    return steps.stream().filter(step -> step.tenants() > fit).findFirst();
+  }
+
+  private long refinements() {
+    var halved =
+        IntStream.iterate(plan.tenantCounts().getFirst(), count -> count > 0, count -> count / 2)
+            .boxed()
+            .toList();
+    return steps.stream()
+        .map(Step::tenants)
+        .filter(count -> !plan.tenantCounts().contains(count) && !halved.contains(count))
+        .count();
+  }
+
+  /** The answer in one sentence. */
+  String answer() {
+    var way = target.equals("proxy") ? "through the proxy" : "straight at the broker";
+    var why =
+        limit()
+            .map(
+                step ->
+                    "limited by %s (at %,d: %s)"
+                        .formatted(step.cause(), step.tenants(), step.failure()))
+            .orElse("and no more were tried");
+    if (steps.isEmpty()) {
+      return "No step was measured %s.".formatted(way);
+    }
+    if (fit().isEmpty()) {
+      return "No step passed %s, %s.".formatted(way, why);
+    }
+    var fit = fit().get();
+    return "%,d tenants of the plan %s fit %s%s, %,d of them sending, at a p99 of %s ms, %s."
+        .formatted(
+            fit.tenants(),
+            plan.tenantPlan(),
+            way,
+            next().isEmpty() ? "" : " so far",
+            plan.mix().of(fit.tenants()).producing(),
+            Numbers.rounded(Metric.P99.of(fit.point()), 0),
+            why);
+  }
+}

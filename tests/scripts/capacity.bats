@@ -1,0 +1,42 @@
+#!/usr/bin/env bats
+# tools/capacity.sh and tools/neighbours.sh on one cell. The limits of latency are wide: what a shared
+# machine does to a short point is no matter here.
+
+load kit
+load cells
+
+setup_file() {
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  need_jars_built
+  export FOLDER OWN_HOME=$FOLDER/cell QUEENCELL_WARM_UP_MS=0
+  own up --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --port-base "$(free_port_base)"
+}
+
+teardown_file() { own down --purge >/dev/null 2>&1 || true; }
+
+@test "a ladder of one step ends in a sentence, a table of costs and a report" {
+  run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \
+    --mix silent=25,idle=25,active=50 --seconds 2 --warmup 0 --drain 60 --p99-ms 60000 --price 6 3>&-
+  exits 0
+  has '12 tenants of the plan free fit through the proxy, 6 of them sending'
+  has 'An average tenant costs 0.5 a month.'
+  [[ $(jq '.tenants | length' "$FOLDER/capacity/proxy-12.json") == 9 ]]
+  grep -q 'data-figure="capacity-1"' "$FOLDER/capacity/report.html"
+}
+
+@test "a neighbour that is refused leaves the quiet tenants without an error" {
+  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/neighbours" --seconds 2 --p99-ms 60000 ignores-429 3>&-
+  exits 0
+  has 'VERDICT: PASS'
+  jq -e '.kinds[0].worstP99Ms > 0' "$FOLDER/neighbours/neighbours.json"
+  grep -q 'data-figure="neighbours-1"' "$FOLDER/neighbours/report.html"
+}
+
+@test "a p99 above the limit fails the run, and an unknown kind is refused" {
+  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/strict" --seconds 1 --p99-ms 1 none 3>&-
+  exits 3
+  has 'not beside none'
+  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/unknown" noisy 3>&-
+  exits 2
+  has "'noisy'"
+}

@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# Climbs a ladder over the number of tenants, one measured point each, and says how many fit into the
+# cell and what one costs. `measure.jar capacity` decides which point comes next and what the points
+# say together; this script runs the points.
+# shellcheck source=/dev/null # checked on its own
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
+
+SECONDS_DEFAULT=30 DRAIN_DEFAULT=15 WARMUP_DEFAULT=16
+# One message a request, and a consumer that waits as long as the published clients do.
+TENANT_LOAD=(-mode cloud -shared-queue -partitions 2 -push-batch 1 -consumers-per-tenant 1 -pop-batch 10 -pop-wait -pop-timeout 30000 -stagger)
+
+usage() {
+  cat <<END
+Usage: tools/capacity.sh [OPTIONS] [-- LOADER-OPTIONS…]
+
+Measures more and more tenants of one plan, with limits enforced, until a step fails; then tries
+numbers between. A step passes when every message is delivered, no request is shed, refused or fails,
+and p99 holds for all messages and for the worst tenants. Ends with one sentence, a table of what a
+tenant costs, and report.html. The tenants that it makes stay in the cell.
+
+  --plan CODE         the tenants' plan, which gives their loads        (default free)
+  --p99-ms MS         how late messages may be at p99                   (default 250)
+  --price AMOUNT      what the cell costs a month
+  --target WHAT       proxy, broker or both                             (default proxy)
+  --mix SHARES        percentages of the tenants            (default idle=90,active=9,limit=1)
+                      silent: no connection; idle: a consumer waits; active: sends at 60% of
+                      what the plan carries; limit: sends all that the plan carries
+  --tenant-rate N     messages/s of an active tenant instead
+  --tenants A,B,C     the tenants of each step, instead of
+  --from A --to B     the first and the last step                       (default 1000, 16000)
+  --factor F          each step by that much above the one before       (default 2)
+  --step N            each step N above the one before
+  --refine N          steps tried between the last that passed and the next (default 2)
+  --resume            go on with the ladder in --out: points that are there are kept
+
+$(point_usage)
+
+Ends with 0 when a step passed and the ladder is finished, 3 when no step passed, 130 when
+interrupted (the finished points and the table stay), 2 for a wrong command line, 1 for the rest.
+
+Example: tools/capacity.sh --cell-cpus 1 --cell-mem 4 --plan free --p99-ms 250 --price 6
+END
+}
+
+begin() {
+  begin_series --plan "$OPT_PLAN" --targets "$TARGETS" --drain "$OPT_DRAIN" --warmup "$OPT_WARMUP" "${PLAN_OPTIONS[@]}" -- "${AFTER[@]}"
+}
+
+# Each step makes the tenants that it lacks, so before the first step only the plan is read.
+provision_all() { step "read the plan $OPT_PLAN" read_setting; }
+
+read_setting() {
+  local -a bounds=()
+  "$QUEENCELL_ROOT/tools/tenant.sh" --home "$POINT_HOME" --json plans >"$WORK/plans.json" || die "the cell's plans can't be read"
+  if [[ $QUEENCELL_PG_MODE != external ]]; then bounds+=(--disk-of "$POINT_HOME/pg"); fi
+  STEP_NOTE=$(measure_jar capacity setting --out "$OUT" --plans "$WORK/plans.json" "${bounds[@]}" 2>"$WORK/error") ||
+    die "$(head -n 1 -- "$WORK/error")"
+}
+
+# measure_next TENANTS LOADER-OPTION… RUN-ID
+measure_next() {
+  if (($1 > PROVISIONED)); then
+    step "make $1 tenants" provision "$1" -plan "$OPT_PLAN" -prefix "cap-$OPT_PLAN-" -file "$POINT_HOME/$TENANTS_FILE"
+    PROVISIONED=$1
+    stop_if_interrupted
+  fi
+  step "${!#}" climb "${!#}" "${@:2:$#-2}"
+}
+
+# climb RUN-ID LOADER-OPTION…
+climb() {
+  point "$1" 1 "${TENANT_LOAD[@]}" -tenants-file "$POINT_HOME/$TENANTS_FILE" "${AFTER[@]}" "${@:2}"
+  STEP_NOTE=$(measure_jar capacity add --out "$OUT" --run-id "$1") || die "the point $1 is no step of the ladder" "$(quoted less "$POINT_LOG")"
+}
+
+series_options ladder 'plan= p99-ms= price= target= mix= tenant-rate= tenants= from= to= factor= step= refine= --' "$@"
+refuse_loader_options 'mode|tenants|tenants-file|active-tenants|active-fraction|busy-tenants|busy-rate'
+: "${OPT_PLAN:=free}"
+if [[ ! $OPT_PLAN =~ ^[a-z0-9][a-z0-9-]{0,34}$ ]]; then wrong_use "--plan is '$OPT_PLAN'; it takes the code of a plan, see tools/tenant.sh plans"; fi
+case ${OPT_TARGET:=proxy} in
+  proxy | broker) TARGETS=$OPT_TARGET ;;
+  both) TARGETS=proxy,broker ;;
+  *) wrong_use "--target is '$OPT_TARGET'; it takes proxy, broker or both" ;;
+esac
+if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
+if [[ -n $OPT_TENANTS ]]; then
+  if [[ -n $OPT_FROM$OPT_TO$OPT_FACTOR$OPT_STEP ]]; then wrong_use '--tenants goes without --from, --to, --step and --factor'; fi
+  check_list "$OPT_TENANTS" check_decimal --tenants
+fi
+PLAN_OPTIONS=()
+add_given PLAN_OPTIONS from to factor step p99-ms price tenant-rate
+for ((one = 0; one < ${#PLAN_OPTIONS[@]}; one += 2)); do check_decimal "${PLAN_OPTIONS[@]:one:2}"; done
+add_given PLAN_OPTIONS tenants refine mix
+TENANTS_FILE=tenants-capacity-$OPT_PLAN.json PROVISIONED=0 NEEDS_ENFORCING=1 WRITES_REPORT=1
+run_series capacity capacity

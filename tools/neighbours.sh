@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# Runs quiet tenants beside each kind of heavy neighbour, and says whether they notice. The loader's
+# mode `neighbours` does the work; this script provides a cell that enforces limits, and the report.
+# shellcheck disable=SC2317 # take_options calls usage
+# shellcheck source=/dev/null # checked on its own
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
+
+usage() {
+  cat <<'END'
+Usage: tools/neighbours.sh [OPTIONS] [KIND…]
+
+For each kind of heavy neighbour, or the named ones: makes a tenant on a stock plan, lets it load the
+cell, and meanwhile measures three quiet tenants. Prints a line for each kind and a verdict, and leaves
+neighbours.json and report.html. It deletes its tenants again, and touches no others. All kinds take
+about six minutes. Not for a cell that serves anybody.
+
+  --list              only print the kinds
+  --seconds N         length of each kind's load                        (default 10)
+  --p99-ms MS         the highest p99 that a quiet tenant may have      (default 250)
+  --out DIR           where the files go                    (default: a new folder in out/)
+
+The cell, as for vm-cell.sh; one that is up with these caps and --enforce 1 is used as it is. Otherwise
+it is brought up, and afterwards taken down or given its former options again:
+  --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
+  --keep-up           leave the cell as it was measured
+
+Ends with 0 when no quiet tenant had an error or a p99 above the limit, 3 when one had, 130 when
+interrupted, 2 for a wrong command line, 1 for the rest.
+
+Example: tools/neighbours.sh --cell-cpus 1 --cell-mem 2
+END
+}
+
+take_options 'cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up list seconds= p99-ms= out=' 50 "$@"
+check_whole --seconds "${OPT_SECONDS:=10}" 1 60
+check_decimal --p99-ms "${OPT_P99_MS:=250}"
+LOAD=(-mode neighbours)
+if ((${#WORDS[@]} > 0)); then LOAD+=(-kinds "$(IFS=, && printf '%s' "${WORDS[*]}")"); fi
+if [[ -n $OPT_LIST ]]; then exec "$QUEENCELL_ROOT/loader.sh" "${LOAD[@]}" -list; fi
+take_cell_options
+NEEDS_ENFORCING=1
+begin_points neighbours
+if ! said=$("$QUEENCELL_ROOT/loader.sh" "${LOAD[@]}" -list 2>&1); then wrong_use "${said//-kinds/KIND}"; fi
+provide_cell
+status=0
+"$QUEENCELL_ROOT/loader.sh" --home "$POINT_HOME" "${LOAD[@]}" -seconds "$OPT_SECONDS" -p99-ms "$OPT_P99_MS" -out "$OUT" || status=$?
+if [[ -f $OUT/neighbours.json ]]; then write_report; fi
+exit "$status"
