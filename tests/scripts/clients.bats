@@ -106,6 +106,46 @@ tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$
   families "$key" "$proxy"
 }
 
+# blocks PAGE LANGUAGE [BEFORE AFTER]: the page's code in that language. BEFORE and AFTER enclose each block but the first.
+blocks() {
+  awk -v fence="\`\`\`$2" -v before="${3:-}" -v after="${4:-}" '
+    $0 == fence {inside = 1; if (count++ && before) print before; next}
+    inside && $0 == "```" {inside = 0; if (count > 1 && after) print after}
+    inside' "$ROOT/docs/$1.md"
+}
+
+# prints_as_the_page_says PAGE COMMAND…
+prints_as_the_page_says() { timeout 300 "${@:2}" | diff <(blocks "$1" text) -; }
+
+@test "the tutorial's commands print what the page says" {
+  blocks tutorial bash | sed "s,http://localhost:6632,$(setting QUEENCELL_BROKER_URL),; s,http://localhost:6711,$(setting QUEENCELL_PROXY_URL)," >"$BATS_TEST_TMPDIR/tutorial"
+  cd "$ROOT"
+  QUEENCELL_HOME=$CELL_HOME prints_as_the_page_says tutorial bash -e "$BATS_TEST_TMPDIR/tutorial"
+}
+
+# run_patterns TENANT COMMAND…: as a new tenant with the features that the page names.
+run_patterns() {
+  local key
+  key=$(tenant_key "$1" pro)
+  "$ROOT/tools/tenant.sh" --home "$CELL_HOME" override "$1" kv=on ephemeral=on
+  QUEEN_URL=$(setting QUEENCELL_PROXY_URL) QUEEN_KEY=$key prints_as_the_page_says patterns "${@:2}"
+}
+
+@test "the patterns print what the page says, in every language" {
+  cd "$BATS_TEST_TMPDIR"
+  blocks patterns bash >patterns.sh
+  run_patterns in-curl bash -e patterns.sh
+  { echo 'async def main():' && blocks patterns python | sed 's/^/    /' && echo 'import asyncio; asyncio.run(main())'; } >patterns.py
+  run_patterns in-python "$(python 1.3.0)" patterns.py
+  blocks patterns js '{' '}' >patterns.mjs
+  run_patterns in-javascript node patterns.mjs
+  {
+    blocks patterns java | grep '^import '
+    echo 'void main() throws Exception {' && blocks patterns java '{' '}' | grep -v '^import ' && echo 'transport.close(); }'
+  } >Patterns.java
+  run_patterns in-java "$(setting QUEENCELL_JDK)/bin/java" -XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" Patterns.java
+}
+
 @test "consumers of the published library go on by themselves through every restart, and nothing is lost" {
   local version proxy
   proxy=$(setting QUEENCELL_PROXY_URL)
