@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,14 @@ public record BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHead
   public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
     var name = URLEncoder.encode(queue, StandardCharsets.UTF_8).replace("+", "%20");
     return get(cluster, ONE + name).flatMap(BrokerInventory::partitions);
+  }
+
+  @Override
+  public Set<String> timerQueues(ClusterView cluster) {
+    return get(cluster, "/api/v1/timers").stream()
+        .flatMap(document -> document.path("queues").valueStream())
+        .map(row -> row.path("queue").asString(""))
+        .collect(Collectors.toSet());
   }
 
   private static Optional<Queues> queues(JsonNode document) {

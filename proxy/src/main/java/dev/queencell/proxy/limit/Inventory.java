@@ -20,4 +20,7 @@ public interface Inventory {
 
   /** The names of a queue's partitions, or nothing when the broker gives no usable answer. */
   Optional<Set<String>> partitions(ClusterView cluster, String queue);
+
+  /** The queues for which timers are pending; empty when the broker gives no usable answer. */
+  Set<String> timerQueues(ClusterView cluster);
 }

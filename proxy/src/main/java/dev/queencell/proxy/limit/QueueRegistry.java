@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.http.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.Deque;
@@ -56,6 +57,7 @@ public final class QueueRegistry {
   private final Map<String, Queue> queues = new HashMap<>();
   private final AtomicBoolean doubted = new AtomicBoolean();
   private boolean listed;
+  private boolean hasForgotten;
 
   /** Gone from the broker, and yet to be taken out of {@link #queues}. */
   private final Deque<String> gone = new ConcurrentLinkedDeque<>();
@@ -69,6 +71,8 @@ public final class QueueRegistry {
       if (isKnown(queueName, partition, limits)) {
         return Verdict.ADMITTED;
       }
+      // Before the list of queues: a timer that fires in between is then in one of the two.
+      var promised = promisedQueues(queueName, cluster, inventory);
       if (doubted.getAndSet(false) || !listed) {
         listed = false;
         inventory.queues(cluster).ifPresent(this::take);
@@ -76,7 +80,8 @@ public final class QueueRegistry {
       boolean capsPartitions = limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
       var queue = queues.get(queueName);
       if (queue == null) {
-        if (isOver(queues.size() + 1L, limits.queues())) {
+        long missing = promised.stream().filter(name -> !queues.containsKey(name)).count();
+        if (!promised.contains(queueName) && isOver(queues.size() + missing + 1, limits.queues())) {
           return Verdict.TOO_MANY_QUEUES;
         }
         queue = new Queue();
@@ -103,6 +108,18 @@ public final class QueueRegistry {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** The queues that pending timers will make if they are missing, where a new queue must know. */
+  private Set<String> promisedQueues(String queueName, ClusterView cluster, Inventory inventory) {
+    if (queues.containsKey(queueName)
+        || cluster.limits().queues() == ClusterLimits.UNLIMITED
+        || !cluster.features().contains(Feature.TIMERS)) {
+      return Set.of();
+    }
+    // A timer may have made a forgotten queue anew since the last list.
+    listed &= !hasForgotten;
+    return inventory.timerQueues(cluster);
   }
 
   /**
@@ -141,6 +158,7 @@ public final class QueueRegistry {
   private void forgetGone() {
     for (var queue = gone.poll(); queue != null; queue = gone.poll()) {
       queues.remove(queue);
+      hasForgotten = true;
     }
   }
 
@@ -151,9 +169,10 @@ public final class QueueRegistry {
       long now = System.nanoTime();
       listed = true;
       var counts = found.partitionsByQueue();
-      queues
-          .keySet()
-          .removeIf(name -> !counts.containsKey(name) && isSettled(queues.get(name), now));
+      hasForgotten |=
+          queues
+              .keySet()
+              .removeIf(name -> !counts.containsKey(name) && isSettled(queues.get(name), now));
       counts.forEach((name, stored) -> take(name, stored, now));
     } finally {
       lock.unlock();

@@ -41,6 +41,11 @@ class ShadowModeTest {
         }
 
         @Override
+        public Set<String> timerQueues(ClusterView cluster) {
+          return Set.of();
+        }
+
+        @Override
         public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
           return Optional.empty();
         }

@@ -6,6 +6,7 @@ import static dev.queencell.proxy.limit.QueueRegistry.Verdict.TOO_MANY_QUEUES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.testsupport.Await;
@@ -35,6 +36,8 @@ class QueueRegistryTest {
       queues.put(queue, new TreeSet<>(Set.of(partitions)));
     }
 
+    Set<String> timers = Set.of();
+
     @Override
     public Optional<Queues> queues(ClusterView cluster) {
       questions++;
@@ -46,6 +49,11 @@ class QueueRegistryTest {
     public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
       questions++;
       return answers ? Optional.ofNullable(queues.get(queue)) : Optional.empty();
+    }
+
+    @Override
+    public Set<String> timerQueues(ClusterView cluster) {
+      return timers;
     }
 
     Queues list() {
@@ -230,5 +238,18 @@ class QueueRegistryTest {
     assertEquals(ADMITTED, admit("q1", "p1", cluster));
     assertEquals(ADMITTED, admit("q1", null, cluster), "a full queue can be configured");
     assertEquals(TOO_MANY_PARTITIONS, admit("q1", "p2", cluster));
+  }
+
+  @Test
+  void theQueueOfAPendingTimerKeepsItsPlace() {
+    var cluster = TestClusters.of("a", TestClusters.capped(1, 1), Feature.TIMERS);
+    assertEquals(ADMITTED, admit("q1", "p", cluster));
+    broker.timers = Set.of("q1");
+    registry.remove("q1");
+    assertEquals(TOO_MANY_QUEUES, admit("q2", "p", cluster));
+
+    broker.timers = Set.of();
+    broker.queues.put("q1", Set.of("p"));
+    assertEquals(TOO_MANY_QUEUES, admit("q2", "p", cluster), "the timer has fired");
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.limit;
 
 import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.http.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
@@ -15,14 +16,14 @@ import java.util.UUID;
 final class TestClusters {
   private TestClusters() {}
 
-  static ClusterView of(String slug, ClusterLimits limits) {
+  static ClusterView of(String slug, ClusterLimits limits, Feature... features) {
     return new ClusterView(
         UUID.nameUUIDFromBytes(slug.getBytes(StandardCharsets.UTF_8)).toString(),
         slug,
         "uuid",
         ClusterStatus.ACTIVE,
         limits,
-        Set.of(),
+        Set.of(features),
         new ClusterView.Blocks(false, false),
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),

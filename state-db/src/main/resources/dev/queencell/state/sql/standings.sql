@@ -2,11 +2,16 @@
 SELECT slug FROM queen_proxy.cells ORDER BY slug LIMIT ?;
 
 -- name: page
--- Reads every cluster once, and the last two minutes of usage_minutes_minute; takes no lock. The first four arrays are
+-- Reads every cluster once, and the last two minutes of usage and refusals; takes no lock. The first four arrays are
 -- the brokers' sums, and the fifth names the cells that told theirs. The order is one of StandingRoutes.ORDERS.
 WITH recent AS (
-  SELECT cluster_id, sum(msgs) AS msgs, NULL::bigint AS refusals
+  SELECT cluster_id, sum(msgs) AS msgs
   FROM queen_proxy.usage_minutes
+  WHERE minute >= date_trunc('minute', now()) - interval '1 minute'
+  GROUP BY cluster_id
+), refused AS (
+  SELECT cluster_id, sum(refusals)::bigint AS refusals
+  FROM queen_proxy.refusal_minutes
   WHERE minute >= date_trunc('minute', now()) - interval '1 minute'
   GROUP BY cluster_id
 ), standings AS (
@@ -17,7 +22,7 @@ WITH recent AS (
          CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.dead_letters, 0) END AS dead_letters,
          CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.troubled_groups, 0) END AS troubled_groups,
          round(coalesce(r.msgs, 0) / (60 + extract(second FROM now())), 2)::float8 AS msgs_per_sec,
-         r.refusals
+         coalesce(f.refusals, 0) AS refusals
   FROM queen_proxy.tenants t
   LEFT JOIN queen_proxy.clusters c ON c.tenant_id = t.id
   LEFT JOIN queen_proxy.plans p ON p.id = c.plan_id
@@ -26,6 +31,7 @@ WITH recent AS (
   LEFT JOIN queen_proxy.usage_months m
     ON m.cluster_id = c.id AND m.month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
   LEFT JOIN recent r ON r.cluster_id = c.id
+  LEFT JOIN refused f ON f.cluster_id = c.id
   LEFT JOIN unnest(?1::uuid[], ?2::bigint[], ?3::bigint[], ?4::bigint[])
     AS b (namespace, backlog, dead_letters, troubled_groups) ON b.namespace = c.broker_tenant_uuid
   WHERE ?6::text IS NULL OR strpos(lower(concat_ws(' ', t.slug, t.name, c.slug)), lower(?6)) > 0
