@@ -274,8 +274,11 @@ final class Admission {
     if (SessionCalls.isAudited(exchange)) {
       new SessionCalls(edge.state).note(exchange, body());
     }
-    if (bodyRead == null && exchange.hasSmallBody()) {
-      edge.memory.reserve(exchange.share, exchange.bodyLength);
+    if (bodyRead == null) {
+      // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
+      edge.memory.reserve(
+          exchange.share,
+          exchange.hasSmallBody() ? exchange.bodyLength : Exchange.ONE_PIECE_BYTES_MAX);
     }
     return bodyRead;
   }

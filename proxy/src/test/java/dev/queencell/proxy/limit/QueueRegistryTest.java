@@ -212,6 +212,11 @@ class QueueRegistryTest {
     var slow =
         new Inventory() {
           @Override
+          public Set<String> timerQueues(ClusterView cluster) {
+            return Set.of();
+          }
+
+          @Override
           public Optional<Queues> queues(ClusterView cluster) {
             lists.incrementAndGet();
             var feed = Thread.startVirtualThread(known::doubt);
