@@ -22,6 +22,8 @@ final class ConnectionBudget {
   /** This part of the descriptors is for calls to brokers and the tenant state, and for files. */
   private static final int OUTBOUND_PARTS = 8;
 
+  private static final int OUTBOUND_MAX = 1_024;
+
   private ConnectionBudget() {}
 
   static int ofThisProcess(boolean tls) {
@@ -34,7 +36,7 @@ final class ConnectionBudget {
 
   static int connections(long heapBytes, long descriptors, boolean tls) {
     long byHeap = heapBytes / (tls ? HEAP_PER_TLS_CONNECTION_BYTES : HEAP_PER_CONNECTION_BYTES);
-    long byDescriptors = descriptors - descriptors / OUTBOUND_PARTS;
+    long byDescriptors = descriptors - Math.min(OUTBOUND_MAX, descriptors / OUTBOUND_PARTS);
     return Math.clamp(Math.min(byHeap, byDescriptors), CONNECTIONS_MIN, CONNECTIONS_MAX);
   }
 

@@ -1,5 +1,7 @@
 package dev.queencell.http.server;
 
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -246,7 +248,10 @@ public final class ConnectionShares implements Connection.Listener {
     boolean isIdle =
         connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
     Rank rank;
-    if (isIdle && socket.isOutputShutdown()) {
+    if (connection.getBytesIn() == 0 && hasUnreadBytes(socket)) {
+      // In a rush of new clients it is the server that is late.
+      rank = Rank.KEPT;
+    } else if (isIdle && socket.isOutputShutdown()) {
       rank = Rank.ENDED;
     } else if (isIdle) {
       rank = isOverShare ? Rank.IDLE_OVER_SHARE : Rank.IDLE;
@@ -254,6 +259,15 @@ public final class ConnectionShares implements Connection.Listener {
       rank = isOverShare ? Rank.BUSY_OVER_SHARE : Rank.KEPT;
     }
     return new Candidate(connection, rank, holder.count, idleMs);
+  }
+
+  private static boolean hasUnreadBytes(EndPoint socket) {
+    try {
+      return socket.getTransport() instanceof SocketChannel channel
+          && channel.socket().getInputStream().available() > 0;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static EndPoint socket(Connection connection) {
