@@ -12,6 +12,22 @@ import org.junit.jupiter.api.Test;
 /** Pushing and looking at messages, and their traces. */
 class ConsoleMessagesIT extends ConsoleFixture {
   @Test
+  void aMessageShowsItsHeadersAndACopyKeepsThem() {
+    var headers = "{\"type\":\"<b>paid</b>\"}";
+    open(ADMIN, "messages");
+    press("Push a message");
+    field("Queue").fill("orders");
+    field("Headers").fill(headers);
+    press("Push");
+    sees("Queued");
+    row("hello").getByRole(AriaRole.BUTTON).click();
+    sees("<b>paid</b>");
+    look("message-headers");
+    press("Push a copy");
+    assertThat(field("Headers")).hasValue(headers);
+  }
+
+  @Test
   void aPushSaysWhatBecameOfItAndNumbersKeepTheirDigits() {
     var payload = "{\"id\":12345678901234567890123,\"price\":1.10,\"by\":\"O'Neil\"}";
     open(ADMIN, "messages");

@@ -5,14 +5,14 @@ import { QueueField } from "./cluster.js";
 
 const PUSH = "/api/v1/push";
 
-function bodyOf({ queue = "", partition, id, delay, payload }) {
+function bodyOf({ queue = "", partition, id, delay, headers, payload }) {
   const item = JSON.stringify({
     queue,
     partition: partition || undefined,
     transactionId: id || undefined,
     delaySeconds: Number(delay) || undefined,
   });
-  return `{"items":[${item.slice(0, -1)},"payload":${payload}}]}`;
+  return `{"items":[${item.slice(0, -1)}${headers ? `,"headers":${headers}` : ""},"payload":${payload}}]}`;
 }
 
 export const pushCurl = (message) => curl(PUSH, bodyOf(message));
@@ -28,7 +28,10 @@ function faultOf(payload) {
 
 async function push(message) {
   if (faultOf(message.payload)) throw new Error("The payload is not JSON. Nothing was sent.");
-  const [{ status, error }] = await post(PUSH, bodyOf(message));
+  if (message.headers && (faultOf(message.headers) || !message.headers.trim().startsWith("{")))
+    throw new Error("The headers are not a JSON object. Nothing was sent.");
+  const [{ status, error, warning }] = await post(PUSH, bodyOf(message));
+  if (status === "queued" && warning) return `Queued, but ${warning}.`;
   if (status === "queued") return `Queued: the message is stored in ${message.queue}.`;
   if (status === "buffered")
     return "Buffered: the message is safe on the broker's disk, and reaches its queue later.";
@@ -39,8 +42,8 @@ async function push(message) {
   throw new Error(`Failed: ${error ?? "the broker did not store the message"}.`);
 }
 
-function Push({ queue, partition, payload = '{"hello": "world"}' }) {
-  const [message, setMessage] = useState({ queue, partition, payload });
+function Push({ queue, partition, headers, payload = '{"hello": "world"}' }) {
+  const [message, setMessage] = useState({ queue, partition, headers, payload });
   return html`
     <${Dialog} title="Push a message" action="Push" onSubmit=${push} onInput=${setMessage}>
       <div class="fields">
@@ -49,6 +52,7 @@ function Push({ queue, partition, payload = '{"hello": "world"}' }) {
         <${Field} label="Transaction id" name="id" placeholder="A new one" />
         <${Field} label="Delay in seconds" name="delay" type="number" min="0" placeholder="0" />
       </div>
+      <${Field} label="Headers" name="headers" value=${headers} placeholder='{"type": "order.paid"}' />
       <${Field} label="Payload" name="payload" rows="6" value=${payload}
         hint=${faultOf(message.payload) ?? "Valid JSON."} />
       <${Code} text=${pushCurl(message)} />

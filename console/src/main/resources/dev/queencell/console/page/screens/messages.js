@@ -67,7 +67,8 @@ export function MessageView({ partitionId, transactionId, offset }) {
   );
   function show([message, { traces }]) {
     const { queue, partition } = message;
-    const copy = { queue, partition, payload: JSON.stringify(message.data) };
+    const headers = message.headers && JSON.stringify(message.headers);
+    const copy = { queue, partition, headers, payload: JSON.stringify(message.data) };
     const actions = html`
       <${Copy} text=${pushCurl(copy)}>Copy as curl<//>
       <${PushButton} ...${copy}>Push a copy<//>`;
