@@ -6,6 +6,12 @@ import { count, dateTime } from "./format.js";
 
 const clock = (time) => dateTime(time).slice(11, 16);
 
+/** The next of 1, 2, 5, 10, 20 and so on: a step of the scale. */
+function roundUp(value) {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= value);
+}
+
 /** The runs of known values, as points in a box of 100 by 100. */
 function runs(values, x, y) {
   const all = [[]];
@@ -23,7 +29,8 @@ export function Chart(chart) {
   const [pointed, setPointed] = useState(null);
   const values = lines.flatMap((line) => line.values).filter((value) => value != null);
   const peak = values.length > 0 ? Math.max(...values) : null;
-  const top = Math.max(peak, limit ?? 0) || 1;
+  const highest = Math.max(peak, limit ?? 0) || 1;
+  const top = large ? 4 * roundUp(highest / 4) : highest;
   const span = times.at(-1) - times[0];
   const x = (i) => (span ? (100 * (times[i] - times[0])) / span : 100);
   const y = (value) => 100 - (95 * value) / top;

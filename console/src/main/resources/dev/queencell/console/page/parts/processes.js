@@ -61,5 +61,5 @@ export function ProcessTable(machine) {
   const id = (process) => process.name;
   return html`
     <${Table} label="Processes" dense columns=${COLUMNS} rows=${machine.processes} id=${id} />
-    <p class="quiet">${diskText(machine)}. Read ${duration(Math.round(machine.age_ms / 1000))} before the last poll.</p>`;
+    <p class="quiet">${diskText(machine)}. This table is ${duration(Math.round(machine.age_ms / 1000))} old.</p>`;
 }

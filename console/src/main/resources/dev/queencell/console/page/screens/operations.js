@@ -40,7 +40,7 @@ function CellLine() {
     const facts = [
       sample?.cpus != null &&
         `CPU ${sample.cpus.toFixed(2)}${sample.cap_cpus ? ` of ${sample.cap_cpus}` : ""}`,
-      sample?.pushed_per_sec != null && `${count(sample.pushed_per_sec)} messages in a second`,
+      sample?.pushed_per_sec != null && `${count(sample.pushed_per_sec)} messages pushed a second`,
       restarts > 0 && some(restarts, "restart"),
       diskText(machine),
     ];
