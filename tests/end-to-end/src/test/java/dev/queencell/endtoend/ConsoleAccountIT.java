@@ -2,6 +2,7 @@ package dev.queencell.endtoend;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
@@ -10,6 +11,7 @@ import dev.queencell.testsupport.Await;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Usage, keys and members, as a cluster's own people see them. */
@@ -50,6 +52,26 @@ class ConsoleAccountIT extends ConsoleFixture {
             new Page.LocatorOptions().setHasText(cluster.slug() + " is near its monthly quota"));
     warning.getByRole(AriaRole.BUTTON).click();
     assertThat(warning).hasCount(0);
+  }
+
+  @Test
+  void refusalsShowInTheUsageAndToTheOperator() {
+    var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
+    cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_queues", 0));
+    Await.until(
+        "a refusal is metered",
+        () -> {
+          cluster.send(
+              "POST", "/api/v1/configure", "{\"queue\":\"q%s\"}".formatted(UUID.randomUUID()));
+          return cluster.get("/api/console/overview").at("/recent_refusals/queues").asInt(0) > 0;
+        });
+    var standing =
+        cell.control("GET", "/standings?sort=refusals&search=" + cluster.slug(), Map.of());
+    assertTrue(standing.at("/standings/0/refusals").intValue() > 0, standing::toString);
+    open(VIEWER, "usage");
+    sees("refused in the last minute");
+    assertThat(named(AriaRole.GROUP, "Queues")).containsText("refuses requests");
+    look("refusals");
   }
 
   @Test

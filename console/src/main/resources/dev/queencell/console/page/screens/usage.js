@@ -6,11 +6,14 @@ import {
   Refresh,
   Screen,
   Section,
+  Strip,
   Tile,
   Tiles,
+  count,
   get,
   html,
   percent,
+  some,
   sum,
   useLoad,
 } from "../kit.js";
@@ -26,6 +29,37 @@ const MEASURES = {
   max_req_per_sec: BUSIEST,
   max_msgs_per_sec: BUSIEST,
 };
+
+/** The API's word for each limit that can refuse a request. */
+const REFUSED_FOR = {
+  requests: "max_req_per_sec",
+  messages: "max_msgs_per_sec",
+  bytes: "max_bytes_per_sec",
+  parked_pops: "max_parked_pops",
+  queues: "max_queues",
+  partitions: "max_partitions_per_queue",
+  retention: "max_retention_seconds",
+  storage: "max_retained_bytes",
+  monthly: "monthly_msgs_quota",
+};
+const OTHER_REASONS = { size: "Size of a request", share: "Share of the proxy" };
+const reasonTitle = (reason) =>
+  REFUSED_FOR[reason] ? termTitle(REFUSED_FOR[reason]) : (OTHER_REASONS[reason] ?? reason);
+
+/** A mean hides bursts, so the gauges alone can look well while requests are refused. */
+function Refusals({ refusals }) {
+  const reasons = Object.entries(refusals).sort(([, a], [, b]) => b - a);
+  if (reasons.length === 0)
+    return html`<p class="quiet">No request was refused in the last minute.</p>`;
+  const total = sum(reasons, ([, n]) => n);
+  return html`
+    <${Strip} tone="bad" role=${null} title="${some(total, "request")} refused in the last minute">
+      ${reasons.map(([reason, n]) => `${reasonTitle(reason)}: ${count(n)}`).join(" · ")}
+    <//>`;
+}
+
+const refuses = (refusals, name) =>
+  Object.keys(refusals).some((reason) => REFUSED_FOR[reason] === name);
 
 function busiest(rows, name) {
   const minutes = Object.values(Object.groupBy(rows, (row) => row.minute));
@@ -51,11 +85,12 @@ async function load(month) {
   return { ...overview, limits: { ...overview.limits, ...overview.plan }, usage, used };
 }
 
-function Gauge({ name, used, limit }) {
+function Gauge({ name, used, limit, isRefusing }) {
   const [title, format] = LIMITS[name];
   const share = used == null || limit == null ? null : limit === 0 ? 1 : used / limit;
-  const [tone, words] =
-    share >= 1
+  const [tone, words] = isRefusing
+    ? ["bad", ", refuses requests"]
+    : share >= 1
       ? ["bad", ", limit reached"]
       : share >= NEAR
         ? ["warn", ", near the limit"]
@@ -85,8 +120,12 @@ export default function Usage({ query: { month = thisMonth() } }) {
     <${Screen} title="Usage" actions=${html`<${Refresh} />`}
       about=${loaded.data && `Plan ${loaded.data.plan.code}. Requests and messages count when they pass the proxy.`}>
       <${Loaded} from=${loaded}>${(data) => html`
+        <${Refusals} refusals=${data.recent_refusals} />
         <${Tiles}>
-          ${Object.keys(MEASURES).map((name) => html`<${Gauge} name=${name} used=${data.used[name]} limit=${data.limits[name]} />`)}
+          ${Object.keys(MEASURES).map(
+            (name) => html`<${Gauge} name=${name} used=${data.used[name]} limit=${data.limits[name]}
+            isRefusing=${refuses(data.recent_refusals, name)} />`,
+          )}
         <//>
         <${Section} title="Usage in ${month}" actions=${html`<${MonthFilter} month=${month} />`}>
           <${MonthUsage} usage=${data.usage} />
