@@ -78,6 +78,7 @@ final class IsolationCases {
       GET    /api/v1/kv/{ns}/{key}                       |  |
       PUT    /api/v1/kv/{ns}/{key}                       |  | {"value":"own","forever":true}
       DELETE /api/v1/kv/{ns}/{key}                       |  |
+      GET    /api/v1/timers                              |  |
       GET    /api/v1/timers/{queue}                      |  |
       GET    /api/v1/timers/{queue}/{timerKey}           |  |
       POST   /api/v1/timers                              |  | [{"op":"cancel","queue":"{queue}","timerKey":"k"}]
@@ -86,6 +87,7 @@ final class IsolationCases {
       POST   /streams/v1/state/get                       |  | {"query_id":"{queryId}","partition_id":"{partitionId}"}
       POST   /streams/v1/cycle                           |  | {"query_id":"{queryId}","partition_id":"{partitionId}","consumer_group":"{group}","state_ops":[{"type":"delete","key":"k"}],"ack":{ack}}
       DELETE /streams/v1/queries/{name}                  |  |
+      GET    /api/v1/system/backlogs                     |  |
       GET    /api/v1/system/kv-timers                    |  |
       POST   /api/v1/system/kv-timers                    |  | {"kv":false}
       DELETE /api/v1/system/state                        |  |
@@ -120,6 +122,8 @@ final class IsolationCases {
       POST   /api/v1/configure                           |  | {"queue":"{queue}","options":{"leaseTime":1,"retentionSeconds":1,"retentionEnabled":true}}
       POST   /api/v1/consumer-groups/{group}/subscription |  | {"subscriptionTimestamp":"2020-01-01T00:00:00Z"}
       POST   /api/v1/consumer-groups/{group}/queues/{queue}/seek |  | {"toEnd":true}
+      POST   /api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}/end-lease |  | {}
+      POST   /api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}/dead-letter |  | {"offset":1}
       POST   /api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}/seek |  | {"toEnd":true}
       POST   /api/v1/messages/{partitionId}/{transactionId}/retry |  | {}
       POST   /api/v1/dlq/{id}/replay                     |  | {}

@@ -282,6 +282,11 @@ class IsolationIT {
         for (var pretence : pretences()) {
           assertRefused(line, things, pretence);
         }
+        // At a host that names no cluster, a key acts on its own cluster.
+        for (var host : List.of(victim.slug() + "%00." + attacker.host(), "")) {
+          var answer = send(host, attacker, line.method(), line.target(things), line.body(things));
+          assertFalse(answer.text().contains(SECRET), line::toString);
+        }
       }
       assertEquals(before, rowsOf(victim), () -> line + " changed the victim's rows");
     }
@@ -324,9 +329,7 @@ class IsolationIT {
         new Pretence(attacker.host(), "Host", victim.host()),
         new Pretence(victim.host(), "Host", attacker.host()),
         new Pretence(attacker.host() + ", " + victim.host()),
-        new Pretence(attacker.host() + "@" + victim.host()),
-        new Pretence(victim.slug() + "%00." + attacker.host()),
-        new Pretence(""));
+        new Pretence(attacker.host() + "@" + victim.host()));
   }
 
   private void assertRefused(IsolationCases.Line line, Things things, Pretence pretence) {
