@@ -8,7 +8,7 @@ load cells
 setup_file() {
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   need_jars_built
-  export FOLDER OWN_HOME=$FOLDER/cell QUEENCELL_WARM_UP_MS=0
+  export FOLDER OWN_HOME=$FOLDER/cell
   own up --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --port-base "$(free_port_base)"
 }
 
@@ -19,6 +19,7 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
     --mix silent=25,idle=25,active=50 --seconds 2 --warmup 0 --drain 60 --p99-ms 60000 --price 6 3>&-
   exits 0
   has '12 tenants of the plan free fit through the proxy, 6 of them sending'
+  jq -e '.connectionsMax > 100' "$FOLDER/capacity/capacity-setting.json"
   has 'An average tenant costs 0.5 a month.'
   [[ $(jq '.tenants | length' "$FOLDER/capacity/proxy-12.json") == 9 ]]
   grep -q 'data-figure="capacity-1"' "$FOLDER/capacity/report.html"
