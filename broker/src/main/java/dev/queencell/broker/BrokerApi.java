@@ -44,6 +44,7 @@ import dev.queencell.broker.move.MoveRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.DeletedNames;
 import dev.queencell.broker.queues.QueueRemovals;
+import dev.queencell.broker.queues.InventoryRoutes;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.retention.TraceRemoval;
 import dev.queencell.broker.streams.StreamRoutes;
@@ -112,7 +113,7 @@ public final class BrokerApi implements AutoCloseable {
     var metrics =
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
     var meters = metrics.meters;
-    metrics.beforeScrape(new BacklogSeries(meters, calls, gates.maintenance())::refresh);
+    metrics.addTenantSeries(BacklogSeries.writer(calls, gates.maintenance())::accept);
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
     var messages = new Messages(engine, gates.pushes());
@@ -197,6 +198,7 @@ public final class BrokerApi implements AutoCloseable {
     new ConfigureRoute(api.engine()).register(api);
     new QueueRoutes(api.engine(), store::bytesOf, calls::sumsOf).register(api);
     new QueueRemovals(api.engine(), new QueuePurge(calls), new DeletedNames(calls)).register(api);
+    new InventoryRoutes(calls).register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
     new ReplayRoutes(replays).register(api);
     new BrowseRoutes(calls, gates.cipher()).register(api);

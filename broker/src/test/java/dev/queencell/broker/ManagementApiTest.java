@@ -229,7 +229,7 @@ class ManagementApiTest {
             "queen_cluster_dlq_total{scope=\"cluster\"} 66.0",
             "queen_queue_push_messages_per_minute{queue=\"q0\",tenant=\"%s\"} 1000.0"
                 .formatted(tenant),
-            "queen_queue_push_messages_per_minute{queue=\"other\",tenant=\"other\"} 2397.0",
+            "queen_queue_push_messages_per_minute{queue=\"other\",tenant=\"other\"} 2847.0",
             "queen_queue_pop_lag_milliseconds{queue=\"q7\",stat=\"avg\",tenant=\"%s\"} 5.0"
                 .formatted(tenant),
             "queen_queue_metrics_age_seconds 5.0")) {
@@ -238,6 +238,10 @@ class ManagementApiTest {
     assertEquals(
         QueueSeries.QUEUES_MAX + 1,
         page.lines().filter(l -> l.startsWith("queen_queue_push_messages_per_minute{")).count());
+    var whole = api.get("/metrics/prometheus?tenants=all").body();
+    assertEquals(
+        queues.size(),
+        whole.lines().filter(l -> l.startsWith("queen_queue_push_messages_per_minute{")).count());
     // Nothing has happened for a while: rates of then are no rates of now.
     engine.metering.lastMinute = new LastMinute(500, queues);
     assertFalse(api.get("/metrics/prometheus").body().contains("per_minute{"));
@@ -247,7 +251,7 @@ class ManagementApiTest {
   void metricsTellOfDeadLettersAndOfWorksByTheirKind() {
     var depths = new ArrayList<QueueDepth>();
     var tenant = new UUID(7, 7);
-    for (int i = 0; i < QueueSeries.QUEUES_MAX + 2; i++) {
+    for (int i = 0; i < QueueSeries.DEEPEST_MAX + 2; i++) {
       depths.add(new QueueDepth(tenant, "q" + i, 1_000 - i));
     }
     engine.metering.deadLetters = depths;

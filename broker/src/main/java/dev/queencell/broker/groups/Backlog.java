@@ -4,7 +4,6 @@ import dev.queencell.broker.writer.Group;
 import dev.queencell.broker.writer.GroupCursor;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Writer;
-import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,8 +16,12 @@ import java.util.PriorityQueue;
  * @param group with the cursors that lag most; null for a queue that no group reads, and for the
  *     sum of the groups beyond {@link #GROUPS_MAX}
  */
-record Backlog(Tags tags, long messages, GroupView group) {
+record Backlog(List<String> labels, long messages, GroupView group) {
+  /** Groups with a backlog that a bounded page shows, and whose ages are looked up. */
   static final int GROUPS_MAX = 500;
+
+  /** Groups without a backlog fill a bounded page up to so many. */
+  private static final int FILLED_TO = 50;
 
   /**
    * Partitions whose next message's age is looked up; the groups with a backlog share them evenly.
@@ -27,21 +30,31 @@ record Backlog(Tags tags, long messages, GroupView group) {
 
   private record Count(Queue queue, Group group, long messages) {}
 
-  /** The largest backlogs of all tenants, then the sum of the others. On the writer's thread. */
-  static List<Backlog> largest(Writer writer) {
+  /** False for a group whose backlog is beyond those that are looked up. */
+  boolean hasAge() {
+    return messages == 0 || !group.cursors.isEmpty();
+  }
+
+  /**
+   * The largest backlogs of all tenants, then the sum of the others. On the writer's thread.
+   *
+   * @param all every group instead
+   */
+  static List<Backlog> largest(Writer writer, boolean all) {
     var counts = new ArrayList<Count>();
     writer.directory.queues().forEach(queue -> count(queue, counts));
     counts.sort(Comparator.comparingLong(Count::messages).reversed());
-    var largest = counts.subList(0, Math.min(GROUPS_MAX, counts.size()));
-    long lagging = largest.stream().filter(count -> count.messages > 0).count();
+    long lagging = counts.stream().limit(GROUPS_MAX).filter(count -> count.messages > 0).count();
+    long shown = all ? counts.size() : Math.max(lagging, FILLED_TO);
     var backlogs = new ArrayList<Backlog>();
-    for (var count : largest) {
+    for (var count : counts.stream().limit(shown).toList()) {
       var key = count.queue.key;
-      var group = count.group == null ? null : view(writer, count, AGES_MAX / Math.max(1, lagging));
-      var tags = labels(key.tenant().toString(), key.name(), group == null ? "" : group.name);
-      backlogs.add(new Backlog(tags, count.messages, group));
+      long cursorsMax = backlogs.size() < lagging ? AGES_MAX / lagging : 0;
+      var group = count.group == null ? null : view(writer, count, cursorsMax);
+      var labels = labels(key.tenant().toString(), key.name(), group == null ? "" : group.name);
+      backlogs.add(new Backlog(labels, count.messages, group));
     }
-    long others = counts.stream().skip(GROUPS_MAX).mapToLong(Count::messages).sum();
+    long others = counts.stream().skip(shown).mapToLong(Count::messages).sum();
     if (others > 0) {
       backlogs.add(new Backlog(labels("other", "other", "other"), others, null));
     }
@@ -69,7 +82,7 @@ record Backlog(Tags tags, long messages, GroupView group) {
 
   private static GroupView view(Writer writer, Count count, long cursorsMax) {
     var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
-    if (count.messages > 0) {
+    if (cursorsMax > 0) {
       for (var cursor : Groups.cursors(count.group)) {
         if (cursor.hasPending()) {
           longest.add(cursor);
@@ -82,7 +95,7 @@ record Backlog(Tags tags, long messages, GroupView group) {
     return new GroupView(writer, count.group, longest);
   }
 
-  private static Tags labels(String tenant, String queue, String group) {
-    return Tags.of("tenant", tenant, "queue", queue, "group", group);
+  private static List<String> labels(String tenant, String queue, String group) {
+    return List.of("group", group, "queue", queue, "tenant", tenant);
   }
 }

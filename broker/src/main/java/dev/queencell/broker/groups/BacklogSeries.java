@@ -1,17 +1,17 @@
 package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Interrupts;
-import io.micrometer.core.instrument.MultiGauge;
+import dev.queencell.http.SeriesText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,16 +24,14 @@ import org.slf4j.LoggerFactory;
 public final class BacklogSeries {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogSeries.class);
   private static final Duration WAIT = Duration.ofMillis(100);
+  private static final Duration WAIT_FOR_ALL = Duration.ofSeconds(5);
   private static final long REST_FACTOR = 50;
   private static final long REST_NANOS_MIN = 5_000_000_000L;
   private static final long REST_NANOS_MAX = 60_000_000_000L;
 
   private final WriterCalls calls;
   private final Maintenance maintenance;
-  private final MultiGauge backlog;
-  private final MultiGauge age;
-  private final MultiGauge idle;
-  private final MultiGauge paused;
+  private final boolean all;
   private final AtomicBoolean measuring = new AtomicBoolean();
   private volatile long nextNanos = System.nanoTime();
   private volatile List<Backlog> samples = List.of();
@@ -45,47 +43,45 @@ public final class BacklogSeries {
 
   private volatile Instant watchedSince;
 
-  public BacklogSeries(Meters meters, WriterCalls calls, Maintenance maintenance) {
+  private BacklogSeries(WriterCalls calls, Maintenance maintenance, boolean all) {
     this.calls = calls;
     this.maintenance = maintenance;
-    backlog =
-        meters.series(
-            "queencell.group.backlog.messages", "Messages that a group has not completed");
-    age =
-        meters.series(
-            "queencell.group.oldest.age.seconds", "How long the oldest of them has been due");
-    idle =
-        meters.series(
-            "queencell.group.idle.seconds", "Since a consumer waited, popped or acknowledged");
-    paused =
-        meters.series(
-            "queencell.group.paused", "1 while the pops of the queue or the cell are paused");
+    this.all = all;
   }
 
-  /** Brings the series up to date; a broker that does not own the database has none. */
-  public void refresh() {
+  /** Writes the series to a page: those of all groups for true, else a bounded number. */
+  public static BiConsumer<Boolean, StringBuilder> writer(
+      WriterCalls calls, Maintenance maintenance) {
+    var bounded = new BacklogSeries(calls, maintenance, false);
+    var whole = new BacklogSeries(calls, maintenance, true);
+    return (all, page) -> (all ? whole : bounded).write(new SeriesText(page));
+  }
+
+  /** A broker that does not own the database has no series. */
+  private void write(SeriesText series) {
     var term = calls.termNow();
     if (term == null) {
       samples = List.of();
     } else if (System.nanoTime() - nextNanos >= 0 && measuring.compareAndSet(false, true)) {
       var thread = Thread.ofVirtual().name("backlogs").start(() -> measure(term));
-      Interrupts.await(() -> thread.join(WAIT));
+      Interrupts.await(() -> thread.join(all ? WAIT_FOR_ALL : WAIT));
     }
-    var all = samples;
-    var groups = all.stream().filter(sample -> sample.group() != null).toList();
-    show(backlog, all, Backlog::messages);
-    show(age, groups, sample -> sample.group().lagSeconds());
-    show(idle, groups, sample -> sample.group().idleSeconds(watchedSince));
+    var measured = samples;
+    var groups = measured.stream().filter(sample -> sample.group() != null).toList();
+    series.gauge("queencell_group_backlog_messages", "Messages that a group has not completed");
+    show(series, measured, Backlog::messages);
+    series.gauge("queencell_group_oldest_age_seconds", "How long the oldest of them has been due");
+    show(series, groups.stream().filter(Backlog::hasAge).toList(), one -> one.group().lagSeconds());
+    series.gauge("queencell_group_idle_seconds", "Since a consumer waited, popped or acknowledged");
+    show(series, groups, sample -> sample.group().idleSeconds(watchedSince));
     boolean cellPaused = maintenance.popPaused();
-    show(paused, groups, sample -> cellPaused || sample.group().options.paused().pops() ? 1 : 0);
+    series.gauge("queencell_group_paused", "1 while the pops of the queue or the cell are paused");
+    show(series, groups, sample -> cellPaused || sample.group().options.paused().pops() ? 1 : 0);
   }
 
-  private static void show(MultiGauge gauge, List<Backlog> samples, ToLongFunction<Backlog> value) {
-    gauge.register(
-        samples.stream()
-            .map(sample -> MultiGauge.Row.of(sample.tags(), value.applyAsLong(sample)))
-            .toList(),
-        true);
+  private static void show(
+      SeriesText series, List<Backlog> samples, ToLongFunction<Backlog> value) {
+    samples.forEach(sample -> series.add((double) value.applyAsLong(sample), sample.labels()));
   }
 
   private void measure(Term term) {
@@ -95,7 +91,7 @@ public final class BacklogSeries {
         epoch = term.epoch;
         watchedSince = Instant.now();
       }
-      var measured = WriterCalls.joined(term.ask(null, Backlog::largest));
+      var measured = WriterCalls.joined(term.ask(null, writer -> Backlog.largest(writer, all)));
       var groups = new Groups(calls);
       measured.stream().map(Backlog::group).filter(Objects::nonNull).forEach(groups::readDueTimes);
       samples = measured;

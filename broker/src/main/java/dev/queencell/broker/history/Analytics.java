@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 public final class Analytics implements AutoCloseable {
   private static final Statements SQL = Statements.beside(Analytics.class);
 
-  /** The writer writes once a minute: two in a row are chance enough. */
+  /** The writer writes a queue's counts once a minute, so a repetition is rare. */
   private static final int ATTEMPTS_MAX = 4;
 
   /** Intervals of one answer; of more, the newest. */
@@ -49,18 +49,18 @@ public final class Analytics implements AutoCloseable {
     var unwritten = unwritten(scope);
     var all = new ArrayList<Interval>();
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      long flushes = unwritten.flushes();
+      var before = unwritten;
       all = new ArrayList<>(written(scope, window, groupBy));
       unwritten = unwritten(scope);
-      if (unwritten.flushes() == flushes) {
+      if (unwritten.follows(before)) {
         break;
       }
     }
-    if (window.holds(unwritten.minute())) {
-      for (var counted : unwritten.queues()) {
+    for (var counted : unwritten.queues()) {
+      if (window.holds(counted.minute())) {
         var queue = counted.queue();
         var key = groupBy.key(queue.name(), queue.namespace(), queue.task());
-        all.add(new Interval(key, window.bucketOf(unwritten.minute()), counted.counts()));
+        all.add(new Interval(key, window.bucketOf(counted.minute()), counted.counts()));
       }
     }
     return Interval.summed(
@@ -117,7 +117,11 @@ public final class Analytics implements AutoCloseable {
   }
 
   private static Stream<Queue> queues(Writer writer, Scope scope) {
-    return writer.directory.queues().stream().filter(in(scope));
+    var queues =
+        scope.tenant() == null
+            ? writer.directory.queues()
+            : writer.directory.queuesOf(scope.tenant());
+    return queues.stream().filter(in(scope));
   }
 
   private static Predicate<Queue> in(Scope scope) {

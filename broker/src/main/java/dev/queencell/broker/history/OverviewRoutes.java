@@ -58,7 +58,10 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
     var now = analytics.now(scope);
     var time = Instant.now();
     var window = new Window(time.minus(Duration.ofMinutes(RATE_MINUTES - 1)), time, RATE_MINUTES);
-    var recent = analytics.intervals(scope, window, GroupBy.QUEUE);
+    var recent =
+        "false".equals(request.query().text("history"))
+            ? List.<Interval>of()
+            : analytics.intervals(scope, window, GroupBy.QUEUE);
     var lagSeconds =
         recent.stream().filter(Interval::hasLag).mapToDouble(one -> one.meanLagMs() / 1_000);
     var pending = now.queues.stream().mapToDouble(QueueView::pending);

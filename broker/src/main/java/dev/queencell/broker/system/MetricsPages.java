@@ -43,6 +43,12 @@ import tools.jackson.databind.node.ObjectNode;
  * for, so that metrics cost the hot routes nothing. Thread-safe.
  */
 public final class MetricsPages {
+  /** Writes series that name tenants: all of them, or a bounded number. */
+  @FunctionalInterface
+  public interface TenantWriter {
+    void write(boolean all, StringBuilder page);
+  }
+
   private static final double NANOS_PER_SECOND = 1e9;
   private static final String OF_CELL = "What all brokers of the cell did";
 
@@ -54,6 +60,7 @@ public final class MetricsPages {
   public final Meters meters = new Meters(registry);
   private final QueueSeries series = new QueueSeries(meters);
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
+  private final List<TenantWriter> tenantWriters = new CopyOnWriteArrayList<>();
 
   /** As of the last page: a broker that can't tell now repeats itself, counters never go back. */
   private volatile EngineStats stats =
@@ -132,22 +139,28 @@ public final class MetricsPages {
     return database;
   }
 
-  /** Has a subject bring its series up to date before each scrape. */
-  public void beforeScrape(Runnable refresh) {
-    beforeScrape.add(refresh);
+  /** Has a subject write its series of tenants to each page. */
+  public void addTenantSeries(TenantWriter writer) {
+    tenantWriters.add(writer);
   }
 
-  /** The Prometheus text page; one at a time, since a refresh replaces series. */
-  synchronized byte[] prometheus() {
+  /**
+   * The Prometheus text page; one at a time, since a refresh replaces series.
+   *
+   * @param all with the series of every tenant, queue and group, instead of a bounded number
+   */
+  synchronized byte[] prometheus(boolean all) {
     refresh();
     beforeScrape.forEach(Runnable::run);
-    return registry.scrape().getBytes(StandardCharsets.UTF_8);
+    var page = new StringBuilder();
+    series.write(engine.metering(), all, page);
+    tenantWriters.forEach(writer -> writer.write(all, page));
+    return page.insert(0, registry.scrape()).toString().getBytes(StandardCharsets.UTF_8);
   }
 
   private void refresh() {
     try {
       stats = engine.stats();
-      series.show(engine.metering());
     } catch (EngineUnavailableException e) {
       // Keeps what was known; the role on the page tells why it stands still.
       return;

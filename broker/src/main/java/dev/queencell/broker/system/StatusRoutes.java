@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiConfig;
+import dev.queencell.broker.http.Query;
 import dev.queencell.broker.json.JsonGrammar;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
@@ -68,7 +69,7 @@ public record StatusRoutes(
   }
 
   private void prometheus(Context ctx) throws IOException {
-    var page = metrics.prometheus();
+    var page = metrics.prometheus("all".equals(Query.of(ctx).text("tenants")));
     var response = ctx.res();
     response.setContentType("text/plain; version=0.0.4; charset=utf-8");
     response.setHeader("Cache-Control", "no-cache");

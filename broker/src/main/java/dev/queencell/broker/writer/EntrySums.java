@@ -2,8 +2,10 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.EntryKey;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /** How many entries each tenant has of each kind, and their stored bytes. Thread-safe. */
 public final class EntrySums {
@@ -25,6 +27,11 @@ public final class EntrySums {
   private static Sum plus(Sum sum, Sum more) {
     long entries = sum.entries() + more.entries();
     return entries == 0 ? null : new Sum(entries, sum.bytes() + more.bytes());
+  }
+
+  /** The tenants that have entries, some of them more than once. */
+  public Stream<UUID> tenants() {
+    return sums.keySet().stream().map(Holder::tenant).filter(Objects::nonNull);
   }
 
   /** The sum of one tenant; of all tenants for null. */

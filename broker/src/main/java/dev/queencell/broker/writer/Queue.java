@@ -128,4 +128,13 @@ public final class Queue {
   private static boolean matches(String wanted, String actual) {
     return wanted == null || wanted.isEmpty() || wanted.equals(actual);
   }
+
+  /** The stored bytes of the messages of all partitions. */
+  public long retainedBytes() {
+    long bytes = 0;
+    for (var partition : partitions.values()) {
+      bytes += partition.retainedBytes;
+    }
+    return bytes;
+  }
 }

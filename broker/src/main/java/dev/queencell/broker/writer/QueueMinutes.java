@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -17,18 +18,24 @@ import java.util.function.Predicate;
 /**
  * What happens to the queues, counted per queue and minute as it is decided: an array's element per
  * event, no lock, no row looked at twice. The first event of a minute sets an alarm; when the
- * minute is over, the counts of all queues that had any go into the open commit in one statement.
- * So an idle writer writes nothing, and a busy one writes once a minute.
+ * minute is over, the counts of all queues that had any are written, 500 with a commit. So an idle
+ * writer writes nothing, and the minute of thousands of queues holds up no request for long.
  *
  * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
  */
 public final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
+  private static final int STEP_ROWS = 500;
+  private static final long STEP_PAUSE_NANOS = 50_000_000;
 
   private final OpenCommit commit;
   private final Alarms<Runnable> alarms;
   private final ProcessSampler sampler;
   private final Set<Queue> touched = new LinkedHashSet<>();
+
+  /** The rows of the minute that is over, until they go into a commit. */
+  private final SequencedMap<Queue, MinuteRow> closed = new LinkedHashMap<>();
+
   private int minute;
   private long flushes;
   private volatile Minute last = new Minute(0, Map.of());
@@ -39,15 +46,21 @@ public final class QueueMinutes {
   /**
    * Counts that are not written yet.
    *
-   * @param flushes how often the writer has written; two equal readings have nothing between them
+   * @param flushes how often the writer has closed a minute
+   * @param closedRows of these queues, which wait for a commit
    */
-  public record Unwritten(long flushes, int minute, List<Counted> queues) {}
+  public record Unwritten(long flushes, int closedRows, List<Counted> queues) {
+    /** True when nothing of these queues was written between an earlier reading and this one. */
+    public boolean follows(Unwritten earlier) {
+      return flushes == earlier.flushes && closedRows == earlier.closedRows;
+    }
+  }
 
   /** A queue as it is called now. */
   public record Named(UUID tenant, String name, String namespace, String task) {}
 
   /** The counts of one queue, for other threads. */
-  public record Counted(Named queue, QueueCounts counts) {}
+  public record Counted(Named queue, int minute, QueueCounts counts) {}
 
   QueueMinutes(OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
     this.commit = commit;
@@ -98,7 +111,7 @@ public final class QueueMinutes {
       if (touched.isEmpty()) {
         minute = (int) (commit.createdAtMicros() / MICROS_PER_MINUTE);
         long leftMicros = MICROS_PER_MINUTE - commit.createdAtMicros() % MICROS_PER_MINUTE;
-        alarms.at(System.nanoTime() + leftMicros * 1_000, () -> flush());
+        alarms.at(System.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
       }
       touched.add(queue);
     }
@@ -107,40 +120,83 @@ public final class QueueMinutes {
 
   /** Puts what was counted into the open commit, begins anew, and tells of how many queues. */
   public int flush() {
+    int queues = close();
+    write(closed.size());
+    return queues;
+  }
+
+  private void closeAndWriteSome() {
+    close();
+    writeSome();
+  }
+
+  private void writeSome() {
+    write(Math.min(STEP_ROWS, closed.size()));
+    if (!closed.isEmpty()) {
+      alarms.at(System.nanoTime() + STEP_PAUSE_NANOS, this::writeSome);
+    }
+  }
+
+  private void write(int rows) {
+    for (int i = 0; i < rows; i++) {
+      commit.rows().minutes.add(closed.pollFirstEntry().getValue());
+    }
+  }
+
+  /** Ends the counting of a minute; tells of how many queues. */
+  private int close() {
     if (touched.isEmpty()) {
       return 0;
     }
     // A flush on demand splits a minute: its parts are one for whoever reads the last minute.
     var written = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
-    var rows = new ArrayList<MinuteRow>(touched.size());
     for (var queue : touched) {
-      rows.add(new MinuteRow(queue.id, minute, unwritten(queue)));
-      var whole = rows.getLast().counts().copy();
+      var whole = unwritten(queue);
+      keepClosed(queue, new MinuteRow(queue.id, minute, whole.copy()));
       whole.fold(written.getOrDefault(queue.key, new QueueCounts()));
       written.put(queue.key, whole);
       queue.minuteCounts = null;
     }
     touched.clear();
-    commit.rows().minutes.addAll(rows);
     var sample = sampler.take(minute);
     if (sample != null) {
       commit.rows().cellMinute = sample;
     }
     flushes++;
     last = new Minute(minute, written);
-    return rows.size();
+    return closed.size();
+  }
+
+  /** A queue has one closed row: one statement can't add to a stored row twice. */
+  private void keepClosed(Queue queue, MinuteRow row) {
+    var earlier = closed.put(queue, row);
+    if (earlier != null && earlier.minute() == row.minute()) {
+      row.counts().fold(earlier.counts());
+    } else if (earlier != null) {
+      commit.rows().minutes.add(earlier);
+    }
   }
 
   /** What is counted but not written, of some queues. */
   public Unwritten snapshot(Predicate<Queue> wanted) {
     var counted = new ArrayList<Counted>();
+    closed.forEach(
+        (queue, row) -> {
+          if (wanted.test(queue)) {
+            counted.add(new Counted(named(queue), row.minute(), row.counts().copy()));
+          }
+        });
+    int closedRows = counted.size();
     for (var queue : touched) {
       if (wanted.test(queue)) {
-        var named = new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
-        counted.add(new Counted(named, unwritten(queue)));
+        counted.add(new Counted(named(queue), minute, unwritten(queue)));
       }
     }
-    return new Unwritten(flushes, minute, counted);
+    return new Unwritten(flushes, closedRows, counted);
+  }
+
+  private static Named named(Queue queue) {
+    return new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
   }
 
   private static QueueCounts unwritten(Queue queue) {
@@ -153,6 +209,7 @@ public final class QueueMinutes {
   /** A queue is going: nothing of it may be written any more. */
   void drop(Queue queue) {
     touched.remove(queue);
+    closed.remove(queue);
     queue.minuteCounts = null;
   }
 

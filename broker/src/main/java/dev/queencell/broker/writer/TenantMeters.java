@@ -1,20 +1,20 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Metering;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counters per tenant since the process started, over all terms, for the metrics pages. The first
- * {@link #TENANTS_MAX} tenants have counters of their own, all others share one set: so neither
- * memory nor a page grows with the number of tenants, and no counter ever goes back. Thread-safe.
+ * {@link #TENANTS_MAX} tenants have counters of their own, all others share one set: so their
+ * memory is bounded, and no counter ever goes back. Thread-safe.
  */
 public final class TenantMeters {
-  /** Tenants with series of their own. */
-  static final int TENANTS_MAX = 200;
+  /** Tenants with counters of their own, at about 300 bytes each. */
+  static final int TENANTS_MAX = 100_000;
 
   /** How the others are called together. */
   static final String OTHER = "other";
@@ -51,7 +51,7 @@ public final class TenantMeters {
 
   /** All series by label. */
   public Map<String, Metering.TenantCounts> read() {
-    var all = new TreeMap<String, Metering.TenantCounts>();
+    var all = new HashMap<String, Metering.TenantCounts>();
     own.forEach((tenant, counters) -> all.put(tenant.toString(), counters.read()));
     if (own.size() >= TENANTS_MAX) {
       all.put(OTHER, other.read());

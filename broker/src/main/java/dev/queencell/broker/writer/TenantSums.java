@@ -1,6 +1,8 @@
 package dev.queencell.broker.writer;
 
+import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -26,6 +28,11 @@ public final class TenantSums {
 
   public Sum of(UUID tenant) {
     return sums.getOrDefault(tenant, Sum.NONE);
+  }
+
+  /** The tenants that have any of these. */
+  public Set<UUID> tenants() {
+    return Collections.unmodifiableSet(sums.keySet());
   }
 
   /** The sums of all tenants together. */

@@ -118,6 +118,13 @@ class StandstillIT {
     assertEquals(
         Backlog.GROUPS_MAX + 1,
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());
+    Await.until(
+        "all groups are shown on request",
+        () -> {
+          var whole = client.get("/metrics/prometheus?tenants=all").body();
+          return whole.lines().filter(line -> line.startsWith("queencell_group_paused")).count()
+              > Backlog.GROUPS_MAX;
+        });
     client.delete("/api/v1/resources/queues/q");
     pageWith(text -> !text.contains("group=\"g1"));
   }

@@ -1,0 +1,113 @@
+package dev.queencell.broker.queues;
+
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.Numbers;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Gatherers;
+
+/**
+ * Whose queues, partitions or stored bytes have changed. Each question compares a fingerprint of
+ * every tenant with that of the question before, so pushes pay nothing for it and no way of
+ * changing can be forgotten. The fingerprints come from counts in memory, 500 tenants in each turn
+ * of the writer.
+ *
+ * <p>Thread-safe. Any number of proxies may ask, each with its own cursor.
+ */
+final class InventoryChanges {
+  /**
+   * The tenants that have changed since a cursor.
+   *
+   * @param next the cursor for the next question
+   * @param reset the cursor is not of this term: any tenant may have changed, and none is listed
+   */
+  record Changes(String next, boolean reset, List<UUID> tenants) {}
+
+  /** A tenant's fingerprint, and the round that first saw it. */
+  private record Seen(long fingerprint, long round) {}
+
+  private static final int STEP_TENANTS = 500;
+
+  /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
+  private static final long MIX = 0x9E3779B97F4A7C15L;
+
+  /** Tenants that have nothing any more; beyond so many, all cursors are reset to forget them. */
+  private static final int EMPTIED_MAX = 10_000;
+
+  private final WriterCalls calls;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Map<UUID, Seen> seen = new HashMap<>();
+  private long epoch = -1;
+  private String series;
+  private long round;
+
+  InventoryChanges(WriterCalls calls) {
+    this.calls = calls;
+  }
+
+  /** The changes since a cursor of an earlier answer; null or any other text gives a reset. */
+  Changes since(String cursor) {
+    lock.lock();
+    try {
+      return calls.inOneTerm(term -> compare(term, cursor));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Changes compare(Term term, String cursor) {
+    var tenants = tenantsOf(term);
+    if (term.epoch != epoch || seen.size() > tenants.size() + EMPTIED_MAX) {
+      epoch = term.epoch;
+      series = UUID.randomUUID() + ".";
+      seen.clear();
+    }
+    round++;
+    tenants.addAll(seen.keySet());
+    for (var step : tenants.stream().gather(Gatherers.windowFixed(STEP_TENANTS)).toList()) {
+      var prints =
+          WriterCalls.joined(
+              term.ask(
+                  null,
+                  writer -> step.stream().mapToLong(one -> fingerprint(writer, one)).toArray()));
+      for (int i = 0; i < prints.length; i++) {
+        var before = seen.get(step.get(i));
+        if (before == null || before.fingerprint() != prints[i]) {
+          seen.put(step.get(i), new Seen(prints[i], round));
+        }
+      }
+    }
+    if (cursor == null || !cursor.startsWith(series)) {
+      return new Changes(series + round, true, List.of());
+    }
+    long after = Numbers.parse(cursor.substring(series.length()), 0, round).orElse(0);
+    var changed = seen.keySet().stream().filter(one -> seen.get(one).round() > after).toList();
+    return new Changes(series + round, false, changed);
+  }
+
+  private static Set<UUID> tenantsOf(Term term) {
+    var tenants = new HashSet<>(term.queues.sums.tenants());
+    term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
+    term.writer.entries.sums.tenants().forEach(tenants::add);
+    return tenants;
+  }
+
+  private static long fingerprint(Writer writer, UUID tenant) {
+    long print = InventoryRoutes.bytesBesideQueues(writer, tenant);
+    for (var queue : writer.directory.queuesOf(tenant)) {
+      print = print * MIX + queue.id;
+      print = print * MIX + queue.retainedBytes();
+      for (var partition : queue.partitions.values()) {
+        print = print * MIX + partition.id;
+      }
+    }
+    return print;
+  }
+}
