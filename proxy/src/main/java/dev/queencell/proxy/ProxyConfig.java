@@ -96,7 +96,7 @@ record ProxyConfig(
             settings.number("QUEEN_PROXY_SHUTDOWN_DRAIN_MS", 5_000, 0, HOUR_MS),
             settings.number("QUEEN_PROXY_RECONCILE_MS", 60_000, 10, HOUR_MS),
             settings.integer(
-                "QUEENCELL_PROXY_BATCH_ROWS", Meter.BATCH_ROWS_MAX, 1, Meter.BATCH_ROWS_MAX),
+                "QUEENCELL_PROXY_BATCH_ROWS", Meter.BATCH_ROWS_DEFAULT, 1, Meter.BATCH_ROWS_MAX),
             settings.integer("QUEENCELL_PROXY_REPLICAS", 1, 1, REPLICAS_MAX),
             settings.flag("QUEENCELL_PROXY_LINK", true),
             WarmUp.readLimitMs(settings),
@@ -136,7 +136,7 @@ record ProxyConfig(
         settings.flag("QUEEN_PROXY_TENANT_HEADER", true),
         settings.flag("QUEEN_PROXY_OPERATOR_ENABLED", false),
         sharedHosts(settings.text("QUEEN_PROXY_SHARED_HOSTS", null)),
-        settings.text("QUEEN_PROXY_DEFAULT_CLUSTER", null),
+        slug(settings.text("QUEEN_PROXY_DEFAULT_CLUSTER", null)),
         settings.number("QUEEN_PROXY_MAX_BODY_BYTES", 16 * MEBIBYTE, 1, GIBIBYTE),
         settings.number("QUEEN_PROXY_MAX_BATCH_ITEMS", 10_000, 1, Integer.MAX_VALUE),
         settings.number(
@@ -162,6 +162,10 @@ record ProxyConfig(
               .formatted(name, e.getMessage()));
       return TrustedProxies.parse("");
     }
+  }
+
+  private static String slug(String text) {
+    return text == null ? null : text.strip().toLowerCase(Locale.ROOT);
   }
 
   private static Set<String> sharedHosts(String list) {

@@ -8,6 +8,7 @@ import dev.queencell.http.process.DnsCache;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
 import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.ChangeFollower;
@@ -30,11 +31,8 @@ import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import io.github.bucket4j.TimeMeter;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.Tags;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -44,9 +42,6 @@ import org.slf4j.LoggerFactory;
 /** Starts the edge of a cell, or says in one line why it can't. */
 public final class ProxyMain implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ProxyMain.class);
-
-  /** Quotas with a series: the fullest. */
-  private static final int QUOTAS_MAX = 200;
 
   /** What {@link #close()} closes, last started first. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
@@ -110,6 +105,8 @@ public final class ProxyMain implements AutoCloseable {
   }
 
   private void assemble(ProxyConfig config) {
+    // First, so that clients see a restart as a wait, not as a refused connection.
+    var socket = opened(Listener.bind(config.host(), config.port()));
     var metrics = opened(new EdgeMetrics());
     var calls = opened(new HttpCalls());
     var policy = config.policy();
@@ -119,7 +116,9 @@ public final class ProxyMain implements AutoCloseable {
     var snapshot = opened(new Snapshot(folder, config.edgeToken(), directory));
     var shared = config.replicas() == 1 ? null : share(state, config.replicas(), metrics);
     var cell = new CellUse(TimeMeter.SYSTEM_NANOTIME, shared);
-    var follower = opened(new ChangeFollower(state, directory));
+    // With connections of its own: a revocation never queues behind other calls.
+    var follower =
+        opened(new ChangeFollower(new StateClient(opened(new HttpCalls()), state), directory));
     var usedKeys = opened(new UsedKeys(state));
     var brokers = new AsyncClient(config.links());
     var owners = opened(new Owners(calls, gone -> brokers.breakOff(gone.host(), gone.port())));
@@ -146,25 +145,24 @@ public final class ProxyMain implements AutoCloseable {
             meter,
             new Enforcement(policy.enforce()),
             metrics);
-    follower.start(
-        (kind, clusterId) -> {
-          snapshot.touch();
-          edge.changed(kind, clusterId);
-        });
+    follower.start(edge, snapshot::touch);
     metrics.gauge(
         "change_feed_connected",
         "1 while the tenant state's changes are followed",
         () -> follower.isConnected() ? 1 : 0);
-    var reconciler = opened(new Reconciler(state, inventory, cell, config.reconcileMs()));
-    metrics.gauge("reconcile_rounds", "Looks at all clusters' brokers", reconciler::rounds);
+    var reconciler =
+        opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
+    metrics.gauge("reconcile_rounds", "Rounds over changed inventories", reconciler::rounds);
     metrics.gauges(
-        "quota_used_ratio", "The used share of a cluster's quota", () -> fullestQuotas(reconciler));
+        "quota_used_ratio",
+        "The used share of a cluster's quota",
+        all -> rows(all ? state.allQuotas() : reconciler.quotas()));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
     addAlertGauges(metrics, tls, directory);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
-    tenants = opened(new EdgeApi(config.host(), config.port(), tls, edge, knowsTenants));
+    tenants = opened(new EdgeApi(socket, tls, edge, knowsTenants));
     var warmUp = opened(new WarmUp(config.warmUpMs()));
-    // Last, so that its health answer also says that the tenants' port is open.
+    // Last, so that its health answer also says that the tenants' port serves.
     admin =
         opened(
             AdminApi.start(
@@ -198,16 +196,15 @@ public final class ProxyMain implements AutoCloseable {
     return shared;
   }
 
-  private static List<MultiGauge.Row<Number>> fullestQuotas(Reconciler reconciler) {
-    return reconciler.quotas().stream()
-        .sorted(Comparator.comparingDouble(QuotaUse::ratio).reversed())
-        .limit(QUOTAS_MAX)
-        .map(use -> MultiGauge.Row.of(tags(use), use.ratio()))
+  private static List<EdgeMetrics.Row> rows(List<QuotaUse> quotas) {
+    return quotas.stream()
+        .map(
+            use ->
+                new EdgeMetrics.Row(
+                    use.ratio(),
+                    List.of(
+                        "cluster", use.cluster(), "limit", use.limit(), "tenant", use.tenant())))
         .toList();
-  }
-
-  private static Tags tags(QuotaUse use) {
-    return Tags.of("cluster", use.cluster(), "tenant", use.tenant(), "limit", use.limit());
   }
 
   private <T extends AutoCloseable> T opened(T part) {

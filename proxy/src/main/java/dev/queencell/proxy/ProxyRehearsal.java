@@ -69,7 +69,7 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 meter,
                 new Enforcement(false),
                 metrics);
-        try (var api = new EdgeApi(SampleTraffic.HOST, 0, null, edge, () -> true)) {
+        try (var api = new EdgeApi(Listener.bind(SampleTraffic.HOST, 0), null, edge, () -> true)) {
           return new SampleTraffic(client, api.port(), "Authorization: Bearer qk_sample\r\n")
               .run(goesOn);
         }

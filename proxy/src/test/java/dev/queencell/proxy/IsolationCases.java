@@ -53,6 +53,8 @@ final class IsolationCases {
       POST   /internal/api/notify                        |  | {"queue":"{queue}","partition":"{partition}"}
       GET    /internal/api/shared-state/stats            |  |
       GET    /internal/api/inter-instance/stats          |  |
+      POST   /internal/api/inventory                     |  | {"tenants":[]}
+      GET    /internal/api/inventory/changes             |  |
       POST   /internal/api/spool                         |  | {}
       POST   /internal/api/moves/{step}                  |  | {}
       GET    /api/v1/resources/queues                    | ?stats=cached |

@@ -45,10 +45,11 @@ class KilledProxyIT {
   @Test
   void whatItsFirstRequestsTaughtAProxyTheNextOneKnowsWithoutTheTenantState() throws Exception {
     var first = bench.state.tenant("bench");
-    var second = bench.state.tenant("bench");
+    TenantState.Tenant second;
     try (var proxy = startProxy()) {
       assertEquals(200, status(proxy, first));
       Await.until("the first tenant is on disk", () -> isOnDisk(1));
+      second = bench.state.tenant("bench");
       assertEquals(200, status(proxy, second));
       Await.until("the second one too", () -> isOnDisk(2));
       proxy.kill9();
@@ -73,7 +74,7 @@ class KilledProxyIT {
       Files.copy(folder.resolve("spool/" + FILE), copy.resolve(FILE));
       var known = new Directory(client, times, Ticker.systemTicker());
       try (var _ = new Snapshot(copy, TenantState.EDGE_TOKEN, known)) {
-        return known.keys() == tenants && known.clusters() == 2L * tenants;
+        return known.keys() == tenants && known.clusters() == tenants;
       }
     } catch (NoSuchFileException e) {
       return false;

@@ -27,7 +27,8 @@ public final class StateMain implements AutoCloseable {
   private static final long STOP_MS = 3_000;
   private static final long PRUNE_INTERVAL_MS = 600_000;
   private static final long SWEEP_INTERVAL_MS = 3_600_000;
-  private static final long EXPIRY_INTERVAL_MS = 500;
+  private static final long EXPIRY_INTERVAL_MS = 1_000;
+  private static final long MONTH_INTERVAL_MS = 20_000;
   private static final long MOVE_INTERVAL_MS = 1_000;
   private static final long PURGE_INTERVAL_MS = 1_000;
 
@@ -35,7 +36,9 @@ public final class StateMain implements AutoCloseable {
   private final ChangeFeed feed;
   private final HttpServer server;
   private final Housekeeping housekeeping = new Housekeeping("housekeeping");
-  // A broker that hangs must not keep keys from expiring, nor let the claim of a move run out.
+  // A long roll-up or a broker that hangs must not keep keys from expiring, nor let the claim of a
+  // move run out.
+  private final Housekeeping expiring = new Housekeeping("expiry");
   private final Housekeeping purging = new Housekeeping("purge");
   private final Housekeeping moving = new Housekeeping("moves");
   private final Housekeeping sampling = new Housekeeping("sample");
@@ -43,7 +46,7 @@ public final class StateMain implements AutoCloseable {
   private StateMain(StateConfig config, Database database) {
     this.database = database;
     feed = new ChangeFeed(database);
-    var ledger = new Ledger(database, feed::wake);
+    var ledger = new Ledger(database, feed::committed);
     var quotas = new MonthlyQuotas(ledger, config.usage().warnPercent());
     var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), ledger);
@@ -58,11 +61,14 @@ public final class StateMain implements AutoCloseable {
           quotas.judgeAll();
         };
     Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));
+    expiring.every(
+        "end rotated keys", 0, EXPIRY_INTERVAL_MS, () -> ledger.change(KeyRotation::expire));
     housekeeping
         .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
         .every("add usage up", 0, config.usage().rollUpMs(), addUp)
-        .every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sweep)
-        .every("end rotated keys", 0, EXPIRY_INTERVAL_MS, () -> ledger.change(KeyRotation::expire));
+        .every(
+            "begin a month", 0, MONTH_INTERVAL_MS, () -> ledger.change(ChangeFeed::announceMonth))
+        .every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sweep);
     purging.every("purge", 0, PURGE_INTERVAL_MS, new Purger(ledger)::run);
     moving.every("move clusters", 0, MOVE_INTERVAL_MS, new Mover(ledger)::run);
     if (config.history().cell() != null) {
@@ -108,7 +114,8 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(housekeeping, purging, moving, sampling).forEach(rounds -> rounds.close(STOP_MS));
+    List.of(housekeeping, expiring, purging, moving, sampling)
+        .forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {
       server.close();

@@ -338,7 +338,7 @@ class MeteringIT {
 
   private static void judgeAll() {
     try (var database = open()) {
-      new MonthlyQuotas(new Ledger(database, () -> {}), 80).judgeAll();
+      new MonthlyQuotas(new Ledger(database, _ -> {}), 80).judgeAll();
     }
   }
 

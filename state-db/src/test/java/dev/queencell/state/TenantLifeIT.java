@@ -106,7 +106,8 @@ class TenantLifeIT {
         "UPDATE queen_proxy.api_keys SET expires_at = now() WHERE id = '%s'".formatted(old));
     assertEquals(404, client.edge("/api/edge/keys/" + oldHash).status(), "at once when asked");
     Await.until(
-        "the end of the old key is announced", () -> state.changesAfter(feed).contains("key"));
+        "the change by SQL and the end of the old key are announced",
+        () -> state.changesAfter(feed).equals(List.of("key", "key")));
     assertEquals(1, audited("api_key_expired"));
     assertEquals(200, client.edge("/api/edge/keys/" + Sha256.hex(key)).status());
   }

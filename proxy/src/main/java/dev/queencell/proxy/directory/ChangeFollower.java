@@ -1,21 +1,27 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Interrupts;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the change feed on a thread of its own, so that what was revoked or suspended stops
- * working at once. While the service is away it tries again and again; the feed remembers what it
- * said meanwhile, and says {@code reset} when it doesn't.
+ * Keeps the directory true: follows the change feed, reads what the feed names, and loads all
+ * clusters and keys in pages at the start and after a gap. One thread does both in turn. So
+ * whatever it applies was read after everything that it applied before, and a revocation waits for
+ * one page at most.
+ *
+ * <p>While the service is away it tries again and again; the feed remembers what it said meanwhile,
+ * and says {@code reset} when it doesn't. Each poll tells the service how far the feed is applied.
  */
 public final class ChangeFollower implements AutoCloseable {
-  /** Is told what changed, after the directory forgot it. */
+  /** Is told what changed, after the directory has taken it in. Must not wait for a request. */
   @FunctionalInterface
   public interface Listener {
-    /** The kind of a change of everything: the feed lost its thread. */
+    /** The kind of a change of everything: the feed has a gap. */
     String ALL = "all";
 
     /**
@@ -27,7 +33,11 @@ public final class ChangeFollower implements AutoCloseable {
     void changed(String kind, String clusterId);
   }
 
+  /** Where the next page of a load begins. */
+  private record Cursor(String afterSlug, String afterHash) {}
+
   private static final Logger LOG = LoggerFactory.getLogger(ChangeFollower.class);
+  private static final Cursor FIRST_PAGE = new Cursor("", "");
   private static final long RETRY_PAUSE_MS = 250;
 
   /** The two services start side by side. */
@@ -35,19 +45,34 @@ public final class ChangeFollower implements AutoCloseable {
 
   private static final long START_PAUSE_MS = 200;
 
+  /** The start waits so long for a true directory; the rest is loaded beside the requests. */
+  private static final long START_LOAD_MS = 3_000;
+
+  private static final long POLL_MS_MAX = 10_000;
+
+  /** The poll between two pages, which leaves the CPU to the requests. */
+  private static final long POLL_MS_MIN = 200;
+
+  /** A page of the feed with so many changes is followed by another. */
+  private static final int CHANGES_MAX = 1_000;
+
   private final StateClient service;
   private final Directory directory;
+  private final UUID id = UUID.randomUUID();
   private final Thread thread = Thread.ofVirtual().name("change-feed").unstarted(this::follow);
   private final Optional<StateClient.Feed> firstPage;
   private Listener listener;
+  private Runnable applied;
   private volatile boolean closed;
   private volatile boolean connected;
   private volatile long lostAtNanos = System.nanoTime();
-  private String epoch;
-  private long next;
+  private Cursor loading = FIRST_PAGE;
+  private boolean behind;
+  private boolean settingsKnown;
 
   /**
-   * Takes a position in the feed. Waits for the service unless the directory knows some clusters.
+   * Asks the feed for what the directory has missed. Waits for the service unless the directory
+   * knows some clusters.
    *
    * @throws IllegalStateException when the service does not come
    */
@@ -61,7 +86,7 @@ public final class ChangeFollower implements AutoCloseable {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_WAIT_MS);
     while (true) {
       try {
-        return Optional.of(service.feedStart());
+        return Optional.of(service.feed(null, directory.position, 0));
       } catch (StateAwayException e) {
         if (directory.clusters() > 0) {
           LOG.warn("{}; starting with what was known before", e.getMessage());
@@ -76,11 +101,17 @@ public final class ChangeFollower implements AutoCloseable {
     }
   }
 
-  /** Follows the feed from that position, or from whenever the service is there. */
-  public void start(Listener told) {
+  /**
+   * Brings the directory up to date if the service is there, and follows the feed from then on.
+   *
+   * @param afterPage runs whenever a page of the feed is applied
+   */
+  public void start(Listener told, Runnable afterPage) {
     listener = told;
-    firstPage.ifPresent(this::take);
+    applied = afterPage;
+    directory.listen(told);
     connected = firstPage.isPresent();
+    firstPage.ifPresent(page -> guarded(() -> catchUp(page)));
     thread.start();
   }
 
@@ -99,47 +130,139 @@ public final class ChangeFollower implements AutoCloseable {
   public void close() {
     closed = true;
     thread.interrupt();
+    if (connected) {
+      service.leaveFeed(id);
+    }
+  }
+
+  private void catchUp(StateClient.Feed first) {
+    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_LOAD_MS);
+    take(first);
+    do {
+      if (directory.freshness.isRenewing() && loading != null) {
+        loadPage();
+      }
+      take(service.feed(id, directory.position, 0));
+    } while ((behind || (directory.freshness.isRenewing() && loading != null))
+        && System.nanoTime() - deadlineNs < 0);
   }
 
   private void follow() {
     while (!closed) {
-      try {
-        take(epoch == null ? service.feedStart() : service.feedAfter(epoch, next));
-        noteConnected();
-      } catch (StateAwayException e) {
-        noteAway(e);
-        Interrupts.sleep(RETRY_PAUSE_MS);
-      } catch (RuntimeException e) {
-        LOG.error("a page of the change feed is unusable; forgetting everything", e);
-        directory.doubtAll();
-        listener.changed(Listener.ALL, "");
-        Interrupts.sleep(RETRY_PAUSE_MS);
-      }
+      guarded(this::step);
+    }
+  }
+
+  private void step() {
+    if (connected && loading != null) {
+      loadPage();
+    }
+    take(service.feed(id, directory.position, pollMs()));
+    if (!connected) {
+      connected = true;
+      LOG.info("the tenant state is back; following its changes");
+    }
+  }
+
+  /** Short against the time to live, since entries age from the feed's last answer. */
+  private long pollMs() {
+    if (behind || !connected) {
+      return 0;
+    }
+    return loading != null
+        ? POLL_MS_MIN
+        : Math.clamp(directory.times.ttlMs() / 3, POLL_MS_MIN, POLL_MS_MAX);
+  }
+
+  private void guarded(Runnable work) {
+    try {
+      work.run();
+    } catch (StateAwayException e) {
+      noteAway(e);
+      Interrupts.sleep(RETRY_PAUSE_MS);
+    } catch (RuntimeException e) {
+      LOG.error("a page of the change feed is unusable; loading everything anew", e);
+      directory.freshness.lost();
+      directory.position = null;
+      Interrupts.sleep(RETRY_PAUSE_MS);
     }
   }
 
   private void take(StateClient.Feed page) {
-    if (page.reset()) {
-      directory.doubtAll();
-      listener.changed(Listener.ALL, "");
-    }
+    var changed = new Names();
+    var endedSessions = new HashSet<String>();
+    boolean all = page.reset();
     for (var change : page.changes()) {
-      directory.forget(change);
-      listener.changed(
-          change.path("kind").asString(Listener.ALL), change.path("cluster_id").asString(""));
+      switch (change.path("kind").asString(Listener.ALL)) {
+        case "cluster" -> {
+          change.path("cluster_slug").stringValueOpt().ifPresent(changed.slugs()::add);
+          change.path("cluster_id").stringValueOpt().ifPresent(changed.ids()::add);
+        }
+        case "key" -> change.path("key_hash").stringValueOpt().ifPresent(changed.keyHashes()::add);
+        case "session" -> endedSessions.add(change.path("jti").asString(""));
+        case "settings" -> settingsKnown = false;
+        default -> all = true;
+      }
     }
-    epoch = page.epoch();
-    next = page.next();
+    if (all) {
+      directory.doubtAll();
+      loading = FIRST_PAGE;
+      listener.changed(Listener.ALL, "");
+    } else if (!settingsKnown) {
+      listener.changed("settings", "");
+    }
+    settingsKnown = true;
+    directory.forgetSessions(changed.ids(), endedSessions);
+    if (changed.size() > 0) {
+      directory.renew(changed);
+    }
+    // The waiting pops of sessions depend on changes that leave the directory as it is.
+    changed.ids().forEach(clusterId -> listener.changed("cluster", clusterId));
+    if (!endedSessions.isEmpty()) {
+      listener.changed("session", "");
+    }
+    directory.position = page.position();
+    behind = page.changes().size() >= CHANGES_MAX;
+    if (!page.complete()) {
+      directory.freshness.lost();
+    } else if (!behind) {
+      directory.freshness.confirmed();
+    }
+    applied.run();
   }
 
-  private void noteConnected() {
-    if (!connected) {
-      connected = true;
-      LOG.info("the tenant state is back; following its changes from {}", next);
+  /** A page that fails is tried again after the next poll: it must not hold up the feed. */
+  private void loadPage() {
+    var from = loading;
+    var stamp = directory.freshness.stamp(0);
+    try {
+      var page = service.directoryPage(from.afterSlug(), from.afterHash());
+      if (page.isEmpty()) {
+        // An older tenant state: each name is asked for when it is used.
+        loading = null;
+        return;
+      }
+      var listing = Listing.of(page.get());
+      directory.take(listing, stamp);
+      if (page.get().path("more").asBoolean(false)) {
+        loading =
+            new Cursor(
+                listing.bySlug().isEmpty()
+                    ? from.afterSlug()
+                    : listing.bySlug().lastEntry().getKey(),
+                listing.keys().isEmpty() ? from.afterHash() : listing.keys().lastEntry().getKey());
+      } else {
+        directory.renewed();
+        loading = null;
+        applied.run();
+      }
+    } catch (StateAwayException e) {
+      LOG.debug("a page of the directory is loaded later: {}", e.getMessage());
     }
   }
 
   private void noteAway(StateAwayException e) {
+    directory.freshness.lost();
     if (connected && !closed) {
       lostAtNanos = System.nanoTime();
       connected = false;

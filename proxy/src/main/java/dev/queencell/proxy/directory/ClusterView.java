@@ -3,9 +3,11 @@ package dev.queencell.proxy.directory;
 import dev.queencell.http.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A cluster as the edge applies it.
@@ -14,7 +16,7 @@ import tools.jackson.databind.JsonNode;
  * @param blocks the quotas that are used up
  * @param brokers of its cell
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
- * @param json the tenant state's own text, for the snapshot; holds the cell's secret
+ * @param terms the tenant state's own text of all but the names; holds the cell's secret
  */
 public record ClusterView(
     String id,
@@ -27,7 +29,7 @@ public record ClusterView(
     String cellSlug,
     CellBrokers brokers,
     String cellAuthorization,
-    String json) {
+    String terms) {
 
   /**
    * The quotas that stop pushes, as the tenant state has them.
@@ -38,11 +40,17 @@ public record ClusterView(
   public record Blocks(boolean storage, boolean monthly) {}
 
   static ClusterView of(JsonNode view) {
+    var names = List.of("id", "slug", "tenant_id", "broker_tenant_uuid", "used");
+    return ofTerms(((ObjectNode) view.deepCopy()).remove(names)).named(view);
+  }
+
+  /** A cluster without names yet. */
+  static ClusterView ofTerms(JsonNode view) {
     var secret = view.at("/cell/secret");
     return new ClusterView(
-        view.get("id").stringValue(),
-        view.get("slug").stringValue(),
-        view.get("broker_tenant_uuid").stringValue(),
+        "",
+        "",
+        "",
         ClusterStatus.of(view.path("status").asString(null)),
         ClusterLimits.of(view.get("limits")),
         features(view.path("features")),
@@ -53,6 +61,29 @@ public record ClusterView(
         CellBrokers.read(view.path("cell")),
         secret.isString() ? "Bearer " + secret.stringValue() : null,
         view.toString());
+  }
+
+  ClusterView named(JsonNode names) {
+    return named(
+        names.get("id").stringValue(),
+        names.get("slug").stringValue(),
+        names.get("broker_tenant_uuid").stringValue());
+  }
+
+  /** Another cluster on the same terms, which shares their objects with this one. */
+  ClusterView named(String otherId, String otherSlug, String otherTenantUuid) {
+    return new ClusterView(
+        otherId,
+        otherSlug,
+        otherTenantUuid,
+        status,
+        limits,
+        features,
+        blocks,
+        cellSlug,
+        brokers,
+        cellAuthorization,
+        terms);
   }
 
   /** Gives the headers by which a broker knows the tenant and trusts the proxy. */

@@ -1,21 +1,29 @@
 package dev.queencell.proxy.directory;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
+import dev.queencell.proxy.upstream.Batcher;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import tools.jackson.databind.JsonNode;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
- * Clusters, keys and sessions by the names that requests carry. See {@link Remembered} for how long
- * what is known stays good.
+ * Clusters, keys and sessions by the names that requests carry. Clusters and keys are a {@link
+ * Replica} that the {@link ChangeFollower} loads and keeps true, so they cost the tenant state
+ * nothing while they don't change. Sessions are asked for at their first use, and {@link
+ * Remembered} for a time.
  *
  * <p>Thread-safe. A lookup that may ask the service can throw {@link StateAwayException}; any other
  * one throws {@link NotRememberedException} where it would have to ask.
  */
 public final class Directory {
   /**
-   * How long what the service said is used.
+   * How long what the service said is used without the change feed.
    *
    * @param ttlMs without asking again
    * @param graceMs beyond that, while the service is away
@@ -23,44 +31,76 @@ public final class Directory {
    */
   public record Times(long ttlMs, long graceMs, long retryMs) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(Directory.class);
+  /** A first contact: a name, and the kind of name that it is. */
+  private record Question(Function<Names, Set<String>> kind, String name) {}
 
-  private static final long CLUSTERS_MAX = 100_000;
-  private static final long KEYS_MAX = 200_000;
+  /** A cluster with two keys takes 1.3 KB, so a full directory takes under half of the heap. */
+  private static final long CLUSTERS_MAX = Runtime.getRuntime().maxMemory() / 3_000;
+
+  private static final long KEYS_MAX = 2 * CLUSTERS_MAX;
   private static final long SESSIONS_MAX = 20_000;
+  private static final long TERMS_MAX = 1_000;
+  private static final int QUESTIONS_MAX = 1_000;
 
-  // The snapshot saves and restores these three.
-  final Remembered<ClusterView> bySlug;
-  final Remembered<ClusterView> byId;
-  final Remembered<KeyView> keys;
+  final Times times;
+  final Freshness freshness;
+  final Replica<ClusterView> bySlug;
+  final Replica<ClusterView> byId;
+  final Replica<KeyView> keys;
+
+  /** Up to where the feed is applied; null while that is not known. */
+  volatile StateClient.Position position;
 
   private final Remembered<SessionView> sessions;
   private final StateClient service;
   private final Absence absence;
-  private volatile Remembered.Listener listener = _ -> {};
+  private final Batcher<Question, Listing> questions;
+
+  /** One cluster for each text of terms, whose limits, features and cell the others share. */
+  private final Cache<String, ClusterView> byTerms =
+      Caffeine.newBuilder().maximumSize(TERMS_MAX).executor(Runnable::run).build();
+
+  private volatile ChangeFollower.Listener listener = (_, _) -> {};
+  private volatile Consumer<Consumer<Names>> recorder = _ -> {};
 
   public Directory(StateClient service, Times times, Ticker clock) {
     this.service = service;
+    this.times = times;
+    freshness = new Freshness(times, clock);
     absence = new Absence(clock, times.retryMs());
-    bySlug = new Remembered<>(times, CLUSTERS_MAX, clock, absence, this::loaded);
-    byId = new Remembered<>(times, CLUSTERS_MAX, clock, absence, this::loaded);
-    keys = new Remembered<>(times, KEYS_MAX, clock, absence, this::loaded);
+    questions = new Batcher<>("first-contacts", QUESTIONS_MAX, this::lookUp);
+    bySlug = clusters(Names::slugs, Listing::bySlug);
+    byId = clusters(Names::ids, Listing::byId);
+    keys =
+        new Replica<>(
+            KEYS_MAX,
+            freshness,
+            absence,
+            hash ->
+                questions
+                    .ask(new Question(Names::keyHashes, hash))
+                    .thenApply(found -> Optional.ofNullable(found.keys().get(hash))),
+            (hash, before) -> {
+              recorder.accept(changed -> changed.keyHashes().add(hash));
+              if (before != null) {
+                listener.changed("key", before.clusterId());
+              }
+            });
     // Apart: what a session asks, and how that fails, is up to whoever sent it.
-    var sessionAbsence = new Absence(clock, times.retryMs());
-    sessions = new Remembered<>(times, SESSIONS_MAX, clock, sessionAbsence, _ -> {});
+    sessions = new Remembered<>(times, SESSIONS_MAX, clock, new Absence(clock, times.retryMs()));
   }
 
   public Optional<ClusterView> clusterBySlug(String slug, boolean mayAsk) {
-    return mayAsk ? bySlug.get(slug, service::clusterBySlug) : bySlug.remembered(slug);
+    return bySlug.get(slug, mayAsk);
   }
 
   public Optional<ClusterView> clusterById(String id, boolean mayAsk) {
-    return mayAsk ? byId.get(id, service::clusterById) : byId.remembered(id);
+    return byId.get(id, mayAsk);
   }
 
   /** A live key, by the lower-case hex SHA-256 of the whole key. */
   public Optional<KeyView> keyByHash(String hash, boolean mayAsk) {
-    return mayAsk ? keys.get(hash, service::keyByHash) : keys.remembered(hash);
+    return keys.get(hash, mayAsk);
   }
 
   /** What a session may do, or why it may not. No answer outlives the session's own end. */
@@ -89,72 +129,139 @@ public final class Directory {
   public ClusterView newest(ClusterView known) {
     try {
       return bySlug
-          .remembered(known.slug())
+          .get(known.slug(), false)
           .filter(view -> view.id().equals(known.id()))
           .orElse(known);
     } catch (NotRememberedException e) {
-      Thread.ofVirtual().name("ask-again").start(() -> askAgain(known.slug()));
+      var _ = bySlug.ask(known.slug());
       return known;
     }
   }
 
-  /** How many clusters are remembered. */
-  public long clusters() {
-    return bySlug.size() + byId.size();
+  /** Every cluster that is held. */
+  public Stream<ClusterView> allClusters() {
+    return byId.values();
   }
 
-  /** How many keys are remembered. */
+  /** How many clusters are held. */
+  public long clusters() {
+    return Math.max(bySlug.size(), byId.size());
+  }
+
+  /** How many keys are held. */
   public long keys() {
     return keys.size();
   }
 
-  /** Drops what one change of the feed is about. */
-  void forget(JsonNode change) {
-    switch (change.path("kind").asString("all")) {
-      case "cluster" -> {
-        var slug = change.path("cluster_slug").asString("");
-        if (bySlug.forget(slug)) {
-          Thread.ofVirtual().name("ask-again").start(() -> askAgain(slug));
-        }
-        var id = change.path("cluster_id").asString("");
-        byId.forget(id);
-        sessions.forgetWhere(view -> view.cluster() == null || view.cluster().id().equals(id));
-      }
-      case "key" -> keys.forget(change.path("key_hash").asString(""));
-      case "session" ->
-          sessions.forgetWhere(view -> view.jti().equals(change.path("jti").asString("")));
-      case "settings" -> {
-        // Nothing of it is kept here.
-      }
-      default -> doubtAll();
+  /** Takes in clusters and keys that were read at the time of a stamp. */
+  void take(Listing listing, Freshness.Stamp stamp) {
+    for (var listed : listing.byId().values()) {
+      var cluster = shared(listed);
+      bySlug.put(cluster.slug(), cluster, stamp);
+      byId.put(cluster.id(), cluster, stamp);
+    }
+    listing.keys().forEach((hash, key) -> keys.put(hash, key, stamp));
+  }
+
+  /**
+   * Reads some changed clusters and keys anew. A changed key has mostly been revoked, so it stops
+   * working before the tenant state is asked; a cluster works on until the answer is there.
+   *
+   * @throws StateAwayException after the names are forgotten
+   */
+  void renew(Names changed) {
+    changed.keyHashes().forEach(keys::forget);
+    var stamp = freshness.stamp(0);
+    Listing found;
+    try {
+      found = service.lookUp(changed);
+    } catch (StateAwayException e) {
+      forget(changed);
+      throw e;
+    }
+    take(found, stamp);
+    noteAbsent(bySlug, changed.slugs(), found.bySlug(), stamp);
+    noteAbsent(byId, changed.ids(), found.byId(), stamp);
+    noteAbsent(keys, changed.keyHashes(), found.keys(), stamp);
+  }
+
+  void forget(Names names) {
+    names.slugs().forEach(bySlug::forget);
+    names.ids().forEach(byId::forget);
+    names.keyHashes().forEach(keys::forget);
+  }
+
+  /** Drops the sessions on some clusters, the refused ones with them, and some ended sessions. */
+  void forgetSessions(Set<String> clusterIds, Set<String> jtis) {
+    if (!clusterIds.isEmpty() || !jtis.isEmpty()) {
+      sessions.forgetWhere(
+          view ->
+              view.cluster() == null
+                  ? !clusterIds.isEmpty()
+                  : clusterIds.contains(view.cluster().id()) || jtis.contains(view.jti()));
     }
   }
 
-  /** Has everything asked again: the feed lost its thread, or something touched all. */
+  /** Doubts everything until {@link #renewed}: the feed has a gap, or something touched all. */
   void doubtAll() {
     absence.ended();
-    bySlug.doubtAll();
-    byId.doubtAll();
-    keys.doubtAll();
+    freshness.gap();
     sessions.doubtAll();
   }
 
-  /** From now on the listener hears of every cluster and key that is loaded. */
-  void listen(Remembered.Listener loads) {
-    listener = loads;
+  /** All clusters and keys have been loaded since the last doubt. */
+  void renewed() {
+    List.of(bySlug, byId, keys).forEach(Replica::forgetOutdated);
+    freshness.renewed();
   }
 
-  private void loaded(boolean isNews) {
-    listener.loaded(isNews);
+  /** From now on the listener hears when a held cluster or key changes or goes. */
+  void listen(ChangeFollower.Listener changes) {
+    listener = changes;
   }
 
-  /** A cluster in use: its next request need not wait, and a snapshot has it. */
-  private void askAgain(String slug) {
-    try {
-      clusterBySlug(slug, true);
-    } catch (StateAwayException e) {
-      LOG.debug("{} is asked for when it is needed: {}", slug, e.getMessage());
-    }
+  /** From now on the recorder gets, for each change, a step that notes the changed name. */
+  void recordBy(Consumer<Consumer<Names>> changes) {
+    recorder = changes;
+  }
+
+  private Replica<ClusterView> clusters(
+      Function<Names, Set<String>> kind, Function<Listing, Map<String, ClusterView>> index) {
+    return new Replica<>(
+        CLUSTERS_MAX,
+        freshness,
+        absence,
+        name ->
+            questions
+                .ask(new Question(kind, name))
+                .thenApply(found -> Optional.ofNullable(index.apply(found).get(name)))
+                .thenApply(found -> found.map(this::shared)),
+        (name, before) -> {
+          recorder.accept(changed -> kind.apply(changed).add(name));
+          if (before != null) {
+            listener.changed("cluster", before.id());
+          }
+        });
+  }
+
+  private Function<Question, Listing> lookUp(List<Question> batch) {
+    var names = new Names();
+    batch.forEach(question -> question.kind().apply(names).add(question.name()));
+    var found = service.lookUp(names);
+    return _ -> found;
+  }
+
+  private ClusterView shared(ClusterView cluster) {
+    return byTerms
+        .get(cluster.terms(), _ -> cluster)
+        .named(cluster.id(), cluster.slug(), cluster.brokerTenantUuid());
+  }
+
+  private static void noteAbsent(
+      Replica<?> replica, Set<String> asked, Map<String, ?> found, Freshness.Stamp stamp) {
+    asked.stream()
+        .filter(name -> !found.containsKey(name))
+        .forEach(name -> replica.put(name, null, stamp));
   }
 
   /** Whether questions fail at present. They also do while the feed answers without a database. */

@@ -25,6 +25,15 @@ public record QuotaUse(String cluster, String tenant, String limit, double ratio
                     ratio(used.getValue().longValue(), limits.get(used.getKey()).longValue())));
   }
 
+  /** A row of the fullest quotas. */
+  static QuotaUse ofRow(JsonNode row) {
+    return new QuotaUse(
+        row.get("slug").stringValue(),
+        row.get("broker_tenant_uuid").stringValue(),
+        row.get("quota").stringValue(),
+        row.get("ratio").doubleValue());
+  }
+
   private static double ratio(long used, long limit) {
     return limit == 0 ? 1 : (double) used / limit;
   }

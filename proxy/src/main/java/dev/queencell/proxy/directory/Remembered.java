@@ -12,13 +12,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
- * Answers of the tenant-state service, kept for a while. An answer, also "there is none", is good
- * for its time to live. After that it is asked for again, by one caller while the others wait for
- * that one. When the service is away the old answer stands in for a grace time, and the service is
- * left alone as {@link Absence} says.
+ * Answers of the tenant-state service about sessions, kept for a while. An answer, also "there is
+ * none", is good for its time to live. After that it is asked for again, by one caller while the
+ * others wait for that one. When the service is away the old answer stands in for a grace time, and
+ * the service is left alone as {@link Absence} says.
  *
  * <p>{@link #forget} drops an answer at once, whether yes or no, and outruns a question that is
  * under way: its answer reaches only those who asked before, and is not kept. {@link #doubtAll} has
@@ -27,23 +26,7 @@ import java.util.stream.Stream;
  * <p>Thread-safe.
  */
 final class Remembered<V> {
-
-  /** A value that the service gave so long ago. */
-  record Known<V>(String key, V value, long ageMs) {}
-
-  /** Hears when the service has said something, on the thread that asked: it must not wait. */
-  @FunctionalInterface
-  interface Listener {
-    /**
-     * A value was loaded, or found to be gone.
-     *
-     * @param isNews false when it is what was known before
-     */
-    void loaded(boolean isNews);
-  }
-
-  /** An answer. A restored one came from an earlier process, and only stands in. */
-  private record Entry<V>(Optional<V> value, long loadedAtNs, boolean restored) {}
+  private record Entry<V>(Optional<V> value, long loadedAtNs) {}
 
   /** "There is none" is kept only briefly: the cluster or key may have been made since. */
   private static final long ABSENT_TTL_MS = 10_000;
@@ -51,7 +34,6 @@ final class Remembered<V> {
   private final Directory.Times times;
   private final Ticker clock;
   private final Absence absence;
-  private final Listener listener;
   private final Cache<String, Entry<V>> entries;
   private final ConcurrentMap<String, CompletableFuture<Optional<V>>> running =
       new ConcurrentHashMap<>();
@@ -59,12 +41,10 @@ final class Remembered<V> {
   /** Entries from before are doubted. */
   private volatile long trustedSinceNs;
 
-  Remembered(
-      Directory.Times times, long entriesMax, Ticker clock, Absence absence, Listener listener) {
+  Remembered(Directory.Times times, long entriesMax, Ticker clock, Absence absence) {
     this.times = times;
     this.clock = clock;
     this.absence = absence;
-    this.listener = listener;
     this.trustedSinceNs = clock.read();
     this.entries =
         Caffeine.newBuilder()
@@ -89,19 +69,6 @@ final class Remembered<V> {
     return ask(key, source);
   }
 
-  /**
-   * What {@link #get} would answer without asking.
-   *
-   * @throws NotRememberedException when it would ask
-   */
-  Optional<V> remembered(String key) {
-    var entry = entries.getIfPresent(key);
-    if (entry != null && (isFresh(entry) || (isInGrace(ageMs(entry)) && absence.isLeftAlone()))) {
-      return entry.value;
-    }
-    throw NotRememberedException.INSTANCE;
-  }
-
   /** Drops what is remembered of a key; true if something was. */
   boolean forget(String key) {
     running.remove(key);
@@ -119,33 +86,13 @@ final class Remembered<V> {
     trustedSinceNs = clock.read();
   }
 
-  /**
-   * Takes in what an earlier process knew: not to be trusted, but to stand in while the service is
-   * away, for what is left of the grace.
-   *
-   * @param ageMs since the service said so
-   */
-  void restore(String key, V value, long ageMs) {
-    if (ageMs >= 0 && isInGrace(ageMs)) {
-      long loadedAtNs = clock.read() - TimeUnit.MILLISECONDS.toNanos(ageMs);
-      entries.put(key, new Entry<>(Optional.of(value), loadedAtNs, true));
-    }
-  }
-
-  /** Every value that was found. */
-  Stream<Known<V>> known() {
-    return entries.asMap().entrySet().stream()
-        .filter(one -> one.getValue().value.isPresent())
-        .map(one -> new Known<>(one.getKey(), one.getValue().value.get(), ageMs(one.getValue())));
-  }
-
   long size() {
     return entries.estimatedSize();
   }
 
   private boolean isFresh(Entry<V> entry) {
     long ttlMs = entry.value.isPresent() ? times.ttlMs() : Math.min(times.ttlMs(), ABSENT_TTL_MS);
-    return !entry.restored && entry.loadedAtNs - trustedSinceNs >= 0 && ageMs(entry) < ttlMs;
+    return entry.loadedAtNs - trustedSinceNs >= 0 && ageMs(entry) < ttlMs;
   }
 
   private boolean isInGrace(long ageMs) {
@@ -185,12 +132,9 @@ final class Remembered<V> {
     try {
       var value = source.apply(key);
       absence.ended();
-      var loaded = new Entry<>(value, askedAtNs, false);
+      var loaded = new Entry<>(value, askedAtNs);
       // One step, so that nobody sees the answer of a question that was outrun.
-      var kept = entries.asMap().compute(key, (_, old) -> isCurrent.getAsBoolean() ? loaded : old);
-      if (loaded.equals(kept)) {
-        tell(known, value);
-      }
+      entries.asMap().compute(key, (_, old) -> isCurrent.getAsBoolean() ? loaded : old);
       return value;
     } catch (StateAwayException e) {
       absence.began();
@@ -200,13 +144,6 @@ final class Remembered<V> {
         throw e;
       }
       return old.value;
-    }
-  }
-
-  private void tell(Entry<V> known, Optional<V> value) {
-    var before = known == null ? Optional.empty() : known.value;
-    if (before.isPresent() || value.isPresent()) {
-      listener.loaded(!before.equals(value));
     }
   }
 

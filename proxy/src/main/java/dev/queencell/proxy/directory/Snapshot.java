@@ -2,39 +2,32 @@ package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import javax.crypto.Cipher;
-import javax.crypto.spec.GCMParameterSpec;
-import javax.crypto.spec.SecretKeySpec;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.util.RawValue;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What the directory knows, on disk, so that a proxy which is restarted while the tenant state is
- * away knows its tenants, and those that are stopped stay stopped. It holds hashes of keys and
- * never keys. Since it also holds the cells' credentials, it is sealed (AES-GCM) under the edge
- * token, which also makes a file that somebody changed worthless.
+ * The directory on disk. A restarted proxy reads it and asks the change feed for what it has
+ * missed; while the tenant state is away, it knows its tenants, and those that are stopped stay
+ * stopped. The file holds hashes of keys and never keys. Since it also holds the cells'
+ * credentials, it is a {@link SealedLog}.
  *
- * <p>It is written as soon as the feed changed something or a cluster or key was learnt: whoever
- * was let in may expect to be let in by the next process. A mere confirmation is written less
- * often, and nothing is written where nothing happens. Requests never wait for it.
- *
- * <p>Nothing of it is trusted: while the tenant state answers, everything is asked again.
+ * <p>A write appends the clusters and keys that have changed, and then a record that says how far
+ * the feed was applied, and when all entries were last known to be true. The file is written anew
+ * at a process's first write, and when it has doubled. Requests never wait for it.
  *
  * <p>Thread-safe.
  */
@@ -42,59 +35,39 @@ public final class Snapshot implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Snapshot.class);
   private static final String FILE = "directory.snapshot";
 
-  /** Longest delay of a write when an entry was only confirmed, which renews its grace. */
-  private static final long CONFIRMED_MS = 10_000;
-
   /** Shortest pause between two writes, however much changes. */
-  private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long PAUSE_MS = 200;
 
-  /** A pause also lasts so many times as long as the write, which bounds the cost of writing. */
-  private static final long PAUSE_WRITES = 9;
+  private static final int RECORD_NAMES_MAX = 500;
 
-  private static final long NOTHING_DUE = Long.MAX_VALUE;
+  /** A small file may grow by so much before it is written anew. */
+  private static final long SLACK_BYTES = 256 * 1024;
 
-  private static final int ENTRIES_MAX = 50_000;
-  private static final int NONCE_BYTES = 12;
-  private static final int TAG_BITS = 128;
-  private static final long BYTES_MAX = 256L * 1024 * 1024;
-
-  private final Path file;
-  private final SecretKeySpec seal;
+  private final SealedLog log;
   private final Directory directory;
-  private final SecureRandom random = new SecureRandom();
   private final Thread thread;
-  private final long startNs = System.nanoTime();
 
-  /** When to write, by this object's own clock; guarded by the monitor. */
-  private long dueNs = NOTHING_DUE;
-
+  // Guarded by the monitor.
+  private Names changed = new Names();
+  private boolean due;
   private boolean closing;
+
+  /** The size at which the file is written anew; 0 has the next write do that. */
+  private long rewriteAtBytes;
 
   /** Has the directory know what an earlier process knew, and writes from now on. */
   public Snapshot(Path folder, String edgeToken, Directory directory) {
-    this.file = folder.resolve(FILE);
-    this.seal = new SecretKeySpec(Sha256.of("queencell directory snapshot\n" + edgeToken), "AES");
+    this.log = new SealedLog(folder.resolve(FILE), edgeToken);
     this.directory = directory;
     restore();
-    directory.listen(isNews -> writeIn(isNews ? 0 : CONFIRMED_MS));
+    directory.recordBy(this::note);
     this.thread = Thread.ofVirtual().name("snapshot").start(this::run);
   }
 
-  /** Something changed: what is on disk is no longer true. */
-  public void touch() {
-    writeIn(0);
-  }
-
-  private synchronized void writeIn(long ms) {
-    long wantedNs = sinceStartNs() + TimeUnit.MILLISECONDS.toNanos(ms);
-    if (wantedNs < dueNs) {
-      dueNs = wantedNs;
-      notifyAll();
-    }
-  }
-
-  private long sinceStartNs() {
-    return System.nanoTime() - startNs;
+  /** The feed has answered: its position and the time are to be written. */
+  public synchronized void touch() {
+    due = true;
+    notifyAll();
   }
 
   @Override
@@ -106,101 +79,171 @@ public final class Snapshot implements AutoCloseable {
     Interrupts.await(() -> thread.join(Duration.ofSeconds(2)));
   }
 
+  private synchronized void note(Consumer<Names> change) {
+    change.accept(changed);
+    touch();
+  }
+
   private void run() {
-    try {
-      long earliestNs = 0;
-      boolean last = false;
-      while (!last) {
-        last = await(earliestNs);
-        long beganNs = sinceStartNs();
+    try (log) {
+      while (awaitDue()) {
         write();
-        long endedNs = sinceStartNs();
-        earliestNs = endedNs + Math.max(PAUSE_NS, PAUSE_WRITES * (endedNs - beganNs));
+        pause();
       }
+    } catch (IOException e) {
+      LOG.warn("the file of known tenants can't be closed: {}", e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Waits until a write is due and the pause is over; true when the write is the last one. */
-  private synchronized boolean await(long earliestNs) throws InterruptedException {
-    while (!closing && Math.max(dueNs, earliestNs) > sinceStartNs()) {
-      TimeUnit.NANOSECONDS.timedWait(this, Math.max(dueNs, earliestNs) - sinceStartNs());
+  /** False when everything is written and the process stops. */
+  private synchronized boolean awaitDue() throws InterruptedException {
+    while (!due && !closing) {
+      wait();
     }
-    dueNs = NOTHING_DUE;
-    return closing;
+    boolean writes = due;
+    due = false;
+    return writes;
+  }
+
+  private synchronized void pause() throws InterruptedException {
+    long endNs = System.nanoTime() + Duration.ofMillis(PAUSE_MS).toNanos();
+    while (!closing && endNs - System.nanoTime() > 0) {
+      wait(Math.max(1, Duration.ofNanos(endNs - System.nanoTime()).toMillis()));
+    }
+  }
+
+  private synchronized Names takeChanged() {
+    var taken = changed;
+    changed = new Names();
+    return taken;
   }
 
   private void write() {
-    var document = Json.object().put("written_ms", System.currentTimeMillis());
-    var clusters = document.putArray("clusters");
-    var known = Stream.concat(directory.bySlug.known(), directory.byId.known());
-    for (var cluster : known.limit(ENTRIES_MAX).toList()) {
-      var view = new RawValue(cluster.value().json());
-      clusters.addObject().put("age_ms", cluster.ageMs()).putRawValue("view", view);
-    }
-    var keys = document.putArray("keys");
-    for (var key : directory.keys.known().limit(ENTRIES_MAX).toList()) {
-      var entry = keys.addObject().put("hash", key.key());
-      entry.put("age_ms", key.ageMs()).set("view", key.value().json());
-    }
+    // Before the entries are read, so that they are at least as new as this record says.
+    var standing = standing();
+    var names = takeChanged();
     try {
-      replace(sealed(Json.bytes(document)));
+      boolean anew = rewriteAtBytes == 0 || log.sizeBytes() > rewriteAtBytes;
+      if (anew) {
+        log.begin();
+        names = new Names(directory.bySlug.names(), directory.byId.names(), directory.keys.names());
+      }
+      append(names);
+      log.append(Json.bytes(standing));
+      if (anew || names.size() > 0) {
+        log.force();
+      }
+      if (anew) {
+        rewriteAtBytes = 2 * log.sizeBytes() + SLACK_BYTES;
+      }
     } catch (IOException | GeneralSecurityException e) {
+      rewriteAtBytes = 0;
       LOG.warn("what is known of the tenants can't be kept on disk: {}", e.toString());
     }
   }
 
-  private void replace(byte[] bytes) throws IOException {
-    var next = Path.of(file + ".next");
-    Files.write(next, bytes);
-    try (var channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-      channel.force(true);
+  private ObjectNode standing() {
+    long trueAtMs = System.currentTimeMillis() - directory.freshness.ageOfAllMs();
+    var standing = Json.object().put("true_at_ms", trueAtMs);
+    var position = directory.position;
+    return position == null || directory.freshness.isRenewing()
+        ? standing
+        : standing.put("epoch", position.epoch()).put("next", position.next());
+  }
+
+  private void append(Names names) throws IOException, GeneralSecurityException {
+    // Removals come first: a slug that is gone may have a new cluster by now.
+    appendGone("gone_ids", names.ids(), directory.byId);
+    appendGone("gone_slugs", names.slugs(), directory.bySlug);
+    appendGone("gone_keys", names.keyHashes(), directory.keys);
+    var clusters = new ArrayList<ClusterView>();
+    names.ids().stream().map(directory.byId::held).filter(Objects::nonNull).forEach(clusters::add);
+    names.slugs().stream()
+        .map(directory.bySlug::held)
+        .filter(one -> one != null && !(names.ids().contains(one.id()) && isHeldById(one)))
+        .forEach(clusters::add);
+    for (var some : windows(clusters)) {
+      var listing = new Listing();
+      some.forEach(listing::add);
+      log.append(Json.bytes(listing.json()));
     }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    for (var hashes : windows(names.keyHashes())) {
+      var listing = new Listing();
+      hashes.forEach(hash -> listing.keys().computeIfAbsent(hash, directory.keys::held));
+      log.append(Json.bytes(listing.json()));
+    }
+  }
+
+  private boolean isHeldById(ClusterView cluster) {
+    return cluster.equals(directory.byId.held(cluster.id()));
+  }
+
+  private void appendGone(String field, Collection<String> names, Replica<?> replica)
+      throws IOException, GeneralSecurityException {
+    for (var gone : windows(names.stream().filter(name -> replica.held(name) == null).toList())) {
+      log.append(Json.bytes(Json.object().putPOJO(field, gone)));
+    }
+  }
+
+  private static <T> List<List<T>> windows(Collection<T> all) {
+    return all.stream().gather(Gatherers.windowFixed(RECORD_NAMES_MAX)).toList();
   }
 
   private void restore() {
     try {
-      if (Files.size(file) > BYTES_MAX) {
-        throw new IOException("it is too large");
-      }
-      var document = Json.mapper().readTree(opened(Files.readAllBytes(file)));
-      long sinceMs = System.currentTimeMillis() - document.path("written_ms").asLong();
-      for (var entry : document.path("clusters")) {
-        var cluster = ClusterView.of(entry.path("view"));
-        long ageMs = sinceMs + entry.path("age_ms").asLong();
-        directory.bySlug.restore(cluster.slug(), cluster, ageMs);
-        directory.byId.restore(cluster.id(), cluster, ageMs);
-      }
-      for (var entry : document.path("keys")) {
-        directory.keys.restore(
-            entry.path("hash").asString(""),
-            KeyView.of(entry.path("view")),
-            sinceMs + entry.path("age_ms").asLong());
-      }
+      log.read(
+          record -> restore(Json.mapper().readTree(record)),
+          whole -> restoreFirstFormat(Json.mapper().readTree(whole)));
     } catch (NoSuchFileException e) {
       LOG.debug("nothing is known from before");
     } catch (IOException | GeneralSecurityException | JacksonException e) {
+      // The records before the fault stand, like those before a cut.
       LOG.warn("what was known of the tenants can't be read: {}", e.toString());
     }
-  }
-
-  private byte[] sealed(byte[] plain) throws GeneralSecurityException {
-    var nonce = new byte[NONCE_BYTES];
-    random.nextBytes(nonce);
-    var cipher = Cipher.getInstance("AES/GCM/NoPadding");
-    cipher.init(Cipher.ENCRYPT_MODE, seal, new GCMParameterSpec(TAG_BITS, nonce));
-    var text = cipher.doFinal(plain);
-    return ByteBuffer.allocate(NONCE_BYTES + text.length).put(nonce).put(text).array();
-  }
-
-  private byte[] opened(byte[] all) throws GeneralSecurityException {
-    if (all.length < NONCE_BYTES) {
-      throw new GeneralSecurityException("it is cut off");
+    if (!directory.freshness.isUsable(directory.freshness.ageOfAllMs())) {
+      directory.position = null;
+      directory.forget(
+          new Names(directory.bySlug.names(), directory.byId.names(), directory.keys.names()));
     }
-    var cipher = Cipher.getInstance("AES/GCM/NoPadding");
-    cipher.init(Cipher.DECRYPT_MODE, seal, new GCMParameterSpec(TAG_BITS, all, 0, NONCE_BYTES));
-    return cipher.doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES);
+    if (directory.position == null) {
+      directory.doubtAll();
+    }
+  }
+
+  private void restore(JsonNode record) {
+    record.path("gone_ids").forEach(id -> directory.byId.forget(id.stringValue()));
+    record.path("gone_slugs").forEach(slug -> directory.bySlug.forget(slug.stringValue()));
+    record.path("gone_keys").forEach(hash -> directory.keys.forget(hash.stringValue()));
+    directory.take(Listing.of(record), directory.freshness.stamp(Freshness.NEVER_MS));
+    if (record.has("true_at_ms")) {
+      directory.freshness.restored(System.currentTimeMillis() - record.get("true_at_ms").asLong());
+      directory.position = record.has("epoch") ? StateClient.Position.of(record) : null;
+    }
+  }
+
+  /** One document, in which each entry has its own age. */
+  private void restoreFirstFormat(JsonNode document) {
+    long sinceMs = System.currentTimeMillis() - document.path("written_ms").asLong();
+    long oldestMs = -1;
+    for (var list : List.of("clusters", "keys")) {
+      for (var entry : document.path(list)) {
+        long ageMs = sinceMs + entry.path("age_ms").asLong();
+        if (directory.freshness.isUsable(ageMs)) {
+          var listing = new Listing();
+          if (entry.has("hash")) {
+            listing.keys().put(entry.get("hash").stringValue(), KeyView.of(entry.path("view")));
+          } else {
+            listing.add(ClusterView.of(entry.path("view")));
+          }
+          directory.take(listing, directory.freshness.stamp(ageMs));
+          oldestMs = Math.max(oldestMs, ageMs);
+        }
+      }
+    }
+    if (oldestMs >= 0) {
+      directory.freshness.restored(oldestMs);
+    }
   }
 }

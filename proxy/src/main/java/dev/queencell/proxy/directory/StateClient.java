@@ -6,8 +6,12 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.ContentType;
@@ -44,14 +48,25 @@ public final class StateClient {
     }
   }
 
-  /** Where the change feed stands and what it said since. */
-  record Feed(String epoch, long next, boolean reset, JsonNode changes) {}
+  /** A place in the change feed. */
+  record Position(String epoch, long next) {
+    static Position of(JsonNode json) {
+      return new Position(json.get("epoch").stringValue(), json.get("next").longValue());
+    }
+  }
 
-  /** Clusters in the order of their slugs; {@code nextAfter} is null on the last page. */
-  public record Page(List<ClusterView> clusters, List<QuotaUse> quotas, String nextAfter) {}
+  /**
+   * Where the change feed stands and what it said since.
+   *
+   * @param complete whether the service announces every change now; an older service never does
+   */
+  record Feed(Position position, boolean reset, JsonNode changes, boolean complete) {}
 
-  private static final long FEED_WAIT_MS = 10_000;
-  private static final long FEED_TIMEOUT_MS = FEED_WAIT_MS + 2_000;
+  /** The time for an answer while the change feed answers: the service is then slow, not away. */
+  static final long PATIENT_MS = 8_000;
+
+  private static final int FULLEST_QUOTAS = 200;
+  private static final long LEAVE_TIMEOUT_MS = 300;
   private static final List<Header> JSON =
       List.of(new BasicHeader("Content-Type", ContentType.APPLICATION_JSON));
   private static final long TIMEOUT_MS = 2_000;
@@ -60,8 +75,9 @@ public final class StateClient {
   final String base;
   private final String token;
   private final HttpCalls calls;
-  private final AtomicLong requests = new AtomicLong();
-  private final AtomicLong requestsFailed = new AtomicLong();
+  private final AtomicLong requests;
+  private final AtomicLong requestsFailed;
+  private final AtomicBoolean feedAnswers;
 
   /**
    * @param base the service's address, such as {@code http://127.0.0.1:6720}
@@ -70,16 +86,50 @@ public final class StateClient {
     this.calls = calls;
     this.base = base.toString().replaceAll("/+$", "");
     this.token = edgeToken;
+    this.requests = new AtomicLong();
+    this.requestsFailed = new AtomicLong();
+    this.feedAnswers = new AtomicBoolean();
   }
 
-  /** All clusters, a page at a time; the first one is after the empty slug. */
-  public Page clusters(String afterSlug) {
-    var page =
-        ask("/api/edge/clusters" + (afterSlug.isEmpty() ? "" : "?after=" + encode(afterSlug)))
-            .orElseThrow(() -> new StateAwayException("the tenant state lists no clusters", null));
-    var clusters = page.path("clusters").valueStream().map(ClusterView::of).toList();
-    var quotas = page.path("clusters").valueStream().flatMap(QuotaUse::of).toList();
-    return new Page(clusters, quotas, page.path("next_after").asString(null));
+  /** The same client over other connections, for calls that must not queue behind the rest. */
+  public StateClient(HttpCalls calls, StateClient same) {
+    this.calls = calls;
+    this.base = same.base;
+    this.token = same.token;
+    this.requests = same.requests;
+    this.requestsFailed = same.requestsFailed;
+    this.feedAnswers = same.feedAnswers;
+  }
+
+  /** The 200 fullest quotas of all clusters. */
+  public List<QuotaUse> fullestQuotas() {
+    var fullest = ask("/api/edge/quotas");
+    if (fullest.isPresent()) {
+      return fullest.get().path("quotas").valueStream().map(QuotaUse::ofRow).toList();
+    }
+    // An older service has only the list of all clusters.
+    return allQuotas().stream()
+        .sorted(Comparator.comparingDouble(QuotaUse::ratio).reversed())
+        .limit(FULLEST_QUOTAS)
+        .toList();
+  }
+
+  /** The quotas of every cluster, at a call for each 200 clusters. */
+  public List<QuotaUse> allQuotas() {
+    var quotas = new ArrayList<QuotaUse>();
+    for (var query = ""; query != null; ) {
+      var page =
+          ask("/api/edge/clusters" + query)
+              .orElseThrow(
+                  () -> new StateAwayException("the tenant state lists no clusters", null));
+      page.path("clusters").valueStream().flatMap(QuotaUse::of).forEach(quotas::add);
+      query =
+          page.path("next_after")
+              .stringValueOpt()
+              .map(slug -> "?after=" + encode(slug))
+              .orElse(null);
+    }
+    return quotas;
   }
 
   /** Whether limits are enforced; nothing when every proxy goes by its own setting. */
@@ -90,16 +140,40 @@ public final class StateClient {
         .map(JsonNode::booleanValue);
   }
 
-  Optional<ClusterView> clusterBySlug(String slug) {
-    return ask("/api/edge/clusters/by-slug/" + encode(slug)).map(ClusterView::of);
+  /** A page of all clusters and live keys; nothing from a service that has no such pages. */
+  Optional<ObjectNode> directoryPage(String afterSlug, String afterHash) {
+    return ask(
+        "/api/edge/directory?"
+            + (afterSlug.isEmpty() ? "" : "after=" + encode(afterSlug) + "&")
+            + (afterHash.isEmpty() ? "" : "after_key=" + encode(afterHash)));
   }
 
-  Optional<ClusterView> clusterById(String id) {
-    return ask("/api/edge/clusters/by-id/" + encode(id)).map(ClusterView::of);
-  }
-
-  Optional<KeyView> keyByHash(String hash) {
-    return ask("/api/edge/keys/" + encode(hash)).map(KeyView::of);
+  /** Those of some clusters and keys that exist; at most 1,000 names of each kind. */
+  Listing lookUp(Names names) {
+    if (names.size() > 1) {
+      var body = Json.object().putPOJO("slugs", names.slugs()).putPOJO("ids", names.ids());
+      var answer =
+          send("POST", "/api/edge/directory", body.putPOJO("key_hashes", names.keyHashes()));
+      if (answer.status() == 200) {
+        return Listing.of(answer.json());
+      }
+      // An older service takes one name at a time.
+      if (answer.status() != 404) {
+        throw answer.unexpected();
+      }
+    }
+    var found = new Listing();
+    for (var slug : names.slugs()) {
+      ask("/api/edge/clusters/by-slug/" + encode(slug)).map(ClusterView::of).ifPresent(found::add);
+    }
+    for (var id : names.ids()) {
+      ask("/api/edge/clusters/by-id/" + encode(id)).map(ClusterView::of).ifPresent(found::add);
+    }
+    for (var hash : names.keyHashes()) {
+      ask("/api/edge/keys/" + encode(hash))
+          .ifPresent(key -> found.keys().put(hash, KeyView.of(key)));
+    }
+    return found;
   }
 
   /** What a session may do. */
@@ -114,25 +188,51 @@ public final class StateClient {
     };
   }
 
-  /** Where the feed stands now. */
-  Feed feedStart() {
-    return feed(ask("/api/edge/changes"));
+  /**
+   * What changed after a position; waits for something to change.
+   *
+   * @param follower says that this proxy has applied the feed up to the position; or null
+   * @param after null asks where the feed stands
+   */
+  Feed feed(UUID follower, Position after, long waitMs) {
+    var path = "/api/edge/changes";
+    if (after != null) {
+      path += "?epoch=%s&after=%d&waitMs=%d".formatted(encode(after.epoch()), after.next(), waitMs);
+      path += follower == null ? "" : "&follower=" + follower;
+    }
+    try {
+      var page =
+          ask(path, waitMs + timeoutMs())
+              .orElseThrow(() -> new StateAwayException("the tenant state has no feed", null));
+      feedAnswers.set(true);
+      return new Feed(
+          Position.of(page),
+          page.get("reset").booleanValue(),
+          page.get("changes"),
+          page.path("complete").asBoolean(false));
+    } catch (StateAwayException e) {
+      feedAnswers.set(false);
+      throw e;
+    }
   }
 
-  /** What changed after a position; waits for something to change. */
-  Feed feedAfter(String epoch, long after) {
-    var query = "?epoch=%s&after=%d&waitMs=%d".formatted(encode(epoch), after, FEED_WAIT_MS);
-    return feed(ask("/api/edge/changes" + query, FEED_TIMEOUT_MS));
+  /** Says that a follower stops, so that no change waits for it. */
+  void leaveFeed(UUID follower) {
+    try {
+      carry("DELETE", "/api/edge/followers/" + follower, List.of(), new byte[0], LEAVE_TIMEOUT_MS);
+    } catch (StateAwayException e) {
+      // The service gives up on a silent follower by itself.
+    }
   }
 
   /** Sends a document; the answer may be any. */
   public Answer send(String method, String path, ObjectNode body) {
-    return carry(method, path, JSON, Json.bytes(body), TIMEOUT_MS);
+    return carry(method, path, JSON, Json.bytes(body), timeoutMs());
   }
 
   /** Sends a document that the service must take: any answer but 200 counts as away. */
   public void require(String method, String path, ObjectNode body) {
-    require(method, path, body, TIMEOUT_MS);
+    require(method, path, body, timeoutMs());
   }
 
   /** The same for a caller that needs the answer and can't wait long. */
@@ -183,7 +283,7 @@ public final class StateClient {
 
   /** The object at a path, or nothing if there is none. */
   private Optional<ObjectNode> ask(String pathAndQuery) {
-    return ask(pathAndQuery, TIMEOUT_MS);
+    return ask(pathAndQuery, timeoutMs());
   }
 
   private Optional<ObjectNode> ask(String pathAndQuery, long timeoutMs) {
@@ -195,14 +295,8 @@ public final class StateClient {
     };
   }
 
-  private static Feed feed(Optional<ObjectNode> answer) {
-    var page =
-        answer.orElseThrow(() -> new StateAwayException("the tenant state has no feed", null));
-    return new Feed(
-        page.get("epoch").stringValue(),
-        page.get("next").longValue(),
-        page.get("reset").booleanValue(),
-        page.get("changes"));
+  private long timeoutMs() {
+    return feedAnswers.get() ? PATIENT_MS : TIMEOUT_MS;
   }
 
   private static String encode(String text) {

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Housekeeping;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,6 +19,10 @@ public final class UsedKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(UsedKeys.class);
   private static final long INTERVAL_MS = 30_000;
   private static final int BATCH_MAX = 1000;
+
+  /** After each batch, so that thousands of keys don't take the CPU at once. */
+  private static final long PAUSE_MS = 200;
+
   private static final int NOTED_MAX = 100_000;
 
   private final StateClient service;
@@ -48,6 +53,9 @@ public final class UsedKeys implements AutoCloseable {
         batch.forEach(body.putArray("key_ids")::add);
         service.require("POST", "/api/edge/keys/used", body);
         batch.forEach(noted::remove);
+        if (!Interrupts.sleep(PAUSE_MS)) {
+          return;
+        }
       }
     } catch (StateAwayException e) {
       LOG.debug("which keys were used is told later: {}", e.getMessage());

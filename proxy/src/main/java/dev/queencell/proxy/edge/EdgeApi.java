@@ -13,6 +13,7 @@ import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.nio.channels.ServerSocketChannel;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -34,19 +35,18 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   private final HttpServer server;
 
   /**
-   * Starts listening.
+   * Starts serving on a port that is open already; whoever has connected there is answered.
    *
    * @param tls null for plain HTTP
-   * @throws IllegalStateException when the address can't be bound
    */
-  public EdgeApi(String host, int port, Tls tls, Edge edge, BooleanSupplier knowsTenants) {
+  public EdgeApi(ServerSocketChannel socket, Tls tls, Edge edge, BooleanSupplier knowsTenants) {
     this.edge = edge;
     this.knowsTenants = knowsTenants;
     this.frontDoor = new FrontDoor(edge.state, edge.gatekeeper, edge.policy.trustedProxies());
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
         HttpServer.start(
-            new Listener(Listener.bind(host, port), tls, ClientProbes.DEFAULT, edge.connections),
+            new Listener(socket, tls, ClientProbes.DEFAULT, edge.connections),
             STOP_TIMEOUT_MS,
             routes -> routes.before(this::serveOwn),
             new HttpServer.Async(this, null, edge.brokers));

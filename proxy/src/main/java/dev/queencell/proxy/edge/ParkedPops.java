@@ -1,7 +1,10 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Interrupts;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
@@ -13,10 +16,15 @@ import java.util.function.Consumer;
  */
 final class ParkedPops {
   private static final int STATE_AWAY = 502;
+  private static final long GATHER_MS = 50;
 
   private final Gatekeeper gatekeeper;
   private final Map<Exchange, Consumer<HttpProblem>> pops = new ConcurrentHashMap<>();
   private volatile boolean stopping;
+
+  // Guarded by the monitor: the clusters whose pops are yet to be judged again.
+  private Set<String> changed = new HashSet<>();
+  private boolean judging;
 
   ParkedPops(Gatekeeper gatekeeper) {
     this.gatekeeper = gatekeeper;
@@ -40,12 +48,23 @@ final class ParkedPops {
 
   /**
    * Something changed: judges again in the background, since the tenant state may have to be asked.
+   * Changes that come together share one walk over the pops.
    *
    * @param clusterId whose pops; all when it is empty
    */
-  void judgeAgain(String clusterId) {
-    if (!pops.isEmpty()) {
-      Thread.ofVirtual().name("judge-waiting").start(() -> judge(clusterId));
+  synchronized void judgeAgain(String clusterId) {
+    if (pops.isEmpty()) {
+      return;
+    }
+    changed.add(clusterId);
+    if (!judging) {
+      judging = true;
+      Runnable soon =
+          () -> {
+            Interrupts.sleep(GATHER_MS);
+            judge(takeChanged());
+          };
+      Thread.ofVirtual().name("judge-waiting").start(soon);
     }
   }
 
@@ -60,10 +79,18 @@ final class ParkedPops {
     return stopping;
   }
 
-  private void judge(String clusterId) {
+  private synchronized Set<String> takeChanged() {
+    var taken = changed;
+    changed = new HashSet<>();
+    judging = false;
+    return taken;
+  }
+
+  private void judge(Set<String> clusterIds) {
+    boolean all = clusterIds.contains("");
     pops.forEach(
         (exchange, cut) -> {
-          if (!clusterId.isEmpty() && !exchange.cluster().id().equals(clusterId)) {
+          if (!all && !clusterIds.contains(exchange.cluster().id())) {
             return;
           }
           try {

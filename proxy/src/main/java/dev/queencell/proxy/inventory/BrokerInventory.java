@@ -1,44 +1,164 @@
 package dev.queencell.proxy.inventory;
 
+import static java.util.stream.Collectors.toSet;
+
 import dev.queencell.http.Json;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;
+import dev.queencell.proxy.upstream.Batcher;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
+import org.apache.hc.client5.http.classic.methods.HttpPost;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.core5.http.ContentType;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Asks the cluster's broker, in the cluster's name. Thread-safe.
+ * Asks brokers for inventories. The first pushes of clusters that come together share one call. A
+ * lone cluster, and every cluster of a broker that has no such call, is asked for in its own name.
  *
- * @param tenantHeader whether brokers are told the tenant
+ * <p>Thread-safe.
  */
-public record BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHeader)
-    implements Inventory {
+public final class BrokerInventory implements Inventory {
+  /**
+   * The tenants whose inventories have changed.
+   *
+   * @param next the cursor for the next question
+   * @param reset any tenant may have changed
+   */
+  record Changes(String next, boolean reset, Set<String> tenants) {}
+
+  /** Clusters of one call. */
+  static final int BATCH_MAX = 500;
+
   private static final Logger LOG = LoggerFactory.getLogger(BrokerInventory.class);
 
   /** The snapshot that the broker keeps: no count is worth a scan. */
   private static final String QUEUES = "/api/v1/resources/queues?stats=cached";
 
   private static final String ONE = "/api/v1/resources/queues/";
+  private static final String MANY = "/internal/api/inventory";
   private static final int ANSWER_BYTES_MAX = 64 * 1024 * 1024;
   private static final long TIMEOUT_MS = 5_000;
 
+  private final HttpCalls calls;
+  private final Owners owners;
+  private final boolean tenantHeader;
+  private final Map<Cell, Batcher<ClusterView, Queues>> firstPushes = new ConcurrentHashMap<>();
+
+  /**
+   * @param tenantHeader whether brokers are told the tenant
+   */
+  public BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHeader) {
+    this.calls = calls;
+    this.owners = owners;
+    this.tenantHeader = tenantHeader;
+  }
+
   @Override
   public Optional<Queues> queues(ClusterView cluster) {
+    var batcher =
+        firstPushes.computeIfAbsent(
+            Cell.of(cluster),
+            cell -> new Batcher<>("inventories", BATCH_MAX, batch -> together(cell, batch)::get));
+    try {
+      var found = batcher.ask(cluster).get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      return found == null ? ofOne(cluster) : Optional.of(found);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("no inventory of {}: {}", cluster.slug(), e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return Optional.empty();
+  }
+
+  /** The inventory of one cluster, asked in its name; nothing without a usable answer. */
+  Optional<Queues> ofOne(ClusterView cluster) {
     return get(cluster, QUEUES).flatMap(BrokerInventory::queues);
+  }
+
+  /**
+   * Whose inventories have changed; nothing when the broker can't tell.
+   *
+   * @param cursor of the last answer, or null
+   */
+  Optional<Changes> changes(Cell cell, String cursor) throws IOException {
+    var query = cursor == null ? "" : "?since=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
+    var answer =
+        askCell(cell, new HttpGet(owners.of(cell.brokers()).url(MANY + "/changes" + query)));
+    var tenants = answer.path("tenants").valueStream().map(JsonNode::asString).collect(toSet());
+    return answer
+        .path("next")
+        .stringValueOpt()
+        .map(next -> new Changes(next, answer.path("reset").asBoolean(true), tenants));
+  }
+
+  /** The inventories of some clusters, without those of which the broker tells nothing. */
+  Map<ClusterView, Queues> ofAll(Cell cell, List<ClusterView> clusters, boolean partitionNames)
+      throws IOException {
+    var found = new HashMap<ClusterView, Queues>();
+    // The broker answers in the order asked, and may end early.
+    for (int done = 0; done < clusters.size(); ) {
+      var body = Json.object().put("partitionNames", partitionNames);
+      clusters.stream()
+          .skip(done)
+          .map(ClusterView::brokerTenantUuid)
+          .forEach(body.putArray("tenants")::add);
+      var request = new HttpPost(owners.of(cell.brokers()).url(MANY));
+      request.setEntity(new ByteArrayEntity(Json.bytes(body), ContentType.APPLICATION_JSON));
+      var listed = askCell(cell, request).path("tenants");
+      if (listed.isEmpty()) {
+        break;
+      }
+      for (var document : listed) {
+        var cluster = clusters.get(done++);
+        queues(document).ifPresent(queues -> found.put(cluster, queues));
+      }
+    }
+    return found;
+  }
+
+  private Map<ClusterView, Queues> together(Cell cell, List<ClusterView> clusters) {
+    try {
+      return clusters.size() == 1 ? Map.of() : ofAll(cell, clusters, true);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Asks in no tenant's name; an empty object from a broker that does not offer the call. */
+  private JsonNode askCell(Cell cell, HttpUriRequestBase request) throws IOException {
+    if (!tenantHeader) {
+      return Json.object();
+    }
+    if (cell.authorization() != null) {
+      request.addHeader("Authorization", cell.authorization());
+    }
+    var answer = calls.send(request, TIMEOUT_MS, ANSWER_BYTES_MAX);
+    if (answer.status() >= 500) {
+      throw new IOException("the broker answered " + answer.status());
+    }
+    return answer.status() == 200 ? Json.readObjectOrEmpty(answer.body()) : Json.object();
   }
 
   @Override
@@ -52,7 +172,7 @@ public record BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHead
     return get(cluster, "/api/v1/timers").stream()
         .flatMap(document -> document.path("queues").valueStream())
         .map(row -> row.path("queue").asString(""))
-        .collect(Collectors.toSet());
+        .collect(toSet());
   }
 
   private static Optional<Queues> queues(JsonNode document) {
@@ -64,14 +184,22 @@ public record BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHead
     // Key-value state, timers and the state of streams.
     long retained = document.path("stateBytes").asLong(0);
     retained += document.path("deadLetterBytes").asLong(0) + document.path("traceBytes").asLong(0);
+    // The call for many tenants has all of these in one number.
+    retained += document.path("otherBytes").asLong(0);
+    var names = new HashMap<String, Set<String>>();
     boolean known = true;
     for (var queue : list) {
       partitions.put(queue.path("name").asString(""), queue.path("partitions").asLong(0));
+      if (queue.has("partitionNames")) {
+        names.put(
+            queue.path("name").asString(""),
+            queue.get("partitionNames").valueStream().map(JsonNode::asString).collect(toSet()));
+      }
       var bytes = queue.path("retainedBytes");
       known &= bytes.isNumber();
       retained += bytes.asLong(0);
     }
-    return Optional.of(new Queues(partitions, known ? retained : StorageUse.UNKNOWN));
+    return Optional.of(new Queues(partitions, known ? retained : StorageUse.UNKNOWN, names));
   }
 
   private static Optional<Set<String>> partitions(JsonNode document) {

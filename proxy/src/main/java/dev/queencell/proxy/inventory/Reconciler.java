@@ -1,56 +1,82 @@
 package dev.queencell.proxy.inventory;
 
 import dev.queencell.http.Housekeeping;
-import dev.queencell.http.Json;
+import dev.queencell.http.Interrupts;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
-import dev.queencell.proxy.limit.StorageUse;
-import java.util.ArrayList;
+import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks, once an interval, at what each cluster with a cap on storage, queues or partitions has at
- * its broker, one cluster after the other. What it finds corrects what this process counted and is
- * told to the tenant state, which decides on the storage block for all proxies. While the tenant
- * state is away only the clusters in use here are looked at, and the block is this process's own
- * judgement. A broker that can't be reached or gives no usable answer changes nothing.
+ * Asks each cell's broker, once an interval, whose inventory has changed, and reads those
+ * inventories. What it finds corrects what this process counted and is told to the tenant state,
+ * which decides on the storage block for all proxies. A cluster is also read when its terms have
+ * changed, when its last report did not arrive, and while this process holds an estimate for it.
+ * Any other cluster costs no call.
+ *
+ * <p>While the tenant state is away the block is this process's own judgement. A broker that can't
+ * be reached or gives no usable answer changes nothing. A broker that can't tell what has changed
+ * is asked about each cluster with a cap on storage, queues or partitions.
  */
 public final class Reconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
-  private static final int QUEUES_MAX = 10_000;
+
+  /** A pause between two batches is so many times as long as the batch took, up to a second. */
+  private static final long PAUSE_FACTOR = 4;
+
+  private static final long PAUSE_MS_MAX = 1_000;
 
   private final StateClient state;
-  private final Inventory inventory;
-  private final CellUse cell;
+  private final Directory directory;
+  private final BrokerInventory inventory;
+  private final CellUse use;
   private final AtomicLong rounds = new AtomicLong();
   private final Housekeeping looking = new Housekeeping("reconciler");
   private volatile List<QuotaUse> quotas = List.of();
 
-  public Reconciler(StateClient state, Inventory inventory, CellUse cell, long intervalMs) {
+  // Used by the rounds alone.
+  private final Map<Cell, String> cursors = new HashMap<>();
+
+  /** By id, the clusters whose last report is still true, with their terms of that time. */
+  private final Map<String, ClusterView> reported = new HashMap<>();
+
+  public Reconciler(
+      StateClient state,
+      Directory directory,
+      BrokerInventory inventory,
+      CellUse use,
+      long intervalMs) {
     this.state = state;
+    this.directory = directory;
     this.inventory = inventory;
-    this.cell = cell;
+    this.use = use;
     // Proxies that start together need not ask together.
     long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
     looking.every("reconcile", pauseMs, pauseMs, this::round);
   }
 
-  /** Times that all clusters were looked at. */
+  /** Rounds so far. */
   public long rounds() {
     return rounds.get();
   }
 
-  /** The use of all clusters' quotas, as of the last round that the tenant state answered. */
+  /** The fullest quotas, as of the last round that the tenant state answered. */
   public List<QuotaUse> quotas() {
     return quotas;
   }
@@ -62,63 +88,79 @@ public final class Reconciler implements AutoCloseable {
 
   private void round() {
     try {
-      for (var cluster : clusters()) {
-        if (Thread.currentThread().isInterrupted()) {
-          return;
-        }
-        reconcile(cluster);
-      }
+      var clusters = new HashMap<String, ClusterView>();
+      use.inUse().forEach(cluster -> clusters.put(cluster.id(), cluster));
+      directory.allClusters().forEach(cluster -> clusters.put(cluster.id(), cluster));
+      var byCell = clusters.values().stream().collect(Collectors.groupingBy(Cell::of));
+      reported.keySet().retainAll(clusters.keySet());
+      cursors.keySet().retainAll(byCell.keySet());
+      byCell.forEach(this::reconcile);
+      quotas = state.fullestQuotas();
+    } catch (StateAwayException e) {
+      LOG.debug("the use of quotas is read next time: {}", e.getMessage());
     } catch (RuntimeException e) {
       LOG.error("a round over the clusters broke off", e);
     }
     rounds.incrementAndGet();
   }
 
-  private List<ClusterView> clusters() {
-    var all = new ArrayList<ClusterView>();
+  private void reconcile(Cell cell, List<ClusterView> clusters) {
     try {
-      var used = new ArrayList<QuotaUse>();
-      var after = "";
-      while (after != null) {
-        var page = state.clusters(after);
-        all.addAll(page.clusters());
-        used.addAll(page.quotas());
-        after = page.nextAfter();
+      var changes = inventory.changes(cell, cursors.get(cell)).orElse(null);
+      if (changes != null) {
+        clusters.stream()
+            .filter(one -> changes.reset() || changes.tenants().contains(one.brokerTenantUuid()))
+            .forEach(one -> reported.remove(one.id()));
+        cursors.put(cell, changes.next());
       }
-      quotas = used;
-      return all;
-    } catch (StateAwayException e) {
-      LOG.debug("looking at the clusters in use only: {}", e.getMessage());
-      return cell.inUse();
+      var due = clusters.stream().filter(changes == null ? Reconciler::isCapped : this::isDue);
+      long pauseMs = 0;
+      for (var batch : due.gather(Gatherers.windowFixed(BrokerInventory.BATCH_MAX)).toList()) {
+        if (!Interrupts.sleep(pauseMs)) {
+          return;
+        }
+        long beganNs = System.nanoTime();
+        take(changes == null ? oneByOne(batch) : inventory.ofAll(cell, batch, false));
+        long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+        pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * tookMs);
+      }
+    } catch (IOException e) {
+      LOG.debug("no inventories of {}: {}", cell, e.toString());
     }
   }
 
-  private void reconcile(ClusterView cluster) {
+  private boolean isDue(ClusterView cluster) {
+    var known = use.ofKnown(cluster.id());
+    return !cluster.equals(reported.get(cluster.id())) || (known != null && known.holdsEstimate());
+  }
+
+  private static boolean isCapped(ClusterView cluster) {
     var limits = cluster.limits();
-    boolean capped = limits.retainedBytes() != ClusterLimits.UNLIMITED || limits.capsQueues();
-    if (capped && cluster.status() != ClusterStatus.SUSPENDED) {
-      inventory.queues(cluster).ifPresent(found -> tell(cluster, found));
-    }
+    return cluster.status() != ClusterStatus.SUSPENDED
+        && (limits.retainedBytes() != ClusterLimits.UNLIMITED || limits.capsQueues());
   }
 
-  private void tell(ClusterView cluster, Inventory.Queues found) {
-    var use = cell.ofKnown(cluster.id());
-    if (use != null) {
-      use.take(found);
+  private Map<ClusterView, Inventory.Queues> oneByOne(List<ClusterView> clusters) {
+    var found = new HashMap<ClusterView, Inventory.Queues>();
+    for (var cluster : clusters) {
+      inventory.ofOne(cluster).ifPresent(queues -> found.put(cluster, queues));
     }
-    Long retainedBytes = found.retainedBytes() == StorageUse.UNKNOWN ? null : found.retainedBytes();
-    var body = Json.object().put("retained_bytes", retainedBytes);
-    body.put("complete", found.partitionsByQueue().size() <= QUEUES_MAX);
-    var list = body.putArray("queues");
-    found.partitionsByQueue().entrySet().stream()
-        .limit(QUEUES_MAX)
-        .forEach(
-            queue ->
-                list.addObject().put("name", queue.getKey()).put("partitions", queue.getValue()));
+    return found;
+  }
+
+  private void take(Map<ClusterView, Inventory.Queues> found) {
+    found.forEach(
+        (cluster, queues) -> {
+          var known = use.ofKnown(cluster.id());
+          if (known != null) {
+            known.take(queues);
+          }
+        });
     try {
-      state.require("PUT", "/api/edge/clusters/" + cluster.id() + "/inventory", body);
+      new Reports(state).send(found);
+      found.keySet().forEach(cluster -> reported.put(cluster.id(), cluster));
     } catch (StateAwayException e) {
-      LOG.debug("the inventory of {} is told next time: {}", cluster.slug(), e.getMessage());
+      LOG.debug("{} inventories are told next time: {}", found.size(), e.getMessage());
     }
   }
 }

@@ -225,6 +225,11 @@ public final class ClusterUse {
     return storage;
   }
 
+  /** True while the broker's inventory is needed even if it has not changed. */
+  public boolean holdsEstimate() {
+    return queues.isUnsettled() || storage.countsState();
+  }
+
   /** Takes in the queues and bytes that the broker reports. */
   public void take(Inventory.Queues found) {
     queues.take(found);

@@ -12,8 +12,16 @@ public interface Inventory {
    *
    * @param partitionsByQueue how many each has
    * @param retainedBytes of all together, or {@link StorageUse#UNKNOWN} when the broker doesn't say
+   * @param partitionNames of the queues for which the broker gave them
    */
-  record Queues(Map<String, Long> partitionsByQueue, long retainedBytes) {}
+  record Queues(
+      Map<String, Long> partitionsByQueue,
+      long retainedBytes,
+      Map<String, Set<String>> partitionNames) {
+    public Queues(Map<String, Long> partitionsByQueue, long retainedBytes) {
+      this(partitionsByQueue, retainedBytes, Map.of());
+    }
+  }
 
   /** The queues, or nothing when the broker gives no usable answer. */
   Optional<Queues> queues(ClusterView cluster);

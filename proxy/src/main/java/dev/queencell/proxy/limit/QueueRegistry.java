@@ -57,6 +57,7 @@ public final class QueueRegistry {
   private final Map<String, Queue> queues = new HashMap<>();
   private final AtomicBoolean doubted = new AtomicBoolean();
   private boolean listed;
+  private volatile boolean unsettled;
   private boolean hasForgotten;
 
   /** Gone from the broker, and yet to be taken out of {@link #queues}. */
@@ -104,6 +105,7 @@ public final class QueueRegistry {
       }
       queue.admittedAtNs = System.nanoTime();
       queues.put(queueName, queue);
+      unsettled = true;
       return Verdict.ADMITTED;
     } finally {
       lock.unlock();
@@ -174,9 +176,16 @@ public final class QueueRegistry {
               .keySet()
               .removeIf(name -> !counts.containsKey(name) && isSettled(queues.get(name), now));
       counts.forEach((name, stored) -> take(name, stored, now));
+      found.partitionNames().forEach((name, names) -> queues.get(name).learnNames(names));
+      unsettled = !queues.values().stream().allMatch(queue -> isSettled(queue, now));
     } finally {
       lock.unlock();
     }
+  }
+
+  /** True until a list of the broker has settled all that was admitted here. */
+  boolean isUnsettled() {
+    return unsettled;
   }
 
   /** Has the broker asked before the next unknown name. Never waits: the change feed calls it. */

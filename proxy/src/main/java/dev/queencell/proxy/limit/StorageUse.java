@@ -57,6 +57,11 @@ public final class StorageUse {
     }
   }
 
+  /** True while written state is counted that only a measurement takes away again. */
+  synchronized boolean countsState() {
+    return stateBytes > 0;
+  }
+
   /** Gives back the room of messages that were not stored. */
   public synchronized void giveBack(long bytes) {
     inFlightBytes = Math.max(0, inFlightBytes - bytes);

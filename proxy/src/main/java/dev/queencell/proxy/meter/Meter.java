@@ -4,10 +4,16 @@ import dev.queencell.http.Interrupts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Counts usage and hands it to the tenant state, exactly once.
@@ -20,12 +26,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * made, is given to the disk every interval, and batches are sent one after the other when it is
  * back. What becomes of a batch that is refused is {@link UsageSender}'s to decide.
  *
+ * <p>More rows than a batch takes go into further files, and all of them stay open until the
+ * interval ends. So a cluster has one row for each class in an interval, however many clusters
+ * there are.
+ *
  * <p>Thread-safe. Adding takes a lock for a few stores.
  */
 public final class Meter implements AutoCloseable {
   /** The tenant state takes no larger batch. */
   public static final int BATCH_ROWS_MAX = UsageFile.SLOTS;
 
+  /** A batch of so many rows takes the tenant state less than a period of the CPU cap. */
+  public static final int BATCH_ROWS_DEFAULT = 1_000;
+
+  private static final int FULL_FILES_MAX = 64;
+  private static final long PAUSE_MS_MAX = 200;
   private static final long MINUTE_MS = 60_000;
 
   /** Batches that may fail while others are sealed; more look like a tenant state that is ill. */
@@ -39,6 +54,11 @@ public final class Meter implements AutoCloseable {
   private final AtomicLong lost = new AtomicLong();
   private final Thread thread;
   private UsageFile current;
+
+  /** Files without a free slot, oldest first. Their rows count on until the interval ends. */
+  private final Deque<UsageFile> full = new ArrayDeque<>();
+
+  private final Map<UsageFile.Key, UsageFile> fullByKey = new HashMap<>();
   private boolean closed;
 
   /**
@@ -58,7 +78,7 @@ public final class Meter implements AutoCloseable {
       int batchRows,
       long drainMs) {
     this.spool = new UsageSpool(folder, batchRows);
-    this.sender = new UsageSender(spool, sink);
+    this.sender = new UsageSender(spool, sink, this::pause);
     this.clock = clock;
     this.drainMs = drainMs;
     this.current = spool.next();
@@ -73,25 +93,37 @@ public final class Meter implements AutoCloseable {
       long messages,
       long bytesIn,
       long bytesOut) {
-    long minute = clock.millis() / MINUTE_MS;
+    var key = new UsageFile.Key(clusterId, clock.millis() / MINUTE_MS, usageClass);
     synchronized (this) {
-      if (!current.add(clusterId, minute, usageClass, requests, messages, bytesIn, bytesOut)) {
+      var file = fullByKey.getOrDefault(key, current);
+      if (!file.add(key, requests, messages, bytesIn, bytesOut)) {
         if (spool.isFull()) {
           lost.addAndGet(messages);
           return;
         }
-        var full = current;
-        current = spool.next();
-        if (!full.isEmpty()) {
-          spool.seal(full);
-        }
-        current.add(clusterId, minute, usageClass, requests, messages, bytesIn, bytesOut);
+        file = beginAnother();
+        file.add(key, requests, messages, bytesIn, bytesOut);
       }
       if (closed) {
         // A straggler of a stop: what it did is for the next process to send.
-        current.force();
+        file.force();
       }
     }
+  }
+
+  /** Keeps the current file open for its rows, and gives a new one for further rows. */
+  private UsageFile beginAnother() {
+    if (!current.isEmpty()) {
+      full.addLast(current);
+      current.keys().forEach(key -> fullByKey.put(key, current));
+    }
+    if (full.size() > FULL_FILES_MAX) {
+      var oldest = full.removeFirst();
+      oldest.keys().forEach(fullByKey::remove);
+      spool.seal(oldest);
+    }
+    current = spool.next();
+    return current;
   }
 
   /** Batches that wait for the tenant state. */
@@ -126,7 +158,7 @@ public final class Meter implements AutoCloseable {
         // A batch without room for a row: a straggler begins a new file on disk.
         current = UsageFile.inMemory(0);
       } else {
-        current.force();
+        openFiles().forEach(UsageFile::force);
       }
     }
     thread.interrupt();
@@ -152,33 +184,44 @@ public final class Meter implements AutoCloseable {
    * on their own hold up nothing. The disk may take its time, and nobody who adds waits for it.
    */
   private void seal(boolean last) {
-    UsageFile filling;
+    List<UsageFile> filling;
     synchronized (this) {
-      filling = current;
-      if (filling.isEmpty()) {
+      if (current.isEmpty()) {
         return;
       }
+      filling = openFiles();
     }
     if (!last && spool.size() > (sender.isAway() ? 0 : FAILING_MAX)) {
-      filling.force();
+      filling.forEach(UsageFile::force);
       return;
     }
     var next = spool.next();
-    var full = replaceBy(next);
-    if (full == null) {
+    var ended = replaceBy(next);
+    if (ended.isEmpty()) {
       spool.discard(next);
-    } else {
-      spool.seal(full);
     }
+    ended.forEach(spool::seal);
   }
 
-  /** Swaps the current file and returns the old one; null, and no swap, if empty or closed. */
-  private synchronized UsageFile replaceBy(UsageFile next) {
+  /** Swaps the open files for a new one and returns them; none, and no swap, if empty or closed. */
+  private synchronized List<UsageFile> replaceBy(UsageFile next) {
     if (closed || current.isEmpty()) {
-      return null;
+      return List.of();
     }
-    var full = current;
+    var ended = openFiles();
+    full.clear();
+    fullByKey.clear();
     current = next;
-    return full;
+    return ended;
+  }
+
+  private synchronized List<UsageFile> openFiles() {
+    return Stream.concat(full.stream(), Stream.of(current)).toList();
+  }
+
+  /** Leaves the CPU to the requests between two batches, unless the process stops. */
+  private void pause(long batchMs) {
+    Interrupts.await(
+        () -> closing.await(Math.min(2 * batchMs, PAUSE_MS_MAX), TimeUnit.MILLISECONDS));
   }
 }

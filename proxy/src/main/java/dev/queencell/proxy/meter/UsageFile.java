@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +43,7 @@ final class UsageFile {
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageFile.class);
 
-  private record Key(UUID clusterId, long minute, UsageClass usageClass) {}
+  record Key(UUID clusterId, long minute, UsageClass usageClass) {}
 
   /** "QCUSAGE1". */
   private static final long MAGIC = 0x5143555341474531L;
@@ -73,7 +74,6 @@ final class UsageFile {
     this.rowsMax = rowsMax;
     setUuid(BATCH_ID, batchId);
     longs.setAtIndex(LONG, 0, MAGIC);
-    force();
   }
 
   /**
@@ -130,15 +130,7 @@ final class UsageFile {
   }
 
   /** Adds; false when the file has no slot left for it. */
-  boolean add(
-      UUID clusterId,
-      long minute,
-      UsageClass usageClass,
-      long requests,
-      long messages,
-      long bytesIn,
-      long bytesOut) {
-    var key = new Key(clusterId, minute, usageClass);
+  boolean add(Key key, long requests, long messages, long bytesIn, long bytesOut) {
     var slot = slots.get(key);
     if (slot == null) {
       if (slots.size() == rowsMax) {
@@ -147,9 +139,9 @@ final class UsageFile {
       slot = slots.size();
       slots.put(key, slot);
       long base = base(slot);
-      setUuid(base + CLUSTER, clusterId);
-      longs.setAtIndex(LONG, base + MINUTE, minute);
-      longs.setAtIndex(LONG, base, usageClass.code());
+      setUuid(base + CLUSTER, key.clusterId());
+      longs.setAtIndex(LONG, base + MINUTE, key.minute());
+      longs.setAtIndex(LONG, base, key.usageClass().code());
     }
     long base = base(slot);
     increase(base + MESSAGES, messages);
@@ -157,6 +149,10 @@ final class UsageFile {
     increase(base + BYTES_IN, bytesIn);
     increase(base + BYTES_OUT, bytesOut);
     return true;
+  }
+
+  Set<Key> keys() {
+    return slots.keySet();
   }
 
   boolean isEmpty() {

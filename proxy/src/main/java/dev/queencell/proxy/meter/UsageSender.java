@@ -5,7 +5,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,12 +33,17 @@ final class UsageSender {
 
   private final UsageSpool spool;
   private final UsageSink sink;
+  private final LongConsumer pause;
   private final AtomicLong taken = new AtomicLong();
   private final AtomicLong rejected = new AtomicLong();
   private final Map<UUID, Doubt> doubts = new HashMap<>();
   private boolean away;
 
-  UsageSender(UsageSpool spool, UsageSink sink) {
+  /**
+   * @param pause runs between two batches, and is told the milliseconds that the first one took
+   */
+  UsageSender(UsageSpool spool, UsageSink sink, LongConsumer pause) {
+    this.pause = pause;
     this.spool = spool;
     this.sink = sink;
   }
@@ -62,6 +69,7 @@ final class UsageSender {
       if (failed.contains(waiting.batch().id())) {
         return;
       }
+      long beganNs = System.nanoTime();
       switch (send(waiting)) {
         case TAKEN -> {
           taken.incrementAndGet();
@@ -77,6 +85,9 @@ final class UsageSender {
         }
       }
       noteAway(false);
+      if (spool.size() > 0) {
+        pause.accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+      }
     }
   }
 

@@ -35,7 +35,7 @@ public final class AdminApi {
   }
 
   private static void scrape(Context ctx, EdgeMetrics metrics) throws IOException {
-    var text = metrics.scrape().getBytes(StandardCharsets.UTF_8);
+    var text = metrics.scrape(ctx.queryParam("tenants")).getBytes(StandardCharsets.UTF_8);
     var response = ctx.res();
     response.setContentType(PROMETHEUS_TEXT);
     response.setContentLength(text.length);

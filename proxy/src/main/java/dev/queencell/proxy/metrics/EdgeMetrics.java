@@ -1,10 +1,10 @@
 package dev.queencell.proxy.metrics;
 
+import dev.queencell.http.SeriesText;
 import dev.queencell.http.process.JvmAllocation;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -25,6 +25,18 @@ import java.util.function.Supplier;
  * <p>Thread-safe. Recording a request is two map lookups and a few adds.
  */
 public final class EdgeMetrics implements AutoCloseable {
+  /** One series; the labels are names and values in turn. */
+  public record Row(double value, List<String> labels) {}
+
+  /** The series of one metric that name tenants. */
+  @FunctionalInterface
+  public interface TenantRows {
+    /** The rows of all tenants, or a bounded number of them. */
+    List<Row> of(boolean all);
+  }
+
+  private record Family(String name, String help) {}
+
   private record Outcome(String routeClass, int statusGroup) {}
 
   private static final int STATUS_GROUP = 100;
@@ -35,8 +47,7 @@ public final class EdgeMetrics implements AutoCloseable {
   private final ConcurrentMap<Outcome, Timer> requests = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> refusals = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
-  private final Map<MultiGauge, Supplier<List<MultiGauge.Row<Number>>>> labelled =
-      new ConcurrentHashMap<>();
+  private final Map<Family, TenantRows> labelled = new ConcurrentHashMap<>();
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
           .description("Requests whose client left before its answer")
@@ -86,17 +97,27 @@ public final class EdgeMetrics implements AutoCloseable {
     Gauge.builder("queencell_proxy_" + name, value).description(description).register(registry);
   }
 
-  /** Shows labelled values that come and go. */
-  public void gauges(String name, String description, Supplier<List<MultiGauge.Row<Number>>> rows) {
-    labelled.put(
-        MultiGauge.builder("queencell_proxy_" + name).description(description).register(registry),
-        rows);
+  /** Shows values with the labels of tenants, which come and go. */
+  public void gauges(String name, String description, TenantRows rows) {
+    labelled.put(new Family("queencell_proxy_" + name, description), rows);
   }
 
-  /** Everything, in Prometheus' text format. */
-  public synchronized String scrape() {
-    labelled.forEach((gauge, rows) -> gauge.register(rows.get(), true));
-    return registry.scrape();
+  /**
+   * Everything, in Prometheus' text format.
+   *
+   * @param tenants {@code all} for the series of every tenant, {@code none} for none of them;
+   *     anything else, null too, for a bounded number
+   */
+  public String scrape(String tenants) {
+    var page = new StringBuilder(registry.scrape());
+    if (!"none".equals(tenants)) {
+      labelled.forEach(
+          (family, rows) -> {
+            var series = new SeriesText(page).gauge(family.name(), family.help());
+            rows.of("all".equals(tenants)).forEach(row -> series.add(row.value(), row.labels()));
+          });
+    }
+    return page.toString();
   }
 
   @Override

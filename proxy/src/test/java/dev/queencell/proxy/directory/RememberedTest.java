@@ -30,9 +30,7 @@ class RememberedTest {
 
   private final AtomicLong nowNs = new AtomicLong(5_000_000_000L);
   private final Absence absence = new Absence(nowNs::get, 2_000);
-  private final List<Boolean> loads = new ArrayList<>();
-  private final Remembered<String> remembered =
-      new Remembered<>(TIMES, 100, nowNs::get, absence, loads::add);
+  private final Remembered<String> remembered = new Remembered<>(TIMES, 100, nowNs::get, absence);
 
   @Test
   void anAnswerIsGoodForItsTimeToLive() {
@@ -44,23 +42,6 @@ class RememberedTest {
     pass(1);
     assertEquals(Optional.of("2"), get("k"));
     assertEquals(2, questions.get());
-  }
-
-  @Test
-  void itIsToldWhatIsNewAndWhatWasSaidAgain() {
-    assertEquals(Optional.empty(), get("k"));
-    assertEquals(List.of(), loads, "there is nothing to keep");
-    truth.put("k", "1");
-    pass(10_000);
-    assertEquals(Optional.of("1"), get("k"));
-    assertEquals(List.of(true), loads);
-    pass(30_000);
-    assertEquals(Optional.of("1"), get("k"));
-    assertEquals(List.of(true, false), loads);
-    truth.remove("k");
-    pass(30_000);
-    assertEquals(Optional.empty(), get("k"));
-    assertEquals(List.of(true, false, true), loads, "what is gone is news");
   }
 
   @Test
@@ -263,7 +244,9 @@ class RememberedTest {
       hold.countDown();
       asked.get(10, TimeUnit.SECONDS);
     }
-    assertEquals(List.of("other"), remembered.known().map(Remembered.Known::key).toList());
+    assertEquals(1, remembered.size());
+    assertEquals(Optional.of("kept"), get("other"));
+    assertEquals(3, questions.get());
   }
 
   @Test
@@ -282,7 +265,7 @@ class RememberedTest {
       }
       assertEquals(Optional.of("live"), before.get(30, TimeUnit.SECONDS));
     }
-    assertEquals(Optional.empty(), remembered.remembered("k"));
+    assertEquals(Optional.empty(), get("k"));
   }
 
   private Optional<String> get(String key) {

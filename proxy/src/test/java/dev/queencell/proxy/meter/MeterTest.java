@@ -117,6 +117,18 @@ class MeterTest {
   }
 
   @Test
+  void moreClustersThanABatchTakesStillMakeOneRowEach() {
+    var ledger = new Ledger();
+    try (var meter = new Meter(folder, ledger, () -> NOW, NEVER_MS, 10, DRAIN_MS)) {
+      for (int request = 0; request < 250; request++) {
+        meter.add(new UUID(9, request % 25), UsageClass.PUSH, 1, 1, 0, 0);
+      }
+    }
+    assertEquals(25, ledger.batches.values().stream().mapToInt(batch -> batch.rows().size()).sum());
+    assertEquals(250, ledger.messages());
+  }
+
+  @Test
   void aLostAnswerCountsOnce() {
     var ledger = new Ledger();
     ledger.answers.add(UsageSink.Outcome.AWAY);

@@ -139,7 +139,7 @@ public final class Clusters {
           tx.one("clusters/insert", UUID.class, wanted.slug(), tenantId, cell.cellId(), plan);
       if (made.isPresent()) {
         var cluster = get(tx, made.get());
-        tx.clusterChanged(cluster);
+        tx.clusterCreated(cluster);
         return new Ensured(cluster, true, tenant.created());
       }
       known = tx.one("clusters/lock_by_slug", UUID.class, wanted.slug());

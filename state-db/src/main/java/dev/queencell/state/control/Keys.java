@@ -83,7 +83,7 @@ public final class Keys {
     var hash = minted == null ? wanted.keyHash() : minted.hash();
     var id = tx.one("keys/insert", UUID.class, cluster.id(), wanted.name(), hash, wanted.scopes());
     if (id.isPresent()) {
-      tx.keyChanged(cluster.id(), hash);
+      tx.keyCreated(cluster.id(), hash);
       return new Issued(id.get(), false, minted == null ? null : minted.text());
     }
     var known = tx.one("keys/by_hash", Known.class, hash).orElseThrow();

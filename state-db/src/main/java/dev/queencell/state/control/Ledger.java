@@ -4,6 +4,7 @@ import dev.queencell.state.store.Database;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.LongConsumer;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -28,23 +29,24 @@ public final class Ledger {
   /** The most rows of a list or of one of its pages. */
   public static final int ROWS_MAX = 1000;
 
-  private record Outcome<T>(T value, boolean edgeMustKnow) {}
+  private record Outcome<T>(T value, long lastSeq, boolean changesKnown) {}
 
   /** The operator whose session makes the running call; null or unbound for the admin token. */
   private static final ScopedValue<UUID> OPERATOR = ScopedValue.newInstance();
 
   private final Database database;
-  private final Runnable afterChange;
+  private final LongConsumer afterChange;
   private final UUID consoleUser;
 
   /**
-   * @param afterChange called after each commit that added to the change feed
+   * @param afterChange called after each commit that added to the change feed, with the number of
+   *     the change that the proxies must apply before the call returns, or 0
    */
-  public Ledger(Database database, Runnable afterChange) {
+  public Ledger(Database database, LongConsumer afterChange) {
     this(database, afterChange, null);
   }
 
-  private Ledger(Database database, Runnable afterChange, UUID consoleUser) {
+  private Ledger(Database database, LongConsumer afterChange, UUID consoleUser) {
     this.database = database;
     this.afterChange = afterChange;
     this.consoleUser = consoleUser;
@@ -70,10 +72,10 @@ public final class Ledger {
               var operator = OPERATOR.isBound() ? OPERATOR.get() : null;
               var mutation = new Mutation(tx, operator, consoleUser);
               var value = work.run(mutation);
-              return new Outcome<>(value, mutation.conclude());
+              return new Outcome<>(value, mutation.conclude(), mutation.changesKnown());
             });
-    if (outcome.edgeMustKnow()) {
-      afterChange.run();
+    if (outcome.lastSeq() > 0) {
+      afterChange.accept(outcome.changesKnown() ? outcome.lastSeq() : 0);
     }
     return outcome.value();
   }

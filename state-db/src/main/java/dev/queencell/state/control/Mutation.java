@@ -16,6 +16,7 @@ public final class Mutation extends Tx {
   private final UUID operator;
   private final UUID consoleUser;
   private final List<Object[]> changes = new ArrayList<>();
+  private boolean changesKnown;
 
   /**
    * @param operator who calls the control plane with a session, or null
@@ -69,6 +70,16 @@ public final class Mutation extends Tx {
     forget("key", clusterId, null, keyHash, null);
   }
 
+  /** There is a new cluster. A proxy asks for one that it lacks, so that nobody waits for this. */
+  void clusterCreated(ClusterRow cluster) {
+    changes.add(new Object[] {"cluster", cluster.id(), cluster.slug(), null, null});
+  }
+
+  /** There is a new key; see {@link #clusterCreated}. */
+  void keyCreated(UUID clusterId, String keyHash) {
+    changes.add(new Object[] {"key", clusterId, null, keyHash, null});
+  }
+
   /** The edge must drop this session. */
   public void sessionEnded(String jti) {
     forget("session", null, null, null, jti);
@@ -80,23 +91,30 @@ public final class Mutation extends Tx {
   }
 
   /** The edge must ask again for everything. */
-  void everythingChanged() {
+  public void everythingChanged() {
     forget("all", null, null, null, null);
   }
 
-  /** Writes what the edge must forget; answers whether there is anything. */
-  boolean conclude() throws SQLException {
+  /** Writes what the edge must forget; answers the last change's number, or 0 for none. */
+  long conclude() throws SQLException {
     if (changes.isEmpty()) {
-      return false;
+      return 0;
     }
     change("ledger/lock_feed");
+    long seq = 0;
     for (var change : changes) {
-      change("ledger/insert_change", change);
+      seq = number("ledger/insert_change", change);
     }
-    return true;
+    return seq;
+  }
+
+  /** Whether something changed that a proxy may have in memory. */
+  boolean changesKnown() {
+    return changesKnown;
   }
 
   private void forget(String kind, UUID clusterId, String clusterSlug, String keyHash, String jti) {
+    changesKnown = true;
     changes.add(new Object[] {kind, clusterId, clusterSlug, keyHash, jti});
   }
 

@@ -1,6 +1,8 @@
 package dev.queencell.state.edge;
 
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.sql.Tx;
+import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.store.Database;
 import java.sql.SQLException;
@@ -14,8 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The changes that the edge must hear of, in commit order, handed to followers that wait for it. A
- * commit of this process wakes them at once ({@link #wake()}); a change made by another process or
- * by hand is found by looking again every second.
+ * commit of this process wakes them at once ({@link #committed}); a change made by another process
+ * or by hand is found by looking again every second.
  *
  * <p>Thread-safe.
  */
@@ -27,8 +29,10 @@ public final class ChangeFeed implements AutoCloseable {
    * @param next the position to ask from next time
    * @param reset the follower's position is not of this feed, or too old: it must forget everything
    * @param changes what to forget, each with its number {@code seq}
+   * @param complete false while the database can't commit: the end of a key is not announced then
    */
-  public record Page(UUID epoch, long next, boolean reset, List<ObjectNode> changes) {}
+  public record Page(
+      UUID epoch, long next, boolean reset, List<ObjectNode> changes, boolean complete) {}
 
   private record Position(UUID epoch, long firstSeq, long lastSeq) {}
 
@@ -38,7 +42,11 @@ public final class ChangeFeed implements AutoCloseable {
   private static final long LOOK_AGAIN_MS = 1_000;
   private static final Duration KEPT = Duration.ofDays(1);
 
+  /** New clusters and keys gather for so long, so that a burst of them costs a proxy few calls. */
+  private static final long GATHER_MS = 200;
+
   private final Database database;
+  private final Followers followers = new Followers();
 
   /** Opened and replaced by each wake. */
   private final AtomicReference<CountDownLatch> nextWake =
@@ -50,8 +58,39 @@ public final class ChangeFeed implements AutoCloseable {
     this.database = database;
   }
 
-  /** Tells waiting followers to look. */
-  public void wake() {
+  /**
+   * Tells waiting followers of a commit.
+   *
+   * @param awaitedSeq the change that the proxies are to apply before this returns; 0 for none
+   */
+  public void committed(long awaitedSeq) {
+    wake();
+    if (awaitedSeq > 0) {
+      Interrupts.await(() -> followers.awaitApplied(awaitedSeq));
+    }
+  }
+
+  /** {@link #after} for a proxy that has applied the feed up to that position. */
+  public Page follow(UUID follower, UUID epoch, long seq, long waitMs) throws InterruptedException {
+    followers.polled(follower, seq);
+    long gatherMs = Math.min(waitMs, GATHER_MS);
+    followers.gather(seq, gatherMs);
+    return after(epoch, seq, waitMs - gatherMs);
+  }
+
+  /** A proxy stops, and no change waits for it any more. */
+  public void leave(UUID follower) {
+    followers.left(follower);
+  }
+
+  /** Announces the beginning of a month, once: the monthly blocks end with it. */
+  public static void announceMonth(Mutation tx) throws SQLException {
+    if (tx.change("edge/begin_month") > 0) {
+      tx.everythingChanged();
+    }
+  }
+
+  private void wake() {
     nextWake.getAndSet(new CountDownLatch(1)).countDown();
   }
 
@@ -90,13 +129,17 @@ public final class ChangeFeed implements AutoCloseable {
     return database.transaction(tx -> tx.change("edge/prune_changes", (double) KEPT.toSeconds()));
   }
 
-  private static Page look(Tx tx, UUID epoch, long seq) throws SQLException {
+  private Page look(Tx tx, UUID epoch, long seq) throws SQLException {
+    boolean complete = database.primary().unwritable() == null;
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     if (!now.epoch().equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(now.epoch(), now.lastSeq(), true, List.of());
+      return new Page(now.epoch(), now.lastSeq(), true, List.of(), complete);
+    }
+    if (seq == now.lastSeq()) {
+      return new Page(now.epoch(), seq, false, List.of(), complete);
     }
     var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
     long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(now.epoch(), next, false, changes);
+    return new Page(now.epoch(), next, false, changes, complete);
   }
 }

@@ -8,6 +8,7 @@ import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.edge.EdgeViews;
+import dev.queencell.state.edge.Listings;
 import dev.queencell.state.quota.Reservations;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.Metering;
@@ -21,9 +22,11 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -31,6 +34,7 @@ import tools.jackson.databind.node.ObjectNode;
  * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
  */
 record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas) {
+  private static final int QUOTAS_MAX = 200;
   private static final int KEYS_USED_MAX = 1000;
   private static final long SECONDS_PER_MINUTE = 60;
   private static final int QUEUE_NAME_CHARS_MAX = 1024;
@@ -45,10 +49,15 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
     routes.get("/api/edge/keys/{hash}", json(this::key));
     routes.post("/api/edge/keys/used", json(this::markUsed));
     routes.get("/api/edge/changes", json(this::changes));
+    routes.delete("/api/edge/followers/{id}", json(this::leave));
+    routes.get("/api/edge/directory", json(this::directoryPage));
+    routes.post("/api/edge/directory", json(this::lookUp));
     routes.get("/api/edge/clusters", json(this::clusters));
     routes.get("/api/edge/settings", json(ctx -> ledger.rows("edge/settings").getFirst()));
     routes.post("/api/edge/usage", json(this::usage));
     routes.put("/api/edge/clusters/{id}/inventory", json(this::inventory));
+    routes.post("/api/edge/inventories", json(this::inventories));
+    routes.get("/api/edge/quotas", json(_ -> fullestQuotas()));
     routes.get("/api/edge/clusters/{id}/queues", json(this::queues));
     routes.post("/api/edge/reservations", json(this::reserve));
   }
@@ -84,7 +93,36 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
   /** Without {@code epoch} it answers at once where the feed stands. */
   private Object changes(Context ctx) throws InterruptedException {
     var epoch = Field.query(ctx, "epoch").uuid();
-    return feed.after(epoch, number(ctx, "after"), number(ctx, "waitMs"));
+    var follower = Field.query(ctx, "follower").uuid();
+    long after = number(ctx, "after");
+    long waitMs = number(ctx, "waitMs");
+    return follower == null
+        ? feed.after(epoch, after, waitMs)
+        : feed.follow(follower, epoch, after, waitMs);
+  }
+
+  private Object leave(Context ctx) {
+    feed.leave(Field.path(ctx, "id", "id").uuid());
+    return Answers.ok();
+  }
+
+  private Object directoryPage(Context ctx) {
+    var afterSlug = Answers.after(ctx);
+    var afterHash = Objects.requireNonNullElse(Field.query(ctx, "after_key").keyHash(), "");
+    return ledger.read(tx -> Listings.page(tx, afterSlug, afterHash));
+  }
+
+  /** A slug or hash that can't exist is unknown, and does not fail the other names of its call. */
+  private Object lookUp(Context ctx) {
+    var body = Field.body(ctx);
+    var ids = body.required("ids").list(Listings.ROWS_MAX, "ids", Field::uuid);
+    var slugs = names(body.required("slugs"));
+    var hashes = names(body.required("key_hashes"));
+    return ledger.read(tx -> Listings.named(tx, ids, slugs, hashes));
+  }
+
+  private static List<String> names(Field list) {
+    return list.list(Listings.ROWS_MAX, "texts", Field::anyText);
   }
 
   private static long number(Context ctx, String name) {
@@ -107,14 +145,33 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
   }
 
   private Object inventory(Context ctx) {
-    var id = Field.path(ctx, "id", "id").uuid();
-    var body = Field.body(ctx);
-    var queues = body.required("queues").objects(Storage.QUEUES_MAX, EdgeRoutes::queue);
-    refuseRepeats(queues, Storage.Queue::name, "queues names a queue twice");
-    var retained = body.optional("retained_bytes").number(0, Long.MAX_VALUE);
-    var seen = new Storage.Inventory(retained, body.optional("complete").or(false).flag(), queues);
-    ledger.change(tx -> Storage.report(tx, id, seen));
+    var seen = Map.of(Field.path(ctx, "id", "id").uuid(), inventoryOf(Field.body(ctx)));
+    ledger.change(tx -> Storage.report(tx, seen));
     return clusterById(ctx).retain("blocks");
+  }
+
+  private Object inventories(Context ctx) {
+    var reports =
+        Field.body(ctx)
+            .required("clusters")
+            .objects(
+                Storage.CLUSTERS_MAX,
+                one -> Map.entry(one.required("id").uuid(), inventoryOf(one)));
+    refuseRepeats(reports, Map.Entry::getKey, "clusters[%d] repeats the id of another cluster");
+    var seen = reports.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    ledger.change(tx -> Storage.report(tx, seen));
+    return Answers.ok();
+  }
+
+  private static Storage.Inventory inventoryOf(Field report) {
+    var queues = report.required("queues").objects(Storage.QUEUES_MAX, EdgeRoutes::queue);
+    refuseRepeats(queues, Storage.Queue::name, "queues names a queue twice");
+    var retained = report.optional("retained_bytes").number(0, Long.MAX_VALUE);
+    return new Storage.Inventory(retained, report.optional("complete").or(false).flag(), queues);
+  }
+
+  private Object fullestQuotas() {
+    return Answers.of("quotas", ledger.rows("storage/fullest_quotas", QUOTAS_MAX));
   }
 
   private static Storage.Queue queue(Field queue) {

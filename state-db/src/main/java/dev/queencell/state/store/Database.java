@@ -78,8 +78,10 @@ public final class Database implements AutoCloseable {
     config.setConnectionTimeout(CONNECT_TIMEOUT_MS);
     config.setAutoCommit(false);
     config.setValidationTimeout(VALIDATION_TIMEOUT_MS);
-    config.setConnectionInitSql("SET statement_timeout = " + STATEMENT_TIMEOUT_MS);
-    // Commits that setting, which the first rollback would undo.
+    // The schema's triggers announce the changes of sessions without this mark on the change feed.
+    config.setConnectionInitSql(
+        "SET queencell.announces = 'on'; SET statement_timeout = " + STATEMENT_TIMEOUT_MS);
+    // Commits those settings, which the first rollback would undo.
     config.setIsolateInternalQueries(true);
     try {
       migrate(primary);

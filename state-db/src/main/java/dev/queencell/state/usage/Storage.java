@@ -1,23 +1,24 @@
 package dev.queencell.state.usage;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
-import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.StorageQuota;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What a cluster keeps at its broker, as the edge last saw it: queues, and whether the bytes block
- * its pushes. Reports about one cluster take turns on its row, so that several proxies may send
- * them; the block is kept, and announced when it changes.
+ * its pushes. Reports take turns, so that several proxies may send them; the block is kept, and
+ * announced when it changes.
  */
 public final class Storage {
   /** A queue and how many partitions it has. */
@@ -37,34 +38,44 @@ public final class Storage {
       UUID tenantId,
       Long maxRetainedBytes,
       ObjectNode overrides,
+      Long retainedBytes,
       boolean overQuota)
       implements ClusterRow {}
 
   public static final int QUEUES_MAX = 10_000;
 
+  /** Clusters of one report. */
+  public static final int CLUSTERS_MAX = 1_000;
+
   private Storage() {}
 
-  /**
-   * Takes a report in.
-   *
-   * @throws HttpProblem 404 {@code cluster_unknown}
-   */
-  public static void report(Mutation tx, UUID clusterId, Inventory seen) throws SQLException {
-    var known =
-        tx.one("storage/cluster_for_update", Known.class, clusterId)
-            .orElseThrow(() -> Refusal.clusterUnknown(clusterId));
-    if (seen.retainedBytes() != null) {
-      judge(tx, known, seen.retainedBytes());
+  /** Takes in the inventories of some clusters, by id; a cluster that is gone is passed over. */
+  public static void report(Mutation tx, Map<UUID, Inventory> seen) throws SQLException {
+    tx.change("storage/take_turn");
+    var clusters = tx.list("storage/clusters", Known.class, List.copyOf(seen.keySet()));
+    var changed = new ArrayList<Known>();
+    for (var known : clusters) {
+      var measuredBytes = seen.get(known.id()).retainedBytes();
+      var now = measuredBytes == null ? known : judge(tx, known, measuredBytes);
+      if (now.overQuota() != known.overQuota()
+          || !Objects.equals(now.retainedBytes(), known.retainedBytes())) {
+        changed.add(now);
+      }
     }
-    putQueues(tx, clusterId, seen);
+    tx.change(
+        "storage/set_states",
+        changed.stream().map(Known::id).toList(),
+        changed.stream().map(Known::retainedBytes).toList(),
+        changed.stream().map(Known::overQuota).toList());
+    putQueues(tx, clusters.stream().map(Known::id).toList(), seen);
   }
 
-  private static void judge(Mutation tx, Known known, long measuredBytes) throws SQLException {
+  /** The cluster after a measurement. */
+  private static Known judge(Mutation tx, Known known, long measuredBytes) throws SQLException {
     var capBytes =
         EffectiveLimits.one(
             PlanLimit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
     boolean over = StorageQuota.over(known.overQuota(), capBytes, measuredBytes);
-    tx.change("storage/set_state", known.id(), measuredBytes, over);
     if (over != known.overQuota()) {
       tx.auditSystem(
           Target.of(known),
@@ -72,16 +83,30 @@ public final class Storage {
           Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes));
       tx.clusterChanged(known);
     }
+    return new Known(
+        known.id(),
+        known.slug(),
+        known.tenantId(),
+        known.maxRetainedBytes(),
+        known.overrides(),
+        measuredBytes,
+        over);
   }
 
-  private static void putQueues(Mutation tx, UUID clusterId, Inventory seen) throws SQLException {
-    var names = seen.queues().stream().map(Queue::name).toList();
-    if (!names.isEmpty()) {
-      var partitions = seen.queues().stream().map(Queue::partitions).toList();
-      tx.change("storage/put_queues", clusterId, names, partitions);
+  private static void putQueues(Mutation tx, List<UUID> clusterIds, Map<UUID, Inventory> seen)
+      throws SQLException {
+    var owners = new ArrayList<UUID>();
+    var names = new ArrayList<String>();
+    var partitions = new ArrayList<Long>();
+    for (var id : clusterIds) {
+      for (var queue : seen.get(id).queues()) {
+        owners.add(id);
+        names.add(queue.name());
+        partitions.add(queue.partitions());
+      }
     }
-    if (seen.complete()) {
-      tx.change("storage/drop_other_queues", clusterId, names);
-    }
+    tx.change("storage/put_queues", owners, names, partitions);
+    var complete = clusterIds.stream().filter(id -> seen.get(id).complete()).toList();
+    tx.change("storage/drop_other_queues", complete, owners, names);
   }
 }

@@ -36,7 +36,7 @@ public final class CellHistory {
   /** An hour at the usual interval. */
   private static final int SAMPLES_MAX = 360;
 
-  /** The backlog is the one number that costs a read of the broker's database. */
+  /** The backlog is the one number that costs a walk over the broker's queues. */
   private static final int SAMPLES_PER_BACKLOG = 6;
 
   private static final Path CGROUP_MOUNT = Path.of("/sys/fs/cgroup");
@@ -90,7 +90,7 @@ public final class CellHistory {
       now.put(
           "backlog",
           rounds++ % SAMPLES_PER_BACKLOG == 0
-              ? number(ask("/api/v1/resources/overview"), "/messages/pending")
+              ? number(ask("/api/v1/resources/overview?history=false"), "/messages/pending")
               : before.get("backlog"));
     }
     keep(between(before, now).put("at_ms", System.currentTimeMillis()).put("owner", owner));
@@ -175,7 +175,9 @@ public final class CellHistory {
   private void readProxy(Reading now) {
     try {
       var connection =
-          URI.create("http://127.0.0.1:%d/metrics/prometheus".formatted(sources.proxyAdminPort()))
+          URI.create(
+                  "http://127.0.0.1:%d/metrics/prometheus?tenants=none"
+                      .formatted(sources.proxyAdminPort()))
               .toURL()
               .openConnection();
       connection.setConnectTimeout(PROXY_TIMEOUT_MS);

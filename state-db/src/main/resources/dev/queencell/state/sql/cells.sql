@@ -36,11 +36,15 @@ WHERE slug = ?1 OR id::text = lower(?1);
 
 -- name: roomiest
 -- clusters_cell. Among the cells of the plan's class, or among all where that class has none. A cell
--- without a capacity is never full, and compares as one of the given capacity.
+-- without a capacity is never full, and compares as one of the given capacity. The clusters of a lone cell
+-- without a capacity are not counted.
 SELECT l.slug
 FROM queen_proxy.cells l
 JOIN queen_proxy.plans p ON p.id = ?
-CROSS JOIN LATERAL (SELECT count(*) AS clusters FROM queen_proxy.clusters c WHERE c.cell_id = l.id) used
+CROSS JOIN LATERAL (
+  SELECT count(*) AS clusters FROM queen_proxy.clusters c
+  WHERE c.cell_id = l.id AND (l.capacity_slots IS NOT NULL OR (SELECT count(*) FROM queen_proxy.cells) > 1)
+) used
 WHERE (l.class = p.cell_class OR NOT EXISTS (SELECT FROM queen_proxy.cells o WHERE o.class = p.cell_class))
   AND (l.capacity_slots IS NULL OR used.clusters < l.capacity_slots)
 ORDER BY coalesce(l.capacity_slots, ?) - used.clusters DESC, l.created_at

@@ -45,6 +45,11 @@ FROM queen_proxy.feed f;
 -- A promoted standby may lack the last changes and give their numbers out again: followers must start anew.
 UPDATE queen_proxy.feed SET epoch = gen_random_uuid();
 
+-- name: begin_month
+UPDATE queen_proxy.feed
+SET month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
+WHERE month < date_trunc('month', now() AT TIME ZONE 'UTC')::date;
+
 -- name: changes_after
 -- Walks the primary key upwards.
 SELECT seq, kind, cluster_id, cluster_slug, key_hash, jti

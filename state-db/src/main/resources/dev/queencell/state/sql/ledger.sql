@@ -9,7 +9,8 @@ SELECT pg_advisory_xact_lock(7140230915);
 
 -- name: insert_change
 INSERT INTO queen_proxy.changes (kind, cluster_id, cluster_slug, key_hash, jti)
-VALUES (?, ?, ?, ?, ?);
+VALUES (?, ?, ?, ?, ?)
+RETURNING seq;
 
 -- name: insert_outbox
 INSERT INTO queen_proxy.outbox (kind, payload) VALUES (?, ?::jsonb);

@@ -1,33 +1,77 @@
--- name: cluster_for_update
--- Holds the cluster's row, so that reports of several proxies take turns.
+-- name: take_turn
+-- Held until commit, so that the reports of several proxies take turns.
+SELECT pg_advisory_xact_lock(7140230916);
+
+-- name: clusters
+-- Primary keys.
 SELECT c.id, c.slug, c.tenant_id, p.max_retained_bytes, coalesce(c.limit_overrides, '{}') AS overrides,
-       coalesce(s.over_quota, false) AS over_quota
+       s.retained_bytes, coalesce(s.over_quota, false) AS over_quota
 FROM queen_proxy.clusters c
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 LEFT JOIN queen_proxy.storage_states s ON s.cluster_id = c.id
-WHERE c.id = ?
-FOR UPDATE OF c;
+WHERE c.id = ANY (?::uuid[])
+ORDER BY c.id;
 
--- name: set_state
+-- name: set_states
+-- storage_states_pkey, in key order.
 INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes, over_quota)
-VALUES (?, ?, ?)
+SELECT * FROM unnest(?::uuid[], ?::bigint[], ?::boolean[])
 ON CONFLICT (cluster_id) DO UPDATE
 SET retained_bytes = excluded.retained_bytes, over_quota = excluded.over_quota, measured_at = now();
 
 -- name: put_queues
--- queues_pkey, in key order; a row that stays as it is is not written again.
-INSERT INTO queen_proxy.queues AS q (cluster_id, name, partitions_count)
-SELECT ?, r.name, r.partitions
-FROM unnest(?::text[], ?::bigint[]) AS r (name, partitions)
-ORDER BY r.name
+-- queues_pkey, in key order; a row that stays as it is is neither written nor locked.
+INSERT INTO queen_proxy.queues (cluster_id, name, partitions_count)
+SELECT r.cluster_id, r.name, r.partitions
+FROM unnest(?::uuid[], ?::text[], ?::bigint[]) AS r (cluster_id, name, partitions)
+WHERE r.partitions IS DISTINCT FROM (
+  SELECT q.partitions_count FROM queen_proxy.queues q
+  WHERE q.cluster_id = r.cluster_id AND q.name = r.name AND q.deleted_at IS NULL
+)
+ORDER BY r.cluster_id, r.name
 ON CONFLICT (cluster_id, name) DO UPDATE
-SET partitions_count = excluded.partitions_count, deleted_at = NULL
-WHERE q.partitions_count <> excluded.partitions_count OR q.deleted_at IS NOT NULL;
+SET partitions_count = excluded.partitions_count, deleted_at = NULL;
 
 -- name: drop_other_queues
-UPDATE queen_proxy.queues
+-- queues_pkey, by its first column.
+UPDATE queen_proxy.queues q
 SET deleted_at = now()
-WHERE cluster_id = ? AND deleted_at IS NULL AND NOT (name = ANY (?::text[]));
+FROM (
+  SELECT cluster_id, name FROM queen_proxy.queues WHERE cluster_id = ANY (?::uuid[]) AND deleted_at IS NULL
+  EXCEPT
+  SELECT * FROM unnest(?::uuid[], ?::text[])
+) AS gone
+WHERE q.cluster_id = gone.cluster_id AND q.name = gone.name;
+
+-- name: fullest_quotas
+-- Reads the clusters that store or have sent something; the first slugs fill the list up with zeros. An override
+-- counts as in EffectiveLimits: null lifts the limit, and what is no whole number leaves the plan's.
+WITH first AS (SELECT id FROM queen_proxy.clusters ORDER BY slug LIMIT ?1),
+used AS (
+  SELECT cluster_id, quota, max(amount) AS amount
+  FROM (
+    SELECT cluster_id, 'max_retained_bytes' AS quota, retained_bytes AS amount
+    FROM queen_proxy.storage_states WHERE retained_bytes > 0
+    UNION ALL
+    SELECT cluster_id, 'monthly_msgs_quota', msgs
+    FROM queen_proxy.usage_months WHERE month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
+    UNION ALL
+    SELECT id, quota, 0 FROM first, unnest(ARRAY['max_retained_bytes', 'monthly_msgs_quota']) AS quota
+  ) AS amounts
+  GROUP BY cluster_id, quota
+)
+SELECT c.slug, c.broker_tenant_uuid, u.quota, CASE WHEN l.cap = 0 THEN 1 ELSE u.amount / l.cap END AS ratio
+FROM used u
+JOIN queen_proxy.clusters c ON c.id = u.cluster_id
+JOIN queen_proxy.plans p ON p.id = c.plan_id
+CROSS JOIN LATERAL (
+  SELECT CASE WHEN (c.limit_overrides -> u.quota)::text ~ '^(null|[0-9]{1,19})$' THEN (c.limit_overrides ->> u.quota)::float8
+              WHEN u.quota = 'max_retained_bytes' THEN p.max_retained_bytes
+              ELSE p.monthly_msgs_quota END AS cap
+) AS l
+WHERE l.cap IS NOT NULL
+ORDER BY ratio DESC, c.slug
+LIMIT ?1;
 
 -- name: queues
 SELECT name, partitions_count AS partitions

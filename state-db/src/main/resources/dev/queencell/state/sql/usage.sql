@@ -79,7 +79,8 @@ WHERE minute < ((now() AT TIME ZONE 'UTC')::date - ?::int)::timestamp AT TIME ZO
 DELETE FROM queen_proxy.usage_batches WHERE at < now() - make_interval(days => ?::int);
 
 -- name: quotas_of_clusters
--- Primary keys; holds the months' rows, so that one of two transactions announces.
+-- Primary keys; holds the months' rows, so that one of two transactions announces. Leaves out
+-- the clusters that have no quota and no block.
 SELECT c.id, c.slug, c.tenant_id, p.monthly_msgs_quota, coalesce(c.limit_overrides, '{}') AS overrides,
        m.msgs, m.announced, m.blocked
 FROM queen_proxy.usage_months m
@@ -87,6 +88,7 @@ JOIN queen_proxy.clusters c ON c.id = m.cluster_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 WHERE m.cluster_id = ANY (?::uuid[])
   AND m.month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
+  AND (m.blocked OR p.monthly_msgs_quota IS NOT NULL OR c.limit_overrides -> 'monthly_msgs_quota' IS NOT NULL)
 ORDER BY m.cluster_id
 FOR UPDATE OF m;
 

@@ -1,0 +1,90 @@
+package dev.queencell.proxy.inventory;
+
+import dev.queencell.http.Json;
+import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.limit.Inventory;
+import dev.queencell.proxy.limit.StorageUse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Tells the tenant state the inventories of many clusters, in as few calls as its bounds allow. */
+record Reports(StateClient state) {
+  private static final int QUEUES_MAX = 10_000;
+  private static final int NAME_CHARS_MAX = 1024;
+
+  /** Leaves room for the frame of a body of 1 MiB. */
+  private static final int BYTES_MAX = 1_000_000;
+
+  /**
+   * Sends the inventories; sending one again is harmless.
+   *
+   * @throws StateAwayException when some may not have arrived
+   */
+  void send(Map<ClusterView, Inventory.Queues> found) {
+    var batch = new ArrayList<ObjectNode>();
+    long batchBytes = 0;
+    for (var one : found.entrySet()) {
+      var report = report(one.getKey(), one.getValue(), QUEUES_MAX);
+      int bytes = Json.bytes(report).length;
+      while (bytes > BYTES_MAX) {
+        report = report(one.getKey(), one.getValue(), report.get("queues").size() / 2);
+        bytes = Json.bytes(report).length;
+      }
+      if (batchBytes + bytes > BYTES_MAX) {
+        post(batch);
+        batch.clear();
+        batchBytes = 0;
+      }
+      batch.add(report);
+      batchBytes += bytes;
+    }
+    if (!batch.isEmpty()) {
+      post(batch);
+    }
+  }
+
+  private void post(List<ObjectNode> reports) {
+    var body = Json.object();
+    body.putArray("clusters").addAll(reports);
+    int status = state.send("POST", "/api/edge/inventories", body).status();
+    if (status == 404) {
+      // An older tenant state takes one cluster at a time.
+      for (var report : reports) {
+        var path = "/api/edge/clusters/%s/inventory".formatted(report.get("id").stringValue());
+        requireTaken(state.send("PUT", path, report).status());
+      }
+    } else {
+      requireTaken(status);
+    }
+  }
+
+  /** A cluster that is gone needs no report. */
+  private static void requireTaken(int status) {
+    if (status != 200 && status != 404) {
+      throw new StateAwayException("the tenant state answered inventories with " + status, null);
+    }
+  }
+
+  private static ObjectNode report(ClusterView cluster, Inventory.Queues found, int queuesMax) {
+    Long retainedBytes = found.retainedBytes() == StorageUse.UNKNOWN ? null : found.retainedBytes();
+    var report = Json.object().put("id", cluster.id()).put("retained_bytes", retainedBytes);
+    report.put("complete", found.partitionsByQueue().size() <= queuesMax);
+    var list = report.putArray("queues");
+    found.partitionsByQueue().entrySet().stream()
+        .filter(queue -> isStorable(queue.getKey()))
+        .limit(queuesMax)
+        .forEach(
+            queue ->
+                list.addObject().put("name", queue.getKey()).put("partitions", queue.getValue()));
+    return report;
+  }
+
+  /** A name that the tenant state refuses would fail the reports of other clusters too. */
+  private static boolean isStorable(String name) {
+    return !name.isEmpty() && name.length() <= NAME_CHARS_MAX && name.indexOf(0) < 0;
+  }
+}

@@ -1,0 +1,93 @@
+package dev.queencell.proxy.upstream;
+
+import dev.queencell.http.Interrupts;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+
+/**
+ * Asks the questions that come together in one call. A lone question leaves at once. Calls begin at
+ * least 10 ms apart and at most four run at a time, so a crowd or a slow server makes the calls
+ * larger, not more.
+ *
+ * <p>Thread-safe. Has no thread while nobody asks.
+ */
+public final class Batcher<Q, A> {
+  private record Waiting<Q, A>(Q question, CompletableFuture<A> answer) {}
+
+  private static final long SPACING_MS = 10;
+  private static final int CALLS_MAX = 4;
+  private static final int WAITING_MAX = 50_000;
+
+  private final String name;
+  private final int batchMax;
+  private final Function<List<Q>, Function<Q, A>> call;
+  private final Semaphore calls = new Semaphore(CALLS_MAX);
+  private final Queue<Waiting<Q, A>> waiting = new ArrayDeque<>();
+  private boolean dispatching;
+
+  /**
+   * @param name of the threads
+   * @param call asks some questions, and gives the function that finds the answer to each
+   */
+  public Batcher(String name, int batchMax, Function<List<Q>, Function<Q, A>> call) {
+    this.name = name;
+    this.batchMax = batchMax;
+    this.call = call;
+  }
+
+  /**
+   * The answer to come. It fails as its call fails, or with {@link RejectedExecutionException} when
+   * too many questions wait. Does not block.
+   */
+  public synchronized CompletableFuture<A> ask(Q question) {
+    if (waiting.size() >= WAITING_MAX) {
+      return CompletableFuture.failedFuture(new RejectedExecutionException("too many questions"));
+    }
+    var answer = new CompletableFuture<A>();
+    waiting.add(new Waiting<>(question, answer));
+    if (!dispatching) {
+      dispatching = true;
+      Thread.ofVirtual().name(name).start(this::dispatch);
+    }
+    return answer;
+  }
+
+  private void dispatch() {
+    do {
+      calls.acquireUninterruptibly();
+      var batch = take();
+      Thread.ofVirtual().name(name).start(() -> answer(batch));
+      Interrupts.sleep(SPACING_MS);
+    } while (goesOn());
+  }
+
+  private synchronized List<Waiting<Q, A>> take() {
+    var batch = new ArrayList<Waiting<Q, A>>();
+    while (batch.size() < batchMax && !waiting.isEmpty()) {
+      batch.add(waiting.remove());
+    }
+    return batch;
+  }
+
+  private synchronized boolean goesOn() {
+    dispatching = !waiting.isEmpty();
+    return dispatching;
+  }
+
+  private void answer(List<Waiting<Q, A>> batch) {
+    try {
+      var answers = call.apply(batch.stream().map(Waiting::question).toList());
+      batch.forEach(one -> one.answer().complete(answers.apply(one.question())));
+    } catch (RuntimeException | Error e) {
+      batch.forEach(one -> one.answer().completeExceptionally(e));
+    } finally {
+      calls.release();
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.queencell.proxy.directory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.github.benmanes.caffeine.cache.Ticker;
+import dev.queencell.http.Json;
+import dev.queencell.http.token.Sha256;
+import dev.queencell.testsupport.Await;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Set;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SnapshotTest {
+  private static final String TOKEN = "the edge token";
+  private static final String CLUSTER =
+      """
+      {"id":"c1","slug":"acme","broker_tenant_uuid":"t1","status":"suspended",
+       "limits":{"max_queues":3},"cell":{"slug":"one","base_url":"http://127.0.0.1:1"}}""";
+  private static final KeyView KEY = new KeyView("k1", "c1", Set.of(), "loader");
+
+  @TempDir private Path folder;
+
+  @Test
+  void aChangeIsAppendedAndTheNextProcessResumesTheFeed() throws Exception {
+    var directory = directory();
+    long wholeBytes = writeThenRevoke(directory);
+    assertTrue(Files.size(file()) - wholeBytes < 1_000, "one change does not write all keys");
+    var next = restored(TOKEN);
+    assertEquals(new StateClient.Position("e", 8), next.position);
+    assertEquals(1_999, next.keys());
+    assertNull(next.keys.held("hash7"));
+    assertEquals(directory.bySlug.held("acme"), next.clusterBySlug("acme", false).orElseThrow());
+  }
+
+  @Test
+  void aFileThatACrashCutOffHasTheFeedRepeatTheLastChange() throws Exception {
+    long wholeBytes = writeThenRevoke(directory());
+    Files.write(file(), Arrays.copyOf(Files.readAllBytes(file()), (int) wholeBytes + 20));
+    var next = restored(TOKEN);
+    assertEquals(new StateClient.Position("e", 7), next.position);
+    assertEquals(2_000, next.keys());
+  }
+
+  @Test
+  void anotherTokenOpensNothing() throws Exception {
+    writeThenRevoke(directory());
+    assertEquals(0, restored("another token").keys());
+  }
+
+  @Test
+  void aFileOfTheFirstFormatOpensWithTheAgeOfEachEntry() throws Exception {
+    var document =
+        """
+        {"written_ms":%d,"clusters":[{"age_ms":5,"view":%s}],
+         "keys":[{"hash":"young","age_ms":5,"view":%s},{"hash":"old","age_ms":700000,"view":%s}]}"""
+            .formatted(System.currentTimeMillis(), CLUSTER, KEY.json(), KEY.json());
+    var key = new SecretKeySpec(Sha256.of("queencell directory snapshot\n" + TOKEN), "AES");
+    var nonce = new byte[12];
+    var cipher = Cipher.getInstance("AES/GCM/NoPadding");
+    cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, nonce));
+    var sealed = cipher.doFinal(document.getBytes(StandardCharsets.UTF_8));
+    Files.write(file(), ByteBuffer.allocate(12 + sealed.length).put(nonce).put(sealed).array());
+    var next = restored(TOKEN);
+    assertNull(next.position);
+    assertEquals(ClusterStatus.SUSPENDED, next.byId.held("c1").status());
+    assertEquals(Set.of("young"), next.keys.names());
+  }
+
+  /** Writes 2,000 keys, then the revocation of one; answers the file's size between the two. */
+  private long writeThenRevoke(Directory directory) throws Exception {
+    var listing = new Listing();
+    listing.add(ClusterView.of(Json.mapper().readTree(CLUSTER)));
+    for (int i = 0; i < 2_000; i++) {
+      listing.keys().put("hash" + i, KEY);
+    }
+    directory.take(listing, directory.freshness.stamp(0));
+    directory.position = new StateClient.Position("e", 7);
+    directory.freshness.confirmed();
+    try (var snapshot = new Snapshot(folder, TOKEN, directory)) {
+      snapshot.touch();
+      Await.until("it is written", () -> Files.exists(file()));
+      long wholeBytes = Files.size(file());
+      directory.keys.forget("hash7");
+      directory.position = new StateClient.Position("e", 8);
+      snapshot.touch();
+      Await.until("the change too", () -> restored(TOKEN).position.next() == 8);
+      return wholeBytes;
+    }
+  }
+
+  private Directory restored(String token) {
+    var directory = directory();
+    new Snapshot(folder, token, directory).close();
+    return directory;
+  }
+
+  private static Directory directory() {
+    return new Directory(null, new Directory.Times(30_000, 600_000, 0), Ticker.systemTicker());
+  }
+
+  private Path file() {
+    return folder.resolve("directory.snapshot");
+  }
+}
