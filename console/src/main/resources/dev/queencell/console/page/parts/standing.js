@@ -150,7 +150,7 @@ export function Why({ group }) {
     : html`<a href=${link("messages", place)}>Show the partition</a>`;
   return html`
     <p>${why}</p>
-    ${isStuck && group.lastError && html`<${LastError} error=${group.lastError} head=${group.head} />`}
+    ${group.lastError && html`<${LastError} error=${group.lastError} head=${group.head} />`}
     <p class="quiet">${advice} ${showsHead && head}</p>
     ${isStuck && html`<div class="actions interventions"><${Interventions} group=${group} head=${group.head} /></div>`}`;
 }
