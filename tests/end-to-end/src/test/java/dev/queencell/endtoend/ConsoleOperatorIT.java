@@ -57,6 +57,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     open(OPERATOR, "tenants");
     field("Tenant or cluster").fill(cluster.slug());
     press("Search");
+    assertThat(row("")).hasCount(1);
     assertThat(row("1 group stuck").locator("[data-title='Dead letters']")).hasText("3");
     var sorted =
         page.waitForResponse(
