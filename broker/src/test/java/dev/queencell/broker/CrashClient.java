@@ -118,7 +118,12 @@ record CrashClient(HttpClient http, Supplier<URI> url, UUID tenant) {
 
   /** Pops one message under a lease that outlives the test; the body of its acknowledgement. */
   String leasedAck(String queue, String status) {
-    var message = popped(pop(queue, "batch=1&leaseSeconds=600")).getFirst();
+    return leasedAck(queue, status, 1);
+  }
+
+  /** The same for the first message of a batch. */
+  String leasedAck(String queue, String status, int batch) {
+    var message = popped(pop(queue, "leaseSeconds=600&batch=" + batch)).getFirst();
     return Json.object()
         .put("transactionId", message.get("transactionId").stringValue())
         .put("partitionId", message.get("partitionId").stringValue())

@@ -90,7 +90,7 @@ enum CrashOperation {
   TRANSACTION("[a, b] @-1 leased", "[a, b] @0 other=[o]") {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
-      return transaction(client, queue, other);
+      return transaction(client, queue, other, 1);
     }
   },
 
@@ -119,11 +119,17 @@ enum CrashOperation {
   TRANSACTION_WITH_RIDERS("[a, b] @-1 leased", "[a, b] @0 other=[o] [kv=1, timer=7]") {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
-      var plain = transaction(client, queue, other);
+      var plain = transaction(client, queue, other, 1);
       return post(
           plain.path(),
           "{'kv':%s,'timers':%s,%s"
               .formatted(incr(queue, 9), timer(queue), plain.body().substring(1)));
+    }
+  },
+  TRANSACTION_THAT_KEEPS_ITS_LEASE("[a, b] @-1 leased", "[a, b] @0 leased other=[o]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return transaction(client, queue, other, 2);
     }
   },
   STREAM_CYCLE("[a, b] @-1 leased", "[a, b] @0 other=[o] [stream=1]") {
@@ -222,12 +228,12 @@ enum CrashOperation {
     return Request.post("/api/v1/ack", client.leasedAck(queue, status));
   }
 
-  private static Request transaction(CrashClient client, String queue, String other) {
+  private static Request transaction(CrashClient client, String queue, String other, int batch) {
     client.pushNew(queue, "a", "b");
     return Request.post(
         "/api/v1/transaction",
         "{\"operations\":[{\"type\":\"ack\",%s,{\"type\":\"push\",\"queue\":\"%s\",\"payload\":\"o\"}]}"
-            .formatted(client.leasedAck(queue, "completed").substring(1), other));
+            .formatted(client.leasedAck(queue, "completed", batch).substring(1), other));
   }
 
   private static Request configure(String queue) {
