@@ -14,6 +14,8 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>Thread-safe.
  */
 public final class Json {
+  private static final int SMALL_TOKENS_MAX = 10_000;
+
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
   private static final JsonMapper SNAKE_CASE =
@@ -64,6 +66,33 @@ public final class Json {
       return object;
     }
     throw HttpProblem.badRequest("bad body: expected a JSON object");
+  }
+
+  /**
+   * The same for a tree that a request keeps while it waits. A tree takes up to thirty times the
+   * bytes of its text, so the tokens are counted before it is built.
+   *
+   * @throws HttpProblem 413 when the body has more names, values and brackets than any call needs
+   */
+  public static ObjectNode readSmallObject(byte[] body) {
+    if (body.length > SMALL_TOKENS_MAX && hasManyTokens(body)) {
+      throw new HttpProblem(
+          413, "body has more than " + SMALL_TOKENS_MAX + " JSON tokens", "payload_too_large");
+    }
+    return readObject(body);
+  }
+
+  private static boolean hasManyTokens(byte[] body) {
+    try (var parser = MAPPER.createParser(body)) {
+      int tokens = 0;
+      while (tokens <= SMALL_TOKENS_MAX && parser.nextToken() != null) {
+        tokens++;
+      }
+      return tokens > SMALL_TOKENS_MAX;
+    } catch (JacksonException e) {
+      // The reader of the tree stops at the same place, and says where.
+      return false;
+    }
   }
 
   /** Reads a body that is somebody else's to refuse: what is no JSON object reads as empty. */

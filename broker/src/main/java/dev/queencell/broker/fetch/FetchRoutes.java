@@ -67,10 +67,21 @@ public final class FetchRoutes {
     var tenant = request.tenant();
     var fetch = request.body(FetchRequest::read);
     var views = awaitViews(request, tenant, fetch);
+    return views.stream().allMatch(LogView::isAtEnd)
+        ? write(request, fetch, views)
+        : request.inListingTurn(() -> write(request, fetch, views));
+  }
+
+  /**
+   * One record may be far larger than the reserved bytes. So records are read in a turn, and their
+   * size counts against the tenant's room before its next fetch reserves any.
+   */
+  private JsonOut write(ApiRequest request, FetchRequest fetch, List<LogView> views) {
     int bytesMin = Math.min(ANSWER_BYTES_MIN, fetch.bytesMax());
     var share = request.reserve(bytesMin, fetch.bytesMax());
-    var answer = new FetchAnswer(calls, cipher, tenant, share.bytes());
+    var answer = new FetchAnswer(calls, cipher, request.tenant(), share.bytes());
     var json = answer.write(views);
+    share.resize(json.buffer().length);
 
     requests.increment();
     records.add(answer.records());

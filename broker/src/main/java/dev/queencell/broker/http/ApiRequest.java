@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -96,6 +97,16 @@ public final class ApiRequest {
     return hold(api.engine().shares().reserve(payer, bytesMin, bytesMax));
   }
 
+  /** Puts stored items together in one of the few turns that lists take. */
+  public <T> T inListingTurn(Supplier<T> work) {
+    var turn = api.engine().shares().listings.take(payer, ApiRoutes.LISTING_WAIT_MS_MAX);
+    try {
+      return work.get();
+    } finally {
+      turn.end(0);
+    }
+  }
+
   /** Whether the route only reads, and the size of its answer follows from what is stored. */
   boolean isListing() {
     var route = Routing.of(ctx);
@@ -167,7 +178,7 @@ public final class ApiRequest {
 
   /** The body, a small JSON object. */
   public ObjectNode json() {
-    return body(Json::readObject);
+    return body(Json::readSmallObject);
   }
 
   /** The body, a JSON object whose encoding is checked first. */
@@ -180,7 +191,7 @@ public final class ApiRequest {
     if (invalid >= 0) {
       throw BodyScan.bad("invalid UTF-8 at byte " + invalid);
     }
-    return Json.readObject(body);
+    return Json.readSmallObject(body);
   }
 
   /** A field of a body that must be a string; null when it is absent or null. */

@@ -27,7 +27,7 @@ public record ApiRoutes(
     BodyBudget bodies,
     UnaryOperator<Handler> wrapper) {
   /** A little before published clients stop waiting, together with a wait for room. */
-  private static final long LISTING_WAIT_MS_MAX = 20_000;
+  static final long LISTING_WAIT_MS_MAX = 20_000;
 
   /** The CPU that a byte of an answer takes in broker, kernel and proxy, roughly. */
   private static final long ANSWER_BYTE_NANOS = 5;

@@ -1,0 +1,53 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.http.server.HttpServer;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A standby whose owner reads a request whole, and goes away without an answer. */
+class StandbyRepeatTest {
+  private final AtomicInteger tries = new AtomicInteger();
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          DELETE | resources/queues/q | ''            | 1
+          POST   | configure          | {"queue":"q"} | 1
+          POST   | ack  | {"transactionId":"t","partitionId":"p","status":"failed"}               | 1
+          POST   | ack  | {"transactionId":"t","partitionId":"p","status":"failed","leaseId":"l"} | 2
+          POST   | lease/l/extend     | {}            | 2
+          """)
+  void aRequestInDoubtIsSentAgainOnlyWhereTheProxyWouldSendItAgain(
+      String method, String path, String body, int expected) {
+    var engine = new FixtureEngine();
+    engine.role = Role.STANDBY;
+    try (var owner = HttpServer.start("127.0.0.1", 0, 100, routes -> routes.before(this::serve));
+        var standby = new ApiFixture(engine, false)) {
+      engine.ownerUrl = "http://127.0.0.1:" + owner.port();
+      var request = standby.request("/api/v1/" + path);
+      var answer = standby.send(request.method(method, BodyPublishers.ofString(body)));
+      assertEquals(expected, tries.get());
+      assertEquals(expected == 1 ? 503 : 200, answer.status());
+      assertEquals(expected == 1 ? "unknown" : null, answer.header("x-queen-done"));
+    }
+  }
+
+  private void serve(Context ctx) throws IOException {
+    ctx.skipRemainingHandlers();
+    var body = HttpServer.body(ctx, 1024);
+    if (tries.incrementAndGet() == 1) {
+      HttpServer.cut(ctx);
+    } else {
+      HttpServer.json(ctx, 200, body);
+    }
+  }
+}
