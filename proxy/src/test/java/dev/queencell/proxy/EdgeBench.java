@@ -25,6 +25,11 @@ final class EdgeBench implements AutoCloseable {
 
   /** Starts the real broker, with tenants. */
   static JavaProcess realBroker(TestDatabase messages) {
+    return brokerOn(messages).start();
+  }
+
+  /** The same before its start. */
+  static JavaProcess.Launch brokerOn(TestDatabase messages) {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", "0")
         .env("PG_HOST", messages.host())
@@ -33,8 +38,7 @@ final class EdgeBench implements AutoCloseable {
         .env("PG_PASSWORD", messages.password())
         .env("PG_DB", messages.database())
         .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
-        .start();
+        .env("QUEEN_KV_TRUSTED_PROXY", "true");
   }
 
   /** One more proxy, which enforces limits and waits only shortly for a broker. */

@@ -160,6 +160,20 @@ final class IsolationCases {
       String id,
       String queryId,
       String job) {
+    Things withGroup(String other) {
+      return new Things(
+          queue,
+          partition,
+          other,
+          traceName,
+          transactionId,
+          partitionId,
+          leaseId,
+          id,
+          queryId,
+          job);
+    }
+
     private String fill(String text) {
       return text.replace("{ackOperation}", "{\"type\":\"ack\"," + ACK)
           .replace("{ack}", "{" + ACK)

@@ -1,0 +1,317 @@
+package dev.queencell.proxy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.Json;
+import dev.queencell.http.route.Repeat;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteTable;
+import dev.queencell.proxy.IsolationCases.Line;
+import dev.queencell.proxy.IsolationCases.Things;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Every row of the table of routes, at a broker and a proxy with small heaps: read by fifty clients
+ * that never take their answers, on the largest items that can be stored, and called with the
+ * largest bodies. Both services end at their first {@code OutOfMemoryError}, as in a cell, and a
+ * second tenant is served throughout.
+ */
+class RouteBoundsIT {
+  private static final int MIB = 1 << 20;
+  private static final int READERS = 50;
+  private static final int PROXY_BODY_BYTES_MAX = 16 * MIB;
+
+  /** Of each shape, so many bytes are sent at once: fifty small bodies, or one large one. */
+  private static final int SENT_BYTES = 16 * MIB;
+
+  /** The readers have got what they will get when so many calls of the neighbour change nothing. */
+  private static final int CALM_CALLS = 10;
+
+  private static final int ANSWER_TIMEOUT_MS = 120_000;
+
+  @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+
+  private static JavaProcess broker;
+  private static JavaProcess proxy;
+  private static EdgeBench bench;
+  private static Door atBroker;
+  private static Door atProxy;
+  private static Door neighbour;
+  private static Things stored;
+
+  /** A port, and the headers that name a tenant there. */
+  private record Door(int port, String headers, int bodyBytesMax) {
+    static Door atProxy(int port, TenantState.Tenant who) {
+      var headers = "Host: %s\r\nAuthorization: Bearer %s\r\n".formatted(who.host(), who.key());
+      return new Door(port, headers, PROXY_BODY_BYTES_MAX);
+    }
+
+    /** Sends a head, over a connection that takes little of an answer by itself. */
+    Socket open(String method, String target, String moreHeaders) throws IOException {
+      var socket = new Socket();
+      socket.setReceiveBufferSize(16 * 1024);
+      socket.setSoTimeout(ANSWER_TIMEOUT_MS);
+      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      var head = "%s %s HTTP/1.1\r\n%s%s\r\n\r\n".formatted(method, target, headers, moreHeaders);
+      socket.getOutputStream().write(head.getBytes(UTF_8));
+      return socket;
+    }
+
+    Socket send(String method, String target, byte[] body) throws IOException {
+      var socket = open(method, target, "Content-Length: " + body.length);
+      try {
+        socket.getOutputStream().write(body);
+      } catch (SocketException e) {
+        // Refused before its end: the answer is there, or the connection was reset.
+        socket.close();
+      }
+      return socket;
+    }
+
+    JsonNode done(String method, String target, String body) throws IOException {
+      try (var socket = send(method, target, body.replace('\'', '"').getBytes(UTF_8))) {
+        var answer = EdgeClient.read(socket.getInputStream(), method);
+        assertTrue(answer.status() < 300, () -> target + ": " + answer.text());
+        return Json.mapper().readTree(answer.body());
+      }
+    }
+  }
+
+  @BeforeAll
+  static void startCell(@TempDir Path spool) throws IOException {
+    broker =
+        small(EdgeBench.brokerOn(MESSAGES).env("FILE_BUFFER_DIR", spool.toString()), "-Xmx400m");
+    bench = new EdgeBench(STATE);
+    int brokerPort = portOf(broker);
+    bench.state.useBroker(brokerPort);
+    var launch = JavaProcess.ofClass("dev.queencell.proxy.ProxyMain");
+    proxy = small(launch.env(bench.environment(Map.of())), "-Xmx128m");
+    var heavy = bench.state.tenant("bench");
+    var named = "Host: localhost\r\nx-queen-tenant: " + heavy.brokerTenantUuid() + "\r\n";
+    atBroker = new Door(brokerPort, named, Integer.MAX_VALUE);
+    stored = storeLargestItems();
+    atProxy = Door.atProxy(portOf(proxy), heavy);
+    neighbour = Door.atProxy(atProxy.port, bench.state.tenant("bench"));
+  }
+
+  private static JavaProcess small(JavaProcess.Launch launch, String heap) {
+    return launch
+        .jvmFlag(heap)
+        .jvmFlag("-XX:MaxDirectMemorySize=48m")
+        .jvmFlag("-XX:+ExitOnOutOfMemoryError")
+        .start();
+  }
+
+  private static int portOf(JavaProcess service) {
+    try {
+      return service.awaitReady().getPort();
+    } catch (AssertionError e) {
+      throw new AssertionError(lastLines(service), e);
+    }
+  }
+
+  @AfterAll
+  static void stopCell() {
+    proxy.close();
+    bench.close();
+    broker.close();
+  }
+
+  /** The payloads pack well, so that their stored size says nothing of their size in memory. */
+  private static Things storeLargestItems() throws IOException {
+    atBroker.done("POST", "/api/v1/configure", "{'queue':'q','namespace':'q-ns','task':'q-task'}");
+    for (int i = 0; i < 3; i++) {
+      var item = "{'queue':'q','partition':'p','transactionId':'t%d','payload':%s}";
+      var push = "{'items':[" + item.replace("%d", "" + i).replace("%s", text(16 * MIB)) + "]}";
+      atBroker.done("POST", "/api/v1/push", push);
+    }
+    var popped =
+        atBroker.done("GET", "/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all", "");
+    var partitionId = popped.at("/messages/0/partitionId").asString();
+    var address = "'partitionId':'" + partitionId + "','transactionId':'t0'";
+    atBroker.done("POST", "/api/v1/ack", "{" + address + ",'consumerGroup':'g','status':'dlq'}");
+    var letter = atBroker.done("GET", "/api/v1/dlq", "").at("/messages/0/id").asString();
+    var query = "{'name':'q','source_queue':'q','config_hash':'h'}";
+    var queryId = atBroker.done("POST", "/streams/v1/queries", query).get("query_id").asString();
+    for (int i = 0; i < 16; i++) {
+      storeBesideMessages(
+          address, "'query_id':'%s','partition_id':'%s'".formatted(queryId, partitionId), i);
+    }
+    var unknown = UUID.randomUUID().toString();
+    return new Things("q", "p", "g", "n", "t0", partitionId, unknown, letter, queryId, unknown);
+  }
+
+  private static void storeBesideMessages(String message, String stream, int i) throws IOException {
+    var key = "k".repeat(i + 1);
+    var trace = "{%s,'traceNames':'n','data':%s}".formatted(message, text(MIB / 4));
+    atBroker.done("POST", "/api/v1/traces", trace);
+    for (var more : List.of("", "1", "2", "3")) {
+      var put = "{'forever':true,'value':%s}".formatted(text(MIB / 16));
+      atBroker.done("PUT", "/api/v1/kv/q/" + key + more, put);
+    }
+    var change = "{'type':'upsert','key':'%s','value':%s}".formatted(key, text(MIB - 1024));
+    var cycle = "{%s,'consumer_group':'g','state_ops':[%s]}".formatted(stream, change);
+    atBroker.done("POST", "/streams/v1/cycle", cycle);
+    if (i < 4) {
+      var payload = Base64.getEncoder().encodeToString(new byte[MIB]);
+      var timer = "'op':'schedule','queue':'q','delayMs':3600000,'txn':'t','timerKey':'" + key;
+      atBroker.done("POST", "/api/v1/timers", "[{%s','payload':'%s'}]".formatted(timer, payload));
+      var push = "{'queue':'q','messages':[{'payload':%s}]}".formatted(text(2 * MIB));
+      atBroker.done("POST", "/api/v1/ephemeral/push", push);
+    }
+  }
+
+  private static String text(int bytes) {
+    return "'" + "x".repeat(bytes - 2) + "'";
+  }
+
+  /** Reads first, then pops, and deletions last: each finds the items still there. */
+  static List<Route> routes() {
+    Comparator<Route> byHarm =
+        Comparator.comparing((Route route) -> route.takes() != null)
+            .thenComparing(route -> route.repeat() != Repeat.ALWAYS)
+            .thenComparing(Route::pops);
+    return RouteTable.all().reversed().stream().sorted(byHarm).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("routes")
+  void noServiceEndsAndTheNeighbourIsServed(Route route) throws Exception {
+    var door = LargestCalls.isForTenants(route) ? atProxy : atBroker;
+    var lines = LargestCalls.ordinary(route);
+    try {
+      for (var line : lines) {
+        leaveAnswersUnread(door, route, line);
+      }
+      if (!route.method().equals("GET")) {
+        sendLargestBodies(door, route, lines.getLast());
+        if (route.bodyBytesMax() > door.bodyBytesMax) {
+          sendLargestBodies(atBroker, route, lines.getLast());
+        }
+        refusesALargerBody(door, route, lines.getLast());
+        refusesALargerBody(atBroker, route, lines.getLast());
+      }
+      neighbourIsServed();
+    } finally {
+      for (var service : List.of(broker, proxy)) {
+        assertTrue(service.isAlive(), () -> lastLines(service));
+      }
+    }
+  }
+
+  private static String lastLines(JavaProcess service) {
+    var lines = service.output();
+    return String.join("\n", lines.subList(Math.max(0, lines.size() - 10), lines.size()));
+  }
+
+  private static void leaveAnswersUnread(Door door, Route route, Line line) throws IOException {
+    var readers = new ArrayList<Socket>();
+    try {
+      for (int i = 0; i < READERS; i++) {
+        // Each pop is the first one of its group, so that all get the same messages.
+        var things = route.pops() ? stored.withGroup(UUID.randomUUID().toString()) : stored;
+        var body = line.body(things) == null ? "" : line.body(things);
+        var target = LargestCalls.target(route, line, things);
+        readers.add(door.send(route.method(), target, body.getBytes(UTF_8)));
+      }
+      Await.until("a reader is answered", () -> answered(readers) > 0);
+      for (int calm = 0; calm < CALM_CALLS && answered(readers) < READERS; ) {
+        long before = answered(readers);
+        neighbourIsServed();
+        calm = answered(readers) == before ? calm + 1 : 0;
+      }
+      for (var reader : readers) {
+        if (isAnswered(reader)) {
+          assertNotEquals(500, status(reader), line::toString);
+        }
+      }
+    } finally {
+      for (var reader : readers) {
+        reader.close();
+      }
+    }
+  }
+
+  private static void sendLargestBodies(Door door, Route route, Line line) throws Exception {
+    int bytes = Math.min(route.bodyBytesMax(), door.bodyBytesMax);
+    var target = LargestCalls.target(route, line, stored);
+    var senders = new ArrayList<Callable<Integer>>();
+    for (var body : LargestCalls.bodies(line.body(stored), bytes)) {
+      for (int i = 0; i < Math.clamp(SENT_BYTES / bytes, 1, READERS); i++) {
+        senders.add(
+            () -> {
+              try (var socket = door.send(route.method(), target, body)) {
+                return socket.isClosed() ? 0 : status(socket);
+              }
+            });
+      }
+    }
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var status : threads.invokeAll(senders)) {
+        assertNotEquals(500, status.get());
+      }
+    }
+  }
+
+  /** The broker does not look at the body of a call that has no use for one. */
+  private static void refusesALargerBody(Door door, Route route, Line line) throws IOException {
+    if (door.equals(atProxy) || route.takes() != null || line.body().length() > "{}".length()) {
+      var announced = "Expect: 100-continue\r\nContent-Length: " + (route.bodyBytesMax() + 1);
+      try (var socket =
+          door.open(route.method(), LargestCalls.target(route, line, stored), announced)) {
+        assertEquals(413, status(socket));
+      }
+    }
+  }
+
+  private static void neighbourIsServed() throws IOException {
+    neighbour.done("POST", "/api/v1/push", "{'items':[{'queue':'q','payload':'quiet'}]}");
+    var popped = neighbour.done("GET", "/api/v1/pop/queue/q?autoAck=true", "");
+    assertEquals("quiet", popped.at("/messages/0/data").asString());
+  }
+
+  private static long answered(List<Socket> readers) {
+    return readers.stream().filter(RouteBoundsIT::isAnswered).count();
+  }
+
+  private static boolean isAnswered(Socket reader) {
+    try {
+      return reader.getInputStream().available() > 0;
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static int status(Socket socket) throws IOException {
+    var start = new String(socket.getInputStream().readNBytes("HTTP/1.1 200".length()), UTF_8);
+    assertTrue(start.startsWith("HTTP/1.1 "), "the connection ended without an answer");
+    return Integer.parseInt(start.substring("HTTP/1.1 ".length()));
+  }
+}
