@@ -3,6 +3,7 @@ package dev.queencell.tidy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -35,8 +36,8 @@ class TidyTest {
   }
 
   @Test
-  void everyFileIsText() {
-    assertEquals("", String.join("\n", repository.binaries()));
+  void everyFileIsTextButTheScreenshotOfTheConsole() {
+    assertEquals("docs/console.png", String.join("\n", repository.binaries()));
   }
 
   @Test
@@ -95,7 +96,9 @@ class TidyTest {
 
   @Test
   void linksInTheDocumentsLeadSomewhere() {
-    assertEquals("", String.join("\n", TreeRules.brokenLinks(repository.texts())));
+    var files = new ArrayList<>(repository.texts());
+    repository.binaries().forEach(path -> files.add(new Tracked(path, false, "")));
+    assertEquals("", String.join("\n", TreeRules.brokenLinks(files)));
   }
 
   private static void assertNothing(Function<Tracked, List<String>> rule) {
