@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.examples.HelloQueue;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +36,9 @@ class ClientAgainstBrokerIT {
 
   static JavaProcess brokerOn(TestDatabase database) {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
-        .env("PORT", "0")
+        // The port names the spool's folder, which a broker of another module's tests must not
+        // share.
+        .env("PORT", Integer.toString(Ports.free()))
         .env("PG_HOST", database.host())
         .env("PG_PORT", Integer.toString(database.port()))
         .env("PG_USER", database.user())
