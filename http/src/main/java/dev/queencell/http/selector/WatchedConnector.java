@@ -11,6 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import jdk.net.ExtendedSocketOptions;
 import org.eclipse.jetty.io.Connection;
@@ -39,6 +41,17 @@ public final class WatchedConnector extends ServerConnector {
    */
   private static final int ACCEPTORS = 1;
 
+  /**
+   * How many accepted connections may wait for their selector. A selector opens all that wait in
+   * one turn, so a flood of new connections would hold up the requests on the open ones.
+   */
+  private static final int OPENING_MAX = 16;
+
+  private static final long OPENING_POLL_NANOS = 200_000;
+
+  /** A selector that stands still for longer keeps nobody from connecting. */
+  private static final long OPENING_WAIT_NANOS_MAX = 100_000_000;
+
   /** The selector that a connection is being registered with; Jetty has no parameter for it. */
   private static final ScopedValue<SelectorThread> WANTED = ScopedValue.newInstance();
 
@@ -50,6 +63,7 @@ public final class WatchedConnector extends ServerConnector {
   /** Outbound connections that a selector has yet to take. */
   private final Map<SelectableChannel, OutboundConnection> registering = new ConcurrentHashMap<>();
 
+  private final AtomicInteger opening = new AtomicInteger();
   private final ClientProbes probes;
   private final Consumer<WatchedConnector> onStart;
 
@@ -75,6 +89,15 @@ public final class WatchedConnector extends ServerConnector {
       SelectorThread selector, SocketChannel channel, OutboundConnection outbound) {
     registering.put(channel, outbound);
     ScopedValue.where(WANTED, selector).run(() -> getSelectorManager().accept(channel, outbound));
+  }
+
+  @Override
+  public void accept(int acceptorId) throws IOException {
+    long start = System.nanoTime();
+    while (opening.get() >= OPENING_MAX && System.nanoTime() - start < OPENING_WAIT_NANOS_MAX) {
+      LockSupport.parkNanos(OPENING_POLL_NANOS);
+    }
+    super.accept(acceptorId);
   }
 
   @Override
@@ -175,6 +198,8 @@ public final class WatchedConnector extends ServerConnector {
       if (attachment instanceof OutboundConnection outbound) {
         registering.remove(((SocketChannelEndPoint) connection.getEndPoint()).getChannel());
         outbound.opened();
+      } else {
+        opening.decrementAndGet();
       }
     }
 
@@ -191,6 +216,7 @@ public final class WatchedConnector extends ServerConnector {
     @Override
     protected void onAccepting(SelectableChannel channel) {
       if (!registering.containsKey(channel)) {
+        opening.incrementAndGet();
         super.onAccepting(channel);
       }
     }
@@ -206,6 +232,7 @@ public final class WatchedConnector extends ServerConnector {
     protected void onAcceptFailed(SelectableChannel channel, Throwable cause) {
       var outbound = registering.remove(channel);
       if (outbound == null) {
+        opening.decrementAndGet();
         super.onAcceptFailed(channel, cause);
       } else {
         outbound.failed();
