@@ -25,6 +25,12 @@ public final class Inbox {
 
   private static final long TURN_BYTES = 256 * 1024;
 
+  /**
+   * After a turn of this size each other tenant gets one more turn, and the commit closes. Another
+   * large body would save nothing by sharing the commit, and would double everybody's wait.
+   */
+  private static final long LARGE_TURN_BYTES = 1024 * 1024;
+
   /** With so much waiting, a commit's own cost is small beside that of its rows. */
   private static final int ENOUGH_WORKS = 128;
 
@@ -187,8 +193,13 @@ public final class Inbox {
       waiting = false;
       woken = false;
       long taken = 0;
-      while (!turns.isEmpty() && into.size() < worksMax && taken < bytesMax) {
-        taken += takeTurn(into, worksMax);
+      int turnsLeft = Integer.MAX_VALUE;
+      while (turnsLeft > 0 && !turns.isEmpty() && into.size() < worksMax && taken < bytesMax) {
+        int otherTenants = turns.size() - 1;
+        long turnBytes = takeTurn(into, worksMax);
+        taken += turnBytes;
+        turnsLeft =
+            Math.min(turnsLeft - 1, turnBytes < LARGE_TURN_BYTES ? turnsLeft : otherTenants);
       }
       bytes -= taken;
       urgent = works > 0;

@@ -151,9 +151,21 @@ class WriterPartsTest {
   private static final class Item extends Work {
     final String name;
 
+    private final long bytes;
+
     Item(UUID tenant, String name) {
+      this(tenant, name, 0);
+    }
+
+    Item(UUID tenant, String name, long bytes) {
       super(tenant);
       this.name = name;
+      this.bytes = bytes;
+    }
+
+    @Override
+    long bytes() {
+      return bytes;
     }
 
     @Override
@@ -186,6 +198,20 @@ class WriterPartsTest {
     inbox.goOn();
     writer.join();
     assertEquals(2, taken.size());
+  }
+
+  @Test
+  void aCommitTakesOneLargeBodyOfATenantAndTheWorkOfTheOthers() throws InterruptedException {
+    var inbox = new Inbox(new WorkMeters(), _ -> {});
+    var heavy = UUID.randomUUID();
+    inbox.put(new Item(heavy, "large", 2 << 20));
+    inbox.put(new Item(heavy, "next large", 2 << 20));
+    inbox.put(new Item(UUID.randomUUID(), "modest", 100));
+    var first = new ArrayList<Work>();
+    inbox.gather(first, 0, 100, 8 << 20);
+    assertEquals(
+        List.of("large", "modest"), first.stream().map(work -> ((Item) work).name).toList());
+    assertEquals(1, inbox.close().size());
   }
 
   @Test

@@ -154,11 +154,12 @@ final class Admission {
     if (!isPerson) {
       pause(limits.takeRequest(purpose));
     }
-    if (purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()))) {
-      pause(limits.bytesPauseMs());
-      limits.resume();
-    }
+    boolean isPaced = purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()));
+    long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
+    // Counted before the pause, or all large bodies that pause now would go on at the same instant.
     limits.moved(Math.clamp(exchange.bodyLength, 0, exchange.route.bodyBytesMax()));
+    pause(pauseMs);
+    limits.resume();
   }
 
   private boolean isAtLimit() {

@@ -9,8 +9,8 @@ ALTER TABLE plans
 UPDATE plans AS p
 SET max_groups = s.groups, max_connections = s.connections, max_bytes_per_sec = s.mib * 1048576
 FROM (VALUES ('free', 500, 200, 8),
-             ('dev', 1500, 500, 16),
-             ('pro', 5000, 2000, 32),
+             ('dev', 1500, 500, 12),
+             ('pro', 5000, 2000, 16),
              ('dedicated-s', 25000, 10000, 128)) AS s (code, groups, connections, mib)
 WHERE p.code = s.code;
 
