@@ -195,6 +195,18 @@ class StreamsIT {
   }
 
   @Test
+  void aDeleteWithAnUnknownFieldIsRefusedAndDeletesNothing() {
+    cycle("'state_ops':[%s]".formatted(upsert("k", "1")));
+    var delete = "'state_ops':[{'type':'delete','key':'k',%s}]";
+    assertEquals(
+        400,
+        client.send("POST", "/streams/v1/cycle", body(delete.formatted("'expect':2"))).status());
+    assertEquals(1, state("").size());
+    cycle(delete.formatted("'value':{}"));
+    assertEquals(0, state("").size());
+  }
+
+  @Test
   void anOutputWithoutAQueueUndoesItsCycle() {
     for (var output : List.of("{'payload':1}", "{'queue':'','data':1}")) {
       var answer =

@@ -32,6 +32,9 @@ record CycleBody(
   private static final int VALUE_BYTES_MAX = 1024 * 1024;
   private static final Slice EMPTY = Slice.utf8("{}");
 
+  /** With the value of an upsert, which clients send that build all operations in one shape. */
+  private static final List<String> DELETE_FIELDS = List.of("type", "key", "value");
+
   /**
    * A change of state.
    *
@@ -49,7 +52,8 @@ record CycleBody(
           var value = json(op, "value", VALUE_BYTES_MAX);
           changes.add(new Change(key(address, op), value, ripeAtMicros(value)));
         }
-        case "delete" -> changes.add(new Change(key(address, op), null, Entry.NEVER));
+        case "delete" ->
+            changes.add(new Change(key(address, op.only(DELETE_FIELDS)), null, Entry.NEVER));
         default -> problem = op.place("type") + " must be upsert or delete";
       }
     }
