@@ -143,16 +143,20 @@ class TimersIT {
 
   @Test
   void aTimerThatCannotFireBecomesADeadLetterThatIsNotReplayed() {
+    wire.configure("q", "{\"encryptionEnabled\":true}");
     timers(
         schedule("t", 0, "a", Zstd.compress(new byte[2 << 20]), ",'payloadZstd':true"),
-        schedule("u", 0, "b", new byte[3], ",'payloadZstd':true"),
+        schedule("u", 0, "b", new byte[3], ",'payloadZstd':true,'headers':{'pin':'secret'}"),
         schedule("sound", 0, "sound"));
+    wire.configure("q", "{\"encryptionEnabled\":false}");
     assertEquals(List.of("sound"), WireClient.texts(take(1)));
     Await.until("no timer is pending", () -> client.get("timers/q").get("rows").isEmpty());
     var letters = client.get("dlq?queue=q").get("messages");
     assertEquals(
         "__timer__ __timer__ 5 5",
         each(letters, "consumerGroup") + " " + each(letters, "retryCount"));
+    assertEquals("secret", letters.findValue("pin").asString());
+    assertEquals(0, cell.count("queen.dead_letters WHERE position('secret' IN headers) > 0"));
     assertEquals(
         400,
         wire.post("/api/v1/dlq/" + fields(letters.get(0), "id") + "/replay", Json.object())

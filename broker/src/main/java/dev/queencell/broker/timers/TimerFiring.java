@@ -51,7 +51,13 @@ public final class TimerFiring implements AutoCloseable {
    *
    * @param problem why it can't fire, and the message holds the payload as it is stored; or null
    */
-  private record Shot(Entry entry, PendingTimer timer, PushItem message, String problem) {}
+  private record Shot(
+      Entry entry, PendingTimer timer, PushItem message, String problem, boolean decrypted) {
+    /** The message to append or to file as a dead letter; encrypted again if its timer was. */
+    PushItem toStore(RiderMessages messages) {
+      return decrypted ? messages.keptEncrypted(message) : message;
+    }
+  }
 
   /** Starts to fire. */
   public TimerFiring(WriterCalls calls, PayloadCipher cipher, Maintenance maintenance) {
@@ -79,11 +85,9 @@ public final class TimerFiring implements AutoCloseable {
                   + PendingTimer.PAYLOAD_BYTES_MAX
                   + " bytes";
     }
-    return new Shot(
-        entry,
-        timer,
-        timer.message(entry.key().space(), asJson(plain == null ? stored : plain), cipher),
-        problem);
+    var payload = asJson(plain != null ? plain : opened != null ? opened : stored);
+    var message = timer.message(entry.key().space(), payload, cipher);
+    return new Shot(entry, timer, message, problem, timer.sealed() && opened != null);
   }
 
   private static byte[] unpacked(byte[] packed) {
@@ -146,8 +150,7 @@ public final class TimerFiring implements AutoCloseable {
             shot.problem() == null ? messages.refusal(shot.message().queue()) : shot.problem();
         if (problem == null) {
           writer.entries.remove(shot.entry().key());
-          messages.append(
-              shot.timer().sealed() ? messages.keptEncrypted(shot.message()) : shot.message());
+          messages.append(shot.toStore(messages));
           fired.increment();
         } else {
           fail(writer, shot, problem);
@@ -163,7 +166,8 @@ public final class TimerFiring implements AutoCloseable {
         writer.entries.put(shot.entry().key(), retryAt, timer.attributes(), shot.entry().value());
       } else {
         writer.entries.remove(shot.entry().key());
-        new RiderMessages(writer, tenant).deadLetter(shot.message(), problem, timer.attempts());
+        var messages = new RiderMessages(writer, tenant);
+        messages.deadLetter(shot.toStore(messages), problem, timer.attempts());
       }
     }
   }
