@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.rule.Visibility;
-import java.util.List;
 
 /**
  * Steps over messages that have been due for longer than their queue's {@code ttl}: for the group
@@ -45,8 +44,7 @@ final class PopTtl {
 
   private static void lookFor(
       Deliveries delivery, GroupCursor cursor, long from, long aliveFromMicros) {
-
-    cursor.fetched = List.of();
+    delivery.reader.drop(cursor);
     int moves = cursor.beginFetch();
     delivery.reader.startSince(
         cursor.partition,
