@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 
 /**
  * One tenant's large reads and due timers beside another tenant, under a small budget of answers.
@@ -130,6 +131,39 @@ class SharesIT {
     assertTrue(cell.engine.stats().coldReads() - before >= 6);
     assertEquals(
         200, heavy.get("/api/v1/messages/%s/first".formatted(first.partitionId())).status());
+  }
+
+  @Test
+  void aTransactionHoldsNoMoreDeadLettersThanOneAnswerHasMessages() {
+    var leased = new ArrayList<Message>();
+    for (int i = 0; i < 8; i++) {
+      var body = Json.object();
+      var item = body.putArray("items").addObject();
+      item.put("queue", "q").put("partition", "p" + i).put("payload", LARGE);
+      assertEquals(201, heavy.post("/api/v1/push", body).status());
+      leased.add(heavy.pop("q", "").getFirst());
+    }
+    var refused = deadLetter(leased);
+    assertEquals("false ack_rejected", StateFixture.fields(refused, "success", "reason"));
+    assertEquals(8, leased());
+    assertTrue(deadLetter(leased.subList(0, 4)).get("success").asBoolean());
+    assertTrue(deadLetter(leased.subList(4, 8)).get("success").asBoolean());
+    pages("dlq", "messages", 8);
+  }
+
+  private JsonNode deadLetter(List<Message> messages) {
+    var body = Json.object();
+    var operations = body.putArray("operations");
+    for (var message : messages) {
+      operations
+          .addObject()
+          .put("type", "ack")
+          .put("transactionId", message.transactionId())
+          .put("partitionId", message.partitionId())
+          .put("leaseId", message.leaseId())
+          .put("status", "dlq");
+    }
+    return heavy.post("/api/v1/transaction", body).json();
   }
 
   /** Reads a list page by page; returns the number of pages. */

@@ -280,6 +280,11 @@ final class AckGroup {
     return poison.holds(decision.deadLetter()) ? Step.READY : refused(AckOutcome.DLQ_REJECTED);
   }
 
+  /** The size of the message that a ready group turns into a dead letter; 0 for none. */
+  int deadLetterBytes() {
+    return decision.deadLetter() < 0 ? 0 : poison.bytes(decision.deadLetter());
+  }
+
   /** Does what was decided; only behind a {@link #prepare} that was ready, with nothing between. */
   AckOutcome[] apply(Writer writer) {
     long dead = decision.deadLetter();

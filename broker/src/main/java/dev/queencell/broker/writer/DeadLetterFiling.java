@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Segment;
 
@@ -13,6 +14,8 @@ final class DeadLetterFiling {
 
   private Segment segment;
   private long readOffset = -1;
+  private long measuredOffset = -1;
+  private int measuredBytes;
 
   /** Looks for the message; true when it must be read, after which {@code then} runs. */
   boolean reads(Deliveries delivery, GroupCursor cursor, long offset, Runnable then) {
@@ -36,6 +39,17 @@ final class DeadLetterFiling {
   /** Whether the message was found; retention may have been faster. */
   boolean holds(long offset) {
     return segment != null && offset >= segment.base() && offset < segment.end();
+  }
+
+  /** The size of the message that was found. */
+  int bytes(long offset) {
+    if (measuredOffset != offset) {
+      var frames = new Frames.Reader(segment.frames());
+      frames.skip((int) (offset - segment.base()));
+      measuredBytes = frames.skipOne();
+      measuredOffset = offset;
+    }
+    return measuredBytes;
   }
 
   /** Files the message, with a cause for people and the failures that were counted for it. */

@@ -52,6 +52,9 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   private Outcome refusal;
 
+  /** Null until an acknowledgement makes a dead letter. */
+  private DeadLetterShare deadLetters;
+
   /** A key in a partition, by names: the partition may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
@@ -101,8 +104,14 @@ final class TransactionWork extends WriterWork<Outcome> {
     if (step == Step.READY) {
       step = preparePushes(writer);
     }
+    long letterBytes = 0;
     for (var each = acks.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
-      step = prepareAcks(writer, each.next());
+      var group = each.next();
+      step = prepareAcks(writer, group);
+      if (step == Step.READY && group.deadLetterBytes() > 0) {
+        step = holdDeadLetter(writer, group, letterBytes);
+        letterBytes += group.deadLetterBytes();
+      }
     }
     if (step != Step.READING) {
       finish(writer, step == Step.READY ? Outcome.done(apply(writer)) : refusal);
@@ -169,6 +178,22 @@ final class TransactionWork extends WriterWork<Outcome> {
       }
     }
     return step;
+  }
+
+  private Step holdDeadLetter(Writer writer, AckGroup group, long bytesBefore) {
+    if (deadLetters == null) {
+      var share = new DeadLetterShare(writer.delivery.answers, tenant);
+      var _ = future.whenComplete((outcome, failure) -> share.close());
+      deadLetters = share;
+    }
+    if (deadLetters.admits(bytesBefore, group.deadLetterBytes())) {
+      return Step.READY;
+    }
+    var error =
+        "the dead letters of this transaction exceed %d bytes; send them in several transactions"
+            .formatted(deadLetters.bytesMax);
+    refusal = rejected(acks.get(group).getFirst(), error);
+    return Step.REFUSED;
   }
 
   private static String why(Verdict verdict, AckItem item) {
