@@ -50,7 +50,33 @@ class SharesIT extends EdgeFixture {
 
     assertEquals(201, push(quiet, ONE).status());
     assertEquals(200, client.get("/live").host("x").send().status());
-    assertTrue(EdgeBench.metric(proxy, "queencell_proxy_connections_closed") >= 100 - 32);
+    assertTrue(gauge("connections_closed") >= 100 - 32);
+  }
+
+  @Test
+  void clientsThatCloseLeaveNothingCounted() throws IOException {
+    double freeBytes = gauge("body_free_bytes");
+    connect();
+    pop(connect());
+    send(connect(), "GET /api/v1/pop/queue/q?wait=true", "");
+    for (var call : List.of("POST /api/v1/push", "POST /api/v1/ack/batch")) {
+      send(connect(), call, "Content-Length: 10000\r\n");
+      send(connect(), call, "Content-Length: 1000000\r\n");
+    }
+    Await.until(
+        "all are counted",
+        () ->
+            gauge("connections") == sockets.size()
+                && gauge("parked_pops") == 1
+                && gauge("body_free_bytes") < freeBytes);
+
+    closeSockets();
+
+    for (var name :
+        List.of("connections", "parked_pops", "calls_running", "broker_connections_in_use")) {
+      Await.until("no " + name, () -> gauge(name) == 0);
+    }
+    Await.until("the memory is back", () -> gauge("body_free_bytes") == freeBytes);
   }
 
   @Test
@@ -126,10 +152,23 @@ class SharesIT extends EdgeFixture {
   }
 
   private EdgeClient.Answer pop(Socket socket) throws IOException {
+    return answer(send(socket, "GET /api/v1/pop/queue/q", ""));
+  }
+
+  /** Sends the head of a request; each further header ends with its line end. */
+  private Socket send(Socket socket, String call, String headers) throws IOException {
     var request =
-        "GET /api/v1/pop/queue/q HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n\r\n"
-            .formatted(tenant.host(), tenant.key());
+        "%s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n%s\r\n"
+            .formatted(call, tenant.host(), tenant.key(), headers);
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    return socket;
+  }
+
+  private static EdgeClient.Answer answer(Socket socket) throws IOException {
     return EdgeClient.read(socket.getInputStream(), "GET");
+  }
+
+  private double gauge(String name) {
+    return EdgeBench.metric(proxy, "queencell_proxy_" + name);
   }
 }
