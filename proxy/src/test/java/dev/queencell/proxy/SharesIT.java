@@ -130,6 +130,15 @@ class SharesIT extends EdgeFixture {
   }
 
   @Test
+  void aBodyThatIsRefusedUnreadTakesNothingFromTheByteRate() throws IOException {
+    state.overrides(tenant, "{\"max_bytes_per_sec\": 1000}");
+    var headers = "Content-Length: 60000000\r\nExpect: 100-continue\r\n";
+
+    assertEquals(413, answer(send(connect(), "POST /api/v1/push", headers)).status());
+    assertEquals(201, push(tenant, ONE).status());
+  }
+
+  @Test
   void aStorageBlockRefusesTraces() {
     state.overrides(tenant, "{\"max_retained_bytes\": 10}");
     var trace = "{\"data\":\"more than ten bytes\"}";

@@ -157,7 +157,10 @@ final class Admission {
     boolean isPaced = purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()));
     long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
     // Counted before the pause, or all large bodies that pause now would go on at the same instant.
-    limits.moved(Math.clamp(exchange.bodyLength, 0, exchange.route.bodyBytesMax()));
+    // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
+    if (exchange.bodyLength <= bodyBytesMax()) {
+      limits.moved(Math.max(0, exchange.bodyLength));
+    }
     pause(pauseMs);
     limits.resume();
   }
@@ -276,6 +279,9 @@ final class Admission {
       new SessionCalls(edge.state).note(exchange, body());
     }
     if (bodyRead == null) {
+      if (exchange.bodyLength > bodyBytesMax()) {
+        exchange.limits.moved(exchange.bodyLength);
+      }
       // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
       edge.memory.reserve(
           exchange.share,
