@@ -139,6 +139,17 @@ class SharesIT extends EdgeFixture {
   }
 
   @Test
+  void aKeyThatIsRevokedWhileItsPopPausesIsRefused() throws IOException {
+    state.overrides(tenant, "{\"max_bytes_per_sec\": 1000}");
+    assertEquals(201, push(tenant, ONE + " ".repeat(3_000)).status());
+    var pop = send(connect(), "GET /api/v1/pop/queue/q?wait=true", "");
+
+    state.revoke(tenant);
+
+    assertRefused(401, "unauthorized", answer(pop));
+  }
+
+  @Test
   void aStorageBlockRefusesTraces() {
     state.overrides(tenant, "{\"max_retained_bytes\": 10}");
     var trace = "{\"data\":\"more than ten bytes\"}";

@@ -163,6 +163,10 @@ final class Admission {
     }
     pause(pauseMs);
     limits.resume();
+    if (pauseMs > 0) {
+      // The key may have been revoked, or the cluster suspended, during the pause.
+      var _ = admitted();
+    }
   }
 
   private boolean isAtLimit() {
