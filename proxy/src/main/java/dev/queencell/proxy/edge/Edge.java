@@ -20,7 +20,6 @@ import dev.queencell.proxy.upstream.WaitingRoom;
 import io.github.bucket4j.TimeMeter;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.LongAdder;
-import org.eclipse.jetty.http.HttpHeader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,13 +106,7 @@ public final class Edge implements ChangeFollower.Listener {
 
   /** The address of a request's client, behind the trusted proxies. */
   InetAddress client(HttpExchange http) {
-    var headers = http.headers();
-    return policy
-        .trustedProxies()
-        .client(
-            http.peer(),
-            headers.getValuesList(HttpHeader.X_FORWARDED_FOR),
-            headers.get("X-Real-IP"));
+    return policy.trustedProxies().client(http.peer(), http.headers());
   }
 
   private void readSettings() {

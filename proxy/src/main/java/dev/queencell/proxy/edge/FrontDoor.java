@@ -150,9 +150,7 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
     if (!(remote instanceof InetSocketAddress peer) || peer.getAddress() == null) {
       return "unknown";
     }
-    var forwardedFor = headers.getValuesList(HttpHeader.X_FORWARDED_FOR);
-    var client = trusted.client(peer.getAddress(), forwardedFor, headers.get("X-Real-IP"));
-    return client.getHostAddress();
+    return trusted.client(peer.getAddress(), headers).getHostAddress();
   }
 
   private static boolean isPlain(String path) {

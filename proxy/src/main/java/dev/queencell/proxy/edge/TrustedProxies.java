@@ -5,6 +5,7 @@ import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 
 /**
@@ -60,6 +61,13 @@ public final class TrustedProxies {
     throw new IllegalArgumentException("'%s' is no address and no network".formatted(entry));
   }
 
+  /** The client's address, by who holds the connection and the headers of the request. */
+  InetAddress client(InetAddress peer, HttpFields headers) {
+    return networks.isEmpty()
+        ? peer
+        : client(peer, headers.getValuesList(HttpHeader.X_FORWARDED_FOR), headers.get("X-Real-IP"));
+  }
+
   /**
    * The client's address.
    *
@@ -89,14 +97,7 @@ public final class TrustedProxies {
   /** The address of a request's client, as a text. */
   String clientOf(HttpExchange http) {
     var peer = http.peer();
-    if (peer == null) {
-      return "unknown";
-    }
-    if (networks.isEmpty()) {
-      return peer.getHostAddress();
-    }
-    var forwardedFor = http.headers().getValuesList(HttpHeader.X_FORWARDED_FOR);
-    return client(peer, forwardedFor, http.header("X-Real-IP")).getHostAddress();
+    return peer == null ? "unknown" : client(peer, http.headers()).getHostAddress();
   }
 
   /** Some proxies write {@code 192.0.2.1:5060} and {@code [2001:db8::1]:5060}. */
