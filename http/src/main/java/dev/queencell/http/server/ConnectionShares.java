@@ -249,7 +249,7 @@ public final class ConnectionShares implements Connection.Listener {
         connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
     Rank rank;
     if (connection.getBytesIn() == 0 && hasUnreadBytes(socket)) {
-      // In a rush of new clients it is the server that is late.
+      // Its first request has come and waits to be read: the connection only looks idle.
       rank = Rank.KEPT;
     } else if (isIdle && socket.isOutputShutdown()) {
       rank = Rank.ENDED;

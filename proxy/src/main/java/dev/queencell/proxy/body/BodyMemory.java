@@ -26,12 +26,12 @@ import java.util.concurrent.TimeUnit;
  * <p>Tiny bodies are not counted: connections bound them. Thread-safe.
  */
 public final class BodyMemory {
-  /** What the estimate of a connection's memory includes. */
+  /** A body up to this size is not counted: the heap per connection allows for it. */
   private static final int UNCOUNTED_BYTES_MAX = 2 * 1024;
 
   private static final int FIRST_BYTES = 16 * 1024;
 
-  /** A body that has come so far is most likely to come whole, and is copied no more. */
+  /** After this many bytes a body gets all its memory at once, and is copied no more. */
   private static final int PROVEN_BYTES = 1024 * 1024;
 
   private static final int GROWTH = 8;
@@ -39,7 +39,7 @@ public final class BodyMemory {
   private static final int MODEST_PARTS = 16;
   private static final long WAIT_MS_MAX = 20_000;
 
-  /** A body has so long, and a second more for each so many bytes. */
+  /** The time for reading a body, plus a second for each {@link #BYTES_PER_SECOND_MIN} read. */
   private static final long READ_SECONDS = 15;
 
   private static final long BYTES_PER_SECOND_MIN = 64 * 1024;
@@ -87,7 +87,7 @@ public final class BodyMemory {
       return bytes <= UNCOUNTED_BYTES_MAX || grant(this, bytes);
     }
 
-    /** Whether it is the one that others may have to wait for. */
+    /** Whether this is the one body that goes on uncounted; other bodies may wait for its end. */
     public boolean isLastResort() {
       return uncounted;
     }

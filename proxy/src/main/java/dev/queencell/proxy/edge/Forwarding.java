@@ -222,7 +222,7 @@ final class Forwarding implements AnswerReceiver {
     if (answer.isInOnePiece() && BrokerRefusal.isOne(answer.status())) {
       guarded(this::refused);
     } else if (clientEnded && answer.isInOnePiece() && attempts.hasLeased(answer.status())) {
-      // The answer has crossed the half-close.
+      // The broker leased the messages before it heard that the client has left.
       attempts.returnLease();
       leave();
       edge.metrics.clientGone();

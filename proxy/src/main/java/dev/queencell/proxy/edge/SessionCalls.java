@@ -22,7 +22,6 @@ record SessionCalls(StateClient state) {
 
   /** Whether an admitted request belongs in the audit trail. */
   static boolean isAudited(Exchange exchange) {
-
     boolean byPerson = exchange.credential.session() != null;
     return (exchange.manages() && !exchange.reads() && byPerson)
         || exchange.route.is(Operation.INTERVENTION);

@@ -36,7 +36,7 @@ public final class Meter implements AutoCloseable {
   /** The tenant state takes no larger batch. */
   public static final int BATCH_ROWS_MAX = UsageFile.SLOTS;
 
-  /** A batch of so many rows takes the tenant state less than a period of the CPU cap. */
+  /** Few enough rows that storing a batch does not use up one period of the cell's CPU cap. */
   public static final int BATCH_ROWS_DEFAULT = 1_000;
 
   private static final int FULL_FILES_MAX = 64;
