@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,9 @@ import java.util.Map;
 public final class ControlPlane {
   /** How many hashes one {@link #checkKeys} call takes. */
   public static final int KEY_HASHES_MAX = 256;
+
+  /** How many tenants one {@link #bootstrapAll} call takes. */
+  public static final int BOOTSTRAPS_MAX = 100;
 
   private final HttpExchange exchange;
   private final long timeoutMs;
@@ -37,7 +41,23 @@ public final class ControlPlane {
   public Tenant bootstrap(String slug, String plan, String cell, String keyName) {
     var request = Json.MAPPER.createObjectNode();
     request.put("tenant_slug", slug).put("plan", plan).put("key_name", keyName);
-    var answer = post("/api/cp/bootstrap", cell.isEmpty() ? request : request.put("cell", cell));
+    return tenant(post("/api/cp/bootstrap", cell.isEmpty() ? request : request.put("cell", cell)));
+  }
+
+  /**
+   * {@link #bootstrap} for many tenants in one transaction; answers in the order asked.
+   *
+   * @param slugs at most {@link #BOOTSTRAPS_MAX}
+   * @param cell slug of the cell to place them on
+   */
+  public List<Tenant> bootstrapAll(List<String> slugs, String plan, String cell, String keyName) {
+    var request = Map.of("tenant_slugs", slugs, "plan", plan, "cell", cell, "key_name", keyName);
+    var tenants = new ArrayList<Tenant>();
+    post("/api/cp/bootstrap/batch", request).path("tenants").forEach(one -> tenants.add(tenant(one)));
+    return tenants;
+  }
+
+  private static Tenant tenant(JsonNode answer) {
     return new Tenant(
         answer.path("tenant_id").asText(""),
         answer.path("cluster_id").asText(""),

@@ -64,6 +64,43 @@ class BootstrapIT extends ControlPlaneFixture {
   }
 
   @Test
+  void aBatchMakesWhatSingleBootstrapsMakeAndShowsEachKeyOnce() throws Exception {
+    var known = bootstrap("known");
+    var made = bootstrapBatch("\"b\", \"known\", \"a\", \"b\"");
+    assertEquals(200, made.status(), made.body()::toString);
+    var tenants = made.body().get("tenants");
+    assertEquals(known.text("cluster_id"), tenants.at("/1/cluster_id").stringValue());
+    assertTrue(tenants.at("/1/api_key").isNull());
+    assertTrue(tenants.at("/3/api_key").isNull());
+
+    var hash = sha256(tenants.at("/2/api_key").stringValue());
+    var checked = client.post("/api/cp/keys/check", "{\"key_hashes\": [\"%s\"]}".formatted(hash));
+    assertEquals("a", checked.body().at("/results/0/cluster_slug").stringValue());
+    var again = bootstrap("a");
+    for (var name : List.of("tenant_id", "cluster_id", "broker_tenant_uuid", "key_id")) {
+      assertEquals(again.text(name), tenants.get(2).get(name).stringValue());
+    }
+    assertEquals(6, count("SELECT count(*) FROM queen_proxy.changes WHERE cluster_id IS NOT NULL"));
+    assertEquals(1, count("SELECT count(DISTINCT (name, scopes)) FROM queen_proxy.api_keys"));
+    var audited = " FROM queen_proxy.operations WHERE action = 'tenant_bootstrapped'";
+    assertEquals(3, count("SELECT count(*)" + audited));
+    assertEquals(1, count("SELECT count(DISTINCT (actor, meta))" + audited));
+  }
+
+  @Test
+  void aBatchWithAnotherTenantsClusterSlugMakesNothing() throws Exception {
+    client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"acme\", \"cluster_slug\": \"taken\"}");
+    assertEquals(409, bootstrapBatch("\"a\", \"taken\"").status());
+    assertEquals(400, bootstrapBatch("\"a\", ".repeat(100) + "\"b\"").status());
+    assertEquals(1, count("SELECT count(*) FROM queen_proxy.tenants"));
+  }
+
+  private StateClient.Answer bootstrapBatch(String slugs) {
+    return client.post(
+        "/api/cp/bootstrap/batch", "{\"cell\": \"bench\", \"tenant_slugs\": [" + slugs + "]}");
+  }
+
+  @Test
   void aClusterSlugOfAnotherTenantIsRefusedAndLeavesNothingBehind() throws Exception {
     bootstrap("acme");
     var refused =

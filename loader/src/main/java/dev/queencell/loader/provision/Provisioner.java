@@ -1,6 +1,8 @@
 package dev.queencell.loader.provision;
 
 import dev.queencell.client.ControlPlane;
+import dev.queencell.client.ControlPlane.Tenant;
+import dev.queencell.client.QueenStatusException;
 import dev.queencell.http.token.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,7 +13,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 /**
  * Brings the tenants file and the tenant-state service to the same N tenants. A run creates what is
@@ -29,8 +33,10 @@ public record Provisioner(
     BooleanSupplier interrupted) {
   private static final String KEY_NAME = "loader";
 
-  /** Writing the file after each of thousands of keys would cost more than making them. */
-  private static final long SAVE_EVERY_NANOS = 200_000_000;
+  private static final long SAVE_PAUSE_NANOS_MIN = 200_000_000;
+
+  /** The file is written whole, so the pause after a write is so many times what the write took. */
+  private static final int SAVE_PAUSE_FACTOR = 10;
 
   /** The numbers of tenants that a run created, gave a new key, and left alone. */
   public record Outcome(int created, int rekeyed, int kept) {}
@@ -51,39 +57,62 @@ public record Provisioner(
       held.put(tenant.index(), tenant);
     }
     var clusterByKey = acceptedKeys(held);
-    int kept = 0;
-    int rekeyed = 0;
-    int created = 0;
-    long savedAt = System.nanoTime();
-    boolean dirty = false;
+    IntPredicate isUsable =
+        i -> held.containsKey(i) && (prefix + i).equals(clusterByKey.get(held.get(i).apiKey()));
+    var wanted = IntStream.range(0, count).filter(isUsable.negate()).boxed().toList();
+    int heldBefore = held.size();
+    int made = makeUsable(wanted, held, count);
+    int created = held.size() - heldBefore;
+    return new Outcome(created, made - created, count - wanted.size());
+  }
+
+  /** Gives tenants a key, in {@code held} and in the file; answers how many before an interrupt. */
+  private int makeUsable(List<Integer> wanted, Map<Integer, BenchTenant> held, int count)
+      throws IOException {
+    int made = 0;
+    int saved = 0;
+    boolean batches = !cell.isEmpty();
+    long saveAt = System.nanoTime() + SAVE_PAUSE_NANOS_MIN;
     try {
-      for (int i = 0; i < count && !interrupted.getAsBoolean(); i++) {
-        var slug = prefix + i;
-        var old = held.get(i);
-        if (old != null && slug.equals(clusterByKey.get(old.apiKey()))) {
-          kept++;
-          continue;
+      while (made < wanted.size() && !interrupted.getAsBoolean()) {
+        int end = Math.min(wanted.size(), made + ControlPlane.BOOTSTRAPS_MAX);
+        var tenants = batches ? bootstrapAll(wanted.subList(made, end)) : List.<Tenant>of();
+        if (tenants.isEmpty()) {
+          batches = false;
+          tenants = List.of(control.bootstrap(prefix + wanted.get(made), plan, cell, KEY_NAME));
         }
-        held.put(i, makeUsable(i, slug));
-        dirty = true;
-        if (old == null) {
-          created++;
-        } else {
-          rekeyed++;
+        for (var tenant : tenants) {
+          held.put(wanted.get(made), withKey(wanted.get(made), tenant));
+          made++;
         }
-        if (System.nanoTime() - savedAt > SAVE_EVERY_NANOS) {
+        long began = System.nanoTime();
+        if (began - saveAt > 0) {
           TenantsFile.write(file, List.copyOf(held.values()));
-          savedAt = System.nanoTime();
-          dirty = false;
-          progress.accept("%d of %d tenants".formatted(i + 1, count));
+          saved = made;
+          long ended = System.nanoTime();
+          saveAt = ended + Math.max(SAVE_PAUSE_NANOS_MIN, SAVE_PAUSE_FACTOR * (ended - began));
+          progress.accept("%d of %d tenants".formatted(count - wanted.size() + made, count));
         }
       }
     } finally {
-      if (dirty) {
+      if (saved < made) {
         TenantsFile.write(file, List.copyOf(held.values()));
       }
     }
-    return new Outcome(created, rekeyed, kept);
+    return made;
+  }
+
+  /** Empty when the service is of a release without batches. */
+  private List<Tenant> bootstrapAll(List<Integer> indexes) {
+    try {
+      var slugs = indexes.stream().map(index -> prefix + index).toList();
+      return control.bootstrapAll(slugs, plan, cell, KEY_NAME);
+    } catch (QueenStatusException e) {
+      if (e.status() == 404) {
+        return List.of();
+      }
+      throw e;
+    }
   }
 
   /**
@@ -114,8 +143,8 @@ public record Provisioner(
     return counts;
   }
 
-  private BenchTenant makeUsable(int index, String slug) {
-    var made = control.bootstrap(slug, plan, cell, KEY_NAME);
+  private BenchTenant withKey(int index, Tenant made) {
+    var slug = prefix + index;
     // A tenant that was there keeps its keys, whose text nobody can tell any more: it gets another.
     var apiKey =
         made.apiKey().isEmpty()

@@ -120,8 +120,9 @@ public final class Clusters {
     return get(tx, before.id());
   }
 
-  /** Plans are seeded with the schema; nothing here makes one. */
-  private static UUID planId(Tx tx, String code) throws SQLException {
+  /** The id of the plan with that code; null takes the free one. */
+  static UUID planId(Tx tx, String wanted) throws SQLException {
+    var code = wanted == null ? PLAN_DEFAULT : wanted;
     return tx.one("plans/by_code", UUID.class, code)
         .orElseThrow(() -> Refusal.invalid("plan: there is no plan '" + code + "'"));
   }
@@ -130,7 +131,7 @@ public final class Clusters {
   static Ensured ensure(Mutation tx, Creation wanted) throws SQLException {
     var tenant = Tenants.ensure(tx, wanted.tenantSlug(), wanted.tenantName());
     var tenantId = tenant.value().tenantId();
-    var plan = planId(tx, wanted.plan() == null ? PLAN_DEFAULT : wanted.plan());
+    var plan = planId(tx, wanted.plan());
     var known = tx.one("clusters/lock_by_slug", UUID.class, wanted.slug());
     if (known.isEmpty()) {
       var cell =

@@ -1,5 +1,6 @@
 package dev.queencell.state.control;
 
+import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -33,10 +34,24 @@ public final class Mutation extends Tx {
    * once more, under its person.
    */
   public void audit(Target target, String action, ObjectNode meta) throws SQLException {
-    note(operator == null ? "control_plane" : "user", operator, target, action, meta);
+    note(actor(), operator, target, action, meta);
     if (consoleUser != null) {
       auditUser(consoleUser, target, "console_" + action, meta);
     }
+  }
+
+  /** Notes in one statement that the control plane's caller did the same to each cluster. */
+  void auditEach(List<? extends ClusterRow> clusters, String action, ObjectNode meta)
+      throws SQLException {
+    change(
+        "ledger/insert_operations_of_clusters",
+        actor(),
+        Objects.toString(operator, null),
+        action,
+        meta.toString(),
+        clusters.stream().map(ClusterRow::tenantId).toList(),
+        clusters.stream().map(ClusterRow::id).toList(),
+        clusters.stream().map(ClusterRow::slug).toList());
   }
 
   /** Notes what happened without anybody's call. */
@@ -101,16 +116,16 @@ public final class Mutation extends Tx {
       return 0;
     }
     change("ledger/lock_feed");
-    long seq = 0;
-    for (var change : changes) {
-      seq = number("ledger/insert_change", change);
-    }
-    return seq;
+    return number("ledger/insert_changes", Json.mapper().writeValueAsString(changes));
   }
 
   /** Whether something changed that a proxy may have in memory. */
   boolean changesKnown() {
     return changesKnown;
+  }
+
+  private String actor() {
+    return operator == null ? "control_plane" : "user";
   }
 
   private void forget(String kind, UUID clusterId, String clusterSlug, String keyHash, String jti) {

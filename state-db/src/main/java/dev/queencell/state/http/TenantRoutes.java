@@ -5,6 +5,7 @@ import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
 
 import dev.queencell.http.Json;
+import dev.queencell.state.control.BootstrapBatch;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
@@ -28,6 +29,7 @@ record TenantRoutes(Ledger ledger) {
 
   void addTo(RoutesConfig routes) {
     routes.post("/api/cp/bootstrap", json(this::bootstrap));
+    routes.post("/api/cp/bootstrap/batch", json(this::bootstrapBatch));
     routes.post("/api/cp/provision", json(this::provision));
     routes.get("/api/cp/tenants", json(this::listTenants));
     routes.post("/api/cp/tenants", json(this::createTenant));
@@ -74,6 +76,17 @@ record TenantRoutes(Ledger ledger) {
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
         .put("can_login", made.user().canLogin());
+  }
+
+  private Object bootstrapBatch(Context ctx) {
+    var body = Field.body(ctx);
+    var batch =
+        new BootstrapBatch(
+            body.required("tenant_slugs").list(BootstrapBatch.TENANTS_MAX, "slugs", Field::slug),
+            body.optional("plan").label(),
+            body.required("cell").reference(),
+            keyName(body));
+    return Answers.of("tenants", ledger.write(batch::run));
   }
 
   private Object provision(Context ctx) {

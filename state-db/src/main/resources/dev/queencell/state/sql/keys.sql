@@ -5,6 +5,11 @@ VALUES (?, ?, ?, ?)
 ON CONFLICT (key_hash) DO NOTHING
 RETURNING id;
 
+-- name: insert_each
+INSERT INTO queen_proxy.api_keys (id, cluster_id, key_hash, name, scopes)
+SELECT id, cluster_id, key_hash, ?, ?
+FROM unnest(?::uuid[], ?::uuid[], ?::text[]) AS given (id, cluster_id, key_hash);
+
 -- name: by_hash
 SELECT id, cluster_id, name, scopes,
        revoked_at IS NOT NULL OR coalesce(expires_at <= now(), false) AS revoked

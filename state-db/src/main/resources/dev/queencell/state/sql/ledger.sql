@@ -2,15 +2,26 @@
 INSERT INTO queen_proxy.operations (tenant_id, cluster_id, actor, actor_id, action, target, meta)
 VALUES (?, ?, ?, ?, ?, ?, ?::jsonb);
 
+-- name: insert_operations_of_clusters
+INSERT INTO queen_proxy.operations (tenant_id, cluster_id, actor, actor_id, action, target, meta)
+SELECT tenant_id, cluster_id, ?, ?, ?, slug, ?::jsonb
+FROM unnest(?::uuid[], ?::uuid[], ?::text[]) AS given (tenant_id, cluster_id, slug);
+
 -- name: lock_feed
 -- Held until commit, so that changes become visible in the order of their numbers. Always the last
 -- lock of a transaction.
 SELECT pg_advisory_xact_lock(7140230915);
 
--- name: insert_change
-INSERT INTO queen_proxy.changes (kind, cluster_id, cluster_slug, key_hash, jti)
-VALUES (?, ?, ?, ?, ?)
-RETURNING seq;
+-- name: insert_changes
+-- Takes a JSON array of [kind, cluster's id, cluster's slug, key's hash, jti]; yields the last number.
+WITH added AS (
+  INSERT INTO queen_proxy.changes (kind, cluster_id, cluster_slug, key_hash, jti)
+  SELECT c ->> 0, (c ->> 1)::uuid, c ->> 2, c ->> 3, c ->> 4
+  FROM jsonb_array_elements(?::jsonb) WITH ORDINALITY AS given (c, position)
+  ORDER BY position
+  RETURNING seq
+)
+SELECT max(seq) FROM added;
 
 -- name: insert_outbox
 INSERT INTO queen_proxy.outbox (kind, payload) VALUES (?, ?::jsonb);

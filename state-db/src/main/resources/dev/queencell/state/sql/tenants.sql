@@ -5,6 +5,19 @@ VALUES (?, ?)
 ON CONFLICT (slug) DO NOTHING
 RETURNING id AS tenant_id, slug, name, status;
 
+-- name: insert_with_clusters
+-- tenants_slug_key and clusters_slug_key, in the order of the slugs. Yields the clusters of the tenants that are new.
+WITH made AS (
+  INSERT INTO queen_proxy.tenants (slug, name)
+  SELECT slug, slug FROM unnest(?::text[]) AS wanted (slug) ORDER BY slug
+  ON CONFLICT (slug) DO NOTHING
+  RETURNING id, slug
+)
+INSERT INTO queen_proxy.clusters (slug, tenant_id, cell_id, plan_id)
+SELECT slug, id, ?, ? FROM made
+ON CONFLICT (slug) DO NOTHING
+RETURNING id, slug, tenant_id, broker_tenant_uuid, gen_random_uuid() AS key_id;
+
 -- name: lock
 -- Row lock on the tenant: whatever creates things under it takes turns.
 SELECT id AS tenant_id, slug, name, status
