@@ -39,6 +39,7 @@ public final class StateMain implements AutoCloseable {
   // A long roll-up or a broker that hangs must not keep keys from expiring, nor let the claim of a
   // move run out.
   private final Housekeeping expiring = new Housekeeping("expiry");
+  private final Housekeeping addingUp = new Housekeeping("roll-up");
   private final Housekeeping purging = new Housekeeping("purge");
   private final Housekeeping moving = new Housekeeping("moves");
   private final Housekeeping sampling = new Housekeeping("sample");
@@ -55,20 +56,17 @@ public final class StateMain implements AutoCloseable {
         new CellProcesses(config.history(), config.home(), ledger, InstantSource.system());
     var parts = new StateApi.Parts(feed, quotas, sessions, history, points, processes);
     server = StateApi.start(config.access(), database, ledger, parts);
-    Runnable addUp =
-        () -> {
-          RollUp.run(database, config.usage().keepDays());
-          quotas.judgeAll();
-        };
+    Runnable addUp = () -> RollUp.run(database, config.usage().keepDays());
     Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));
     expiring.every(
         "end rotated keys", 0, EXPIRY_INTERVAL_MS, () -> ledger.change(KeyRotation::expire));
     housekeeping
         .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
-        .every("add usage up", 0, config.usage().rollUpMs(), addUp)
+        .every("check monthly quotas", 0, config.usage().rollUpMs(), quotas::judgeAll)
         .every(
             "begin a month", 0, MONTH_INTERVAL_MS, () -> ledger.change(ChangeFeed::announceMonth))
         .every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sweep);
+    addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
     purging.every("purge", 0, PURGE_INTERVAL_MS, new Purger(ledger)::run);
     moving.every("move clusters", 0, MOVE_INTERVAL_MS, new Mover(ledger)::run);
     if (config.history().cell() != null) {
@@ -114,7 +112,7 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(housekeeping, expiring, purging, moving, sampling)
+    List.of(housekeeping, addingUp, expiring, purging, moving, sampling)
         .forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {

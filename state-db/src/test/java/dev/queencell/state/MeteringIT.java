@@ -183,6 +183,47 @@ class MeteringIT {
   }
 
   @Test
+  void daysAndPruningThatTakeSeveralStepsMissNoRow() throws Exception {
+    addMinutesOfTwentyClusters(1);
+    addMinutesOfTwentyClusters(50);
+    rollUp();
+    assertEquals(12_000, state.count(MSGS + "usage_days"));
+    assertEquals(6_000, state.count(MSGS + "usage_minutes"));
+    assertEquals(0, state.count("SELECT count(*) FROM queen_proxy.usage_open_days"));
+  }
+
+  @Test
+  void aDayThatChangesBetweenTwoStepsStaysOpen() throws Exception {
+    // Touches the day as a batch does, whenever a step commits.
+    state.execute(
+        """
+        CREATE FUNCTION queen_proxy.touch() RETURNS trigger LANGUAGE plpgsql AS
+          'BEGIN UPDATE queen_proxy.usage_open_days SET batches = batches + 1; RETURN NULL; END';
+        CREATE TRIGGER touch AFTER INSERT ON queen_proxy.usage_days
+          EXECUTE FUNCTION queen_proxy.touch()""");
+    addMinutesOfTwentyClusters(1);
+    assertEquals(0, rollUp());
+    assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.usage_open_days"));
+
+    state.execute("DROP FUNCTION queen_proxy.touch CASCADE");
+    rollUp();
+    assertEquals(6_000, state.count(MSGS + "usage_days"));
+  }
+
+  /** Opens a day with 300 messages for each cluster. */
+  private void addMinutesOfTwentyClusters(int daysAgo) throws Exception {
+    state.execute(
+        """
+        WITH opened AS (
+          INSERT INTO queen_proxy.usage_open_days (day)
+          VALUES ((now() AT TIME ZONE 'UTC')::date - %d) RETURNING day)
+        INSERT INTO queen_proxy.usage_minutes (cluster_id, minute, op_class, msgs)
+        SELECT md5(c::text)::uuid, (day + m * interval '1 minute') AT TIME ZONE 'UTC', 'push', 1
+        FROM opened, generate_series(1, 20) AS c, generate_series(1, 300) AS m"""
+            .formatted(daysAgo));
+  }
+
+  @Test
   void theMonthlyQuotaWarnsOnceBlocksOnceAndEndsWithTheMonthOrTheQuota() throws Exception {
     var cluster = state.tenant("acme");
     state.override(cluster, "{\"monthly_msgs_quota\": 10}");

@@ -18,8 +18,17 @@ ORDER BY 1, 2, 3
 ON CONFLICT (cluster_id, minute, reason) DO UPDATE SET refusals = m.refusals + excluded.refusals;
 
 -- name: prune_refusal_minutes
--- refusal_minutes_minute
-DELETE FROM queen_proxy.refusal_minutes WHERE minute < now() - interval '2 days';
+-- refusal_minutes_minute, upwards from a time. Yields where it ended.
+WITH gone AS (
+  DELETE FROM queen_proxy.refusal_minutes
+  WHERE ctid = ANY (ARRAY(
+    SELECT ctid FROM queen_proxy.refusal_minutes
+    WHERE minute >= ?::timestamptz AND minute < now() - make_interval(days => ?::int)
+    ORDER BY minute
+    LIMIT ?))
+  RETURNING minute
+)
+SELECT max(minute)::text FROM gone;
 
 -- name: recent_refusals
 -- refusal_minutes_pkey: the last whole minute and the running one.

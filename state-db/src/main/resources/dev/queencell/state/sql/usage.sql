@@ -41,26 +41,45 @@ ORDER BY 1, 2
 ON CONFLICT (cluster_id, month) DO UPDATE SET msgs = m.msgs + excluded.msgs;
 
 -- name: patiently
--- A day of a large cell takes longer than a request may.
+-- On a slow disk a step of the roll-up takes longer than a request may.
 SELECT set_config('statement_timeout', ?, true);
 
 -- name: closed_open_days
--- Waits for running batches of those days; what they added is seen by the next statement.
-SELECT day::text AS day
+-- Each batch for a day changes the version of the day's row.
+SELECT day::text AS day, xmin::text AS version
 FROM queen_proxy.usage_open_days
 WHERE day < (now() AT TIME ZONE 'UTC')::date
-ORDER BY day
-LIMIT 1
-FOR UPDATE;
+ORDER BY day;
+
+-- name: lock_open_day
+-- Waits for running batches of the day; what they added is seen by the next statement.
+SELECT xmin::text AS version FROM queen_proxy.usage_open_days WHERE day = ?::date FOR UPDATE;
+
+-- name: next_clusters
+-- One probe of usage_minutes_pkey for each cluster. Deleted clusters have minutes too.
+WITH RECURSIVE found (cluster_id) AS (
+  (SELECT cluster_id FROM queen_proxy.usage_minutes WHERE cluster_id > ? ORDER BY cluster_id LIMIT 1)
+  UNION ALL
+  SELECT (SELECT m.cluster_id FROM queen_proxy.usage_minutes m
+          WHERE m.cluster_id > found.cluster_id ORDER BY m.cluster_id LIMIT 1)
+  FROM found
+  WHERE found.cluster_id IS NOT NULL
+)
+SELECT cluster_id FROM found WHERE cluster_id IS NOT NULL LIMIT ?;
 
 -- name: roll_up_day
--- usage_minutes_minute for the day. Sets sums, never adds: running it again changes nothing.
+-- A range of usage_minutes_pkey for each cluster. Sets sums, never adds: running it again changes nothing.
 INSERT INTO queen_proxy.usage_days (cluster_id, day, op_class, reqs, msgs, bytes_in, bytes_out)
-SELECT cluster_id, ?1::date, op_class, sum(reqs), sum(msgs), sum(bytes_in), sum(bytes_out)
-FROM queen_proxy.usage_minutes
-WHERE minute >= ?1::date::timestamp AT TIME ZONE 'UTC'
-  AND minute < (?1::date + 1)::timestamp AT TIME ZONE 'UTC'
-GROUP BY cluster_id, op_class
+SELECT c.id, ?1::date, sums.*
+FROM unnest(?2::uuid[]) AS c (id)
+CROSS JOIN LATERAL (
+  SELECT op_class, sum(reqs), sum(msgs), sum(bytes_in), sum(bytes_out)
+  FROM queen_proxy.usage_minutes
+  WHERE cluster_id = c.id
+    AND minute >= ?1::date::timestamp AT TIME ZONE 'UTC'
+    AND minute < (?1::date + 1)::timestamp AT TIME ZONE 'UTC'
+  GROUP BY op_class
+) AS sums
 ON CONFLICT (cluster_id, day, op_class) DO UPDATE
 SET reqs = excluded.reqs, msgs = excluded.msgs,
     bytes_in = excluded.bytes_in, bytes_out = excluded.bytes_out;
@@ -69,14 +88,32 @@ SET reqs = excluded.reqs, msgs = excluded.msgs,
 DELETE FROM queen_proxy.usage_open_days WHERE day = ?::date;
 
 -- name: prune_minutes
--- usage_minutes_minute. Only what is old and rolled up.
-DELETE FROM queen_proxy.usage_minutes
-WHERE minute < ((now() AT TIME ZONE 'UTC')::date - ?::int)::timestamp AT TIME ZONE 'UTC'
-  AND (minute AT TIME ZONE 'UTC')::date NOT IN (SELECT day FROM queen_proxy.usage_open_days);
+-- usage_minutes_minute, upwards from a time. Only what is old and rolled up. Yields where it ended.
+WITH gone AS (
+  DELETE FROM queen_proxy.usage_minutes
+  WHERE ctid = ANY (ARRAY(
+    SELECT ctid FROM queen_proxy.usage_minutes
+    WHERE minute >= ?::timestamptz
+      AND minute < ((now() AT TIME ZONE 'UTC')::date - ?::int)::timestamp AT TIME ZONE 'UTC'
+      AND (minute AT TIME ZONE 'UTC')::date NOT IN (SELECT day FROM queen_proxy.usage_open_days)
+    ORDER BY minute
+    LIMIT ?))
+  RETURNING minute
+)
+SELECT max(minute)::text FROM gone;
 
 -- name: prune_batches
--- usage_batches_at
-DELETE FROM queen_proxy.usage_batches WHERE at < now() - make_interval(days => ?::int);
+-- usage_batches_at, upwards from a time. Yields where it ended.
+WITH gone AS (
+  DELETE FROM queen_proxy.usage_batches
+  WHERE ctid = ANY (ARRAY(
+    SELECT ctid FROM queen_proxy.usage_batches
+    WHERE at >= ?::timestamptz AND at < now() - make_interval(days => ?::int)
+    ORDER BY at
+    LIMIT ?))
+  RETURNING at
+)
+SELECT max(at)::text FROM gone;
 
 -- name: quotas_of_clusters
 -- Primary keys; holds the months' rows, so that one of two transactions announces. Leaves out
