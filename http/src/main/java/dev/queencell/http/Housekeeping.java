@@ -3,6 +3,7 @@ package dev.queencell.http;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +27,24 @@ public final class Housekeeping implements AutoCloseable {
     Runnable round = () -> round(what, work);
     var _ = executor.scheduleWithFixedDelay(round, firstAfterMs, pauseMs, TimeUnit.MILLISECONDS);
     return this;
+  }
+
+  /**
+   * Rounds that come when they are asked for. The returned call never waits; all calls before a
+   * round begins share that round.
+   */
+  public Runnable onDemand(String what, Runnable work) {
+    var asked = new AtomicBoolean();
+    Runnable round =
+        () -> {
+          asked.set(false);
+          round(what, work);
+        };
+    return () -> {
+      if (!asked.getAndSet(true)) {
+        executor.execute(round);
+      }
+    };
   }
 
   /** Gives a running round some time to end, then interrupts the round. */

@@ -27,10 +27,8 @@ public final class StateMain implements AutoCloseable {
   private static final long STOP_MS = 3_000;
   private static final long PRUNE_INTERVAL_MS = 600_000;
   private static final long SWEEP_INTERVAL_MS = 3_600_000;
-  private static final long EXPIRY_INTERVAL_MS = 1_000;
+  private static final long LOOK_INTERVAL_MS = 1_000;
   private static final long MONTH_INTERVAL_MS = 20_000;
-  private static final long MOVE_INTERVAL_MS = 1_000;
-  private static final long PURGE_INTERVAL_MS = 1_000;
 
   private final Database database;
   private final ChangeFeed feed;
@@ -38,6 +36,7 @@ public final class StateMain implements AutoCloseable {
   private final Housekeeping housekeeping = new Housekeeping("housekeeping");
   // A long roll-up or a broker that hangs must not keep keys from expiring, nor let the claim of a
   // move run out.
+  private final Housekeeping looking = new Housekeeping("due-work");
   private final Housekeeping expiring = new Housekeeping("expiry");
   private final Housekeeping addingUp = new Housekeeping("roll-up");
   private final Housekeeping purging = new Housekeeping("purge");
@@ -58,8 +57,6 @@ public final class StateMain implements AutoCloseable {
     server = StateApi.start(config.access(), database, ledger, parts);
     Runnable addUp = () -> RollUp.run(database, config.usage().keepDays());
     Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));
-    expiring.every(
-        "end rotated keys", 0, EXPIRY_INTERVAL_MS, () -> ledger.change(KeyRotation::expire));
     housekeeping
         .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
         .every("check monthly quotas", 0, config.usage().rollUpMs(), quotas::judgeAll)
@@ -67,8 +64,14 @@ public final class StateMain implements AutoCloseable {
             "begin a month", 0, MONTH_INTERVAL_MS, () -> ledger.change(ChangeFeed::announceMonth))
         .every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sweep);
     addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
-    purging.every("purge", 0, PURGE_INTERVAL_MS, new Purger(ledger)::run);
-    moving.every("move clusters", 0, MOVE_INTERVAL_MS, new Mover(ledger)::run);
+    var due =
+        new DueWork(
+            database,
+            feed,
+            expiring.onDemand("end rotated keys", () -> ledger.change(KeyRotation::expire)),
+            purging.onDemand("purge", new Purger(ledger)::run),
+            moving.onDemand("move clusters", new Mover(ledger)::run));
+    looking.every("look for due work", 0, LOOK_INTERVAL_MS, due::look);
     if (config.history().cell() != null) {
       // The first sample waits, and leaves the CPU to the processes that are starting.
       long intervalMs = config.history().intervalMs();
@@ -112,7 +115,7 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(housekeeping, addingUp, expiring, purging, moving, sampling)
+    List.of(looking, housekeeping, addingUp, expiring, purging, moving, sampling)
         .forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {

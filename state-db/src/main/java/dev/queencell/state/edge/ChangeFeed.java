@@ -17,7 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The changes that the edge must hear of, in commit order, handed to followers that wait for it. A
  * commit of this process wakes them at once ({@link #committed}); a change made by another process
- * or by hand is found by looking again every second.
+ * or by hand is found by the next {@link #wake}.
  *
  * <p>Thread-safe.
  */
@@ -39,7 +39,6 @@ public final class ChangeFeed implements AutoCloseable {
   public static final int PAGE_ROWS_MAX = 1000;
   public static final long WAIT_MAX_MS = 30_000;
 
-  private static final long LOOK_AGAIN_MS = 1_000;
   private static final Duration KEPT = Duration.ofDays(1);
 
   /** New clusters and keys gather for so long, so that a burst of them costs a proxy few calls. */
@@ -90,7 +89,8 @@ public final class ChangeFeed implements AutoCloseable {
     }
   }
 
-  private void wake() {
+  /** Has all waiting followers look at the feed again. */
+  public void wake() {
     nextWake.getAndSet(new CountDownLatch(1)).countDown();
   }
 
@@ -113,7 +113,7 @@ public final class ChangeFeed implements AutoCloseable {
       if (closed) {
         throw Refusal.unavailable("the service is stopping");
       }
-      var _ = wake.await(Math.min(leftMs, LOOK_AGAIN_MS), TimeUnit.MILLISECONDS);
+      var _ = wake.await(leftMs, TimeUnit.MILLISECONDS);
     }
   }
 
