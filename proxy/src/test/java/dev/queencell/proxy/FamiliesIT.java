@@ -174,6 +174,15 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
+  void thePartitionOfAPendingTimerCountsAfterARestart() {
+    var quoted = SCHEDULE.replace("'txn'", "'partition':'a\\'b','txn'");
+    done(batch("timers", quoted));
+    override("{'max_partitions_per_queue':1}");
+    assertRefused(403, "quota_exceeded", batch("timers", SCHEDULE.replace("'k'", "'l'")));
+    done(batch("timers", quoted.replace("'k'", "'l'")));
+  }
+
+  @Test
   void schedulesSinksAndEphemeralMessagesAreMeteredAndCancelsAreNot() {
     useAll().forEach(FamiliesIT::done);
     done(batch("timers", CANCEL));

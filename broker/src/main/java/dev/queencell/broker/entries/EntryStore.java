@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Json;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.util.List;
@@ -160,6 +161,12 @@ public final class EntryStore {
     Tx.Row<TimerQueue> queue =
         row -> new TimerQueue(row.getString(1), row.getLong(2), row.getLong(3));
     return list("entries/timer_queues", queue, tenant, rowsMax);
+  }
+
+  /** The partitions for which a queue has timers. Reads all timers of the queue. */
+  public List<String> timerPartitions(UUID tenant, String queue, int rowsMax) {
+    Tx.Row<String> name = row -> Json.mapper().readValue(row.getString(1), String.class);
+    return list("entries/timer_partitions", name, tenant, queue, rowsMax);
   }
 
   /** The timers of a queue that follow a time and a key, next due first, without payloads. */

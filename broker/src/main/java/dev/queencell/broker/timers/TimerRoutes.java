@@ -26,6 +26,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private static final String ONE = "/api/v1/timers/{queue}/<timerKey>";
   private static final int PREFIX_BYTES_MAX = 128;
   private static final int QUEUES_MAX = 1_000;
+  private static final int PARTITIONS_MAX = 1_000;
 
   /** A place in the order of firing: the microsecond and the key of a timer. */
   private static final Pattern DUE_CURSOR = Pattern.compile("(-?\\d{1,18}):([^\\x00]*)");
@@ -79,8 +80,11 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
     if ("count".equals(mode)) {
       return Json.object().put("count", store.count(prefix(request, countedPrefix(query))));
     }
+    if ("partitions".equals(mode)) {
+      return partitions(request);
+    }
     if (mode != null) {
-      throw new Refusal(400, "timers_read_mode_unknown", "mode is count, or absent for a list");
+      throw new Refusal(400, "timers_read_mode_unknown", "mode is count or partitions, or absent for a list");
     }
     if (query.text("prefix") != null) {
       throw new Refusal(400, "timers_count_mode_required", "prefix needs mode=count");
@@ -96,6 +100,14 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
     return store
         .page(Range.of(prefix(request, ""), after), limit, false, EntryPage.BYTES_MAX)
         .document(PendingTimer::document);
+  }
+
+  private ObjectNode partitions(ApiRequest request) {
+    var queue = inPath(request).name("queue");
+    var found = store.timerPartitions(request.tenant(), queue, PARTITIONS_MAX + 1);
+    var answer = Json.object();
+    found.stream().limit(PARTITIONS_MAX).forEach(answer.putArray("partitions")::add);
+    return answer.put("truncated", found.size() > PARTITIONS_MAX);
   }
 
   private ObjectNode nextDue(ApiRequest request, int limit) {

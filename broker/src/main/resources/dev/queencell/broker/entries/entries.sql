@@ -59,6 +59,14 @@ LATERAL (
   ORDER BY due_at_micros
   LIMIT 1) first
 
+-- name: timer_partitions
+-- A range of the primary key. Yields JSON strings, cut out as text: PostgreSQL's JSON types refuse some attributes.
+SELECT DISTINCT substring(attributes FROM '"partition":("([^"\\]|\\.)*")') AS partition
+FROM queen.entries
+WHERE tenant = ? AND kind = 'timer' AND space = ?
+ORDER BY 1
+LIMIT ?
+
 -- name: timer_queues
 -- A range of the primary key of entry_spaces, and the first row of entries_next_timer for each queue.
 SELECT s.space, s.entries, next.due_at_micros

@@ -163,8 +163,18 @@ public final class BrokerInventory implements Inventory {
 
   @Override
   public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
-    var name = URLEncoder.encode(queue, StandardCharsets.UTF_8).replace("+", "%20");
-    return get(cluster, ONE + name).flatMap(BrokerInventory::partitions);
+    return get(cluster, ONE + inPath(queue)).flatMap(BrokerInventory::partitions);
+  }
+
+  @Override
+  public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
+    return get(cluster, "/api/v1/timers/" + inPath(queue) + "?mode=partitions")
+        .map(document -> document.path("partitions").valueStream())
+        .map(names -> names.map(JsonNode::asString).collect(toSet()));
+  }
+
+  private static String inPath(String queue) {
+    return URLEncoder.encode(queue, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   @Override

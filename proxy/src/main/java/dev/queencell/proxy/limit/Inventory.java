@@ -31,4 +31,7 @@ public interface Inventory {
 
   /** The queues for which timers are pending; empty when the broker gives no usable answer. */
   Set<String> timerQueues(ClusterView cluster);
+
+  /** The partitions of a queue's pending timers, or nothing without a usable answer. */
+  Optional<Set<String>> timerPartitions(ClusterView cluster, String queue);
 }

@@ -41,6 +41,9 @@ public final class QueueRegistry {
     /** True when all of the broker's are in {@link #partitions}. */
     boolean namesKnown;
 
+    /** True when those of pending timers are in {@link #partitions} too. */
+    boolean timersKnown;
+
     /** A push that was admitted at this time may not have reached the broker's list yet. */
     long admittedAtNs;
 
@@ -89,8 +92,9 @@ public final class QueueRegistry {
         queue.namesKnown = true;
       } else if (partition == null) {
         return Verdict.ADMITTED;
-      } else if (!queue.namesKnown && capsPartitions) {
-        inventory.partitions(cluster, queueName).ifPresent(queue::learnNames);
+      }
+      if (partition != null && capsPartitions) {
+        learnPartitions(queueName, queue, cluster, inventory);
       }
       if (queue.partitions.contains(partition)) {
         return Verdict.ADMITTED;
@@ -109,6 +113,23 @@ public final class QueueRegistry {
       return Verdict.ADMITTED;
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Completes a queue's partitions: those that exist, and those that pending timers will make. */
+  private void learnPartitions(String name, Queue queue, ClusterView cluster, Inventory inventory) {
+    if (!queue.timersKnown && cluster.features().contains(Feature.TIMERS)) {
+      var promised = inventory.timerPartitions(cluster, name);
+      promised.ifPresent(queue.partitions::addAll);
+      queue.timersKnown = promised.isPresent();
+      // A timer may have fired since the names were listed.
+      queue.namesKnown = false;
+    }
+    if (!queue.namesKnown) {
+      inventory.partitions(cluster, name).ifPresent(queue::learnNames);
+    }
+    if (!queue.partitions.isEmpty()) {
+      queues.put(name, queue);
     }
   }
 
@@ -203,6 +224,7 @@ public final class QueueRegistry {
     if (stored != queue.partitions.size() && isSettled(queue, now)) {
       queue.partitions.clear();
       queue.namesKnown = stored == 0;
+      queue.timersKnown = false;
     }
   }
 

@@ -41,6 +41,11 @@ class ShadowModeTest {
         }
 
         @Override
+        public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
+          return Optional.empty();
+        }
+
+        @Override
         public Set<String> timerQueues(ClusterView cluster) {
           return Set.of();
         }

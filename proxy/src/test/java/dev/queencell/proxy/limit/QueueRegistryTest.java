@@ -37,6 +37,7 @@ class QueueRegistryTest {
     }
 
     Set<String> timers = Set.of();
+    Set<String> timerPartitions = Set.of();
 
     @Override
     public Optional<Queues> queues(ClusterView cluster) {
@@ -54,6 +55,11 @@ class QueueRegistryTest {
     @Override
     public Set<String> timerQueues(ClusterView cluster) {
       return timers;
+    }
+
+    @Override
+    public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
+      return Optional.of(timerPartitions);
     }
 
     Queues list() {
@@ -212,6 +218,11 @@ class QueueRegistryTest {
     var slow =
         new Inventory() {
           @Override
+          public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
+            return Optional.empty();
+          }
+
+          @Override
           public Set<String> timerQueues(ClusterView cluster) {
             return Set.of();
           }
@@ -256,5 +267,20 @@ class QueueRegistryTest {
     broker.timers = Set.of();
     broker.queues.put("q1", Set.of("p"));
     assertEquals(TOO_MANY_QUEUES, admit("q2", "p", cluster), "the timer has fired");
+  }
+
+  @Test
+  void thePartitionOfAPendingTimerKeepsItsPlaceUntilTheTimerIsCancelled() {
+    var cluster = TestClusters.of("a", TestClusters.capped(1, 2), Feature.TIMERS);
+    broker.has("q", "stored");
+    broker.timerPartitions = Set.of("promised");
+    assertEquals(TOO_MANY_PARTITIONS, admit("q", "third", cluster));
+    assertEquals(ADMITTED, admit("q", "promised", cluster));
+    registry.take(broker.list());
+    assertEquals(TOO_MANY_PARTITIONS, admit("q", "third", cluster));
+
+    broker.timerPartitions = Set.of();
+    registry.take(broker.list());
+    assertEquals(ADMITTED, admit("q", "third", cluster));
   }
 }
