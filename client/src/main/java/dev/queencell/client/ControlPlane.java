@@ -53,7 +53,9 @@ public final class ControlPlane {
   public List<Tenant> bootstrapAll(List<String> slugs, String plan, String cell, String keyName) {
     var request = Map.of("tenant_slugs", slugs, "plan", plan, "cell", cell, "key_name", keyName);
     var tenants = new ArrayList<Tenant>();
-    post("/api/cp/bootstrap/batch", request).path("tenants").forEach(one -> tenants.add(tenant(one)));
+    post("/api/cp/bootstrap/batch", request)
+        .path("tenants")
+        .forEach(one -> tenants.add(tenant(one)));
     return tenants;
   }
 

@@ -84,7 +84,8 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
       return partitions(request);
     }
     if (mode != null) {
-      throw new Refusal(400, "timers_read_mode_unknown", "mode is count or partitions, or absent for a list");
+      throw new Refusal(
+          400, "timers_read_mode_unknown", "mode is count or partitions, or absent for a list");
     }
     if (query.text("prefix") != null) {
       throw new Refusal(400, "timers_count_mode_required", "prefix needs mode=count");

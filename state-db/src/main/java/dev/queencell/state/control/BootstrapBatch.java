@@ -67,7 +67,12 @@ public record BootstrapBatch(List<String> slugs, String plan, String cell, Strin
       made.put(
           one.slug(),
           new Tenant(
-              one.slug(), one.tenantId(), one.id(), one.brokerTenantUuid(), one.keyId(), key.text()));
+              one.slug(),
+              one.tenantId(),
+              one.id(),
+              one.brokerTenantUuid(),
+              one.keyId(),
+              key.text()));
     }
     tx.change(
         "keys/insert_each",
