@@ -222,11 +222,9 @@ class QuotaIT extends EdgeFixture {
     assertEquals(403, pushTo("q2", "c").status());
     assertEquals(403, pushTo("q3", "a").status());
     assertEquals(403, call("POST", "/api/v1/configure").body("{\"queue\":\"q4\"}").send().status());
-    assertEquals(
-        201,
-        call("DELETE", "/api/v1/resources/queues/q2").send().status() == 200
-            ? pushTo("q3", "a").status()
-            : 0);
+    assertEquals(200, call("DELETE", "/api/v1/resources/queues/q2").send().status());
+    queues = queue("q1", 2, 1L);
+    assertEquals(201, pushTo("q3", "a").status());
   }
 
   private EdgeClient.Answer pushTo(String queue, String partition) {
