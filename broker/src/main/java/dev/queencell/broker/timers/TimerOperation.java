@@ -33,6 +33,13 @@ sealed interface TimerOperation {
           "claimToken",
           "claimedUntil");
 
+  /**
+   * With the fields of a schedule that select nothing, which clients send that build all operations
+   * in one shape. A partition would read as a filter, and a cancel has none.
+   */
+  List<String> CANCEL_FIELDS =
+      List.of("op", "queue", "timerKey", "txn", "delayMs", "payload", "payloadZstd", "encrypted");
+
   EntryKey key();
 
   /**
@@ -65,8 +72,7 @@ sealed interface TimerOperation {
     return switch (op) {
       case "cancel" ->
           new Cancel(
-              keyOf(tenant, fields.only(List.of("op", "queue", "timerKey", "txn"))),
-              fields.textOr(null, "txn", TXN_BYTES_MAX));
+              keyOf(tenant, fields.only(CANCEL_FIELDS)), fields.textOr(null, "txn", TXN_BYTES_MAX));
       case "schedule", "reschedule" ->
           new Schedule(
               keyOf(tenant, fields),

@@ -70,7 +70,7 @@ final class StateModel {
     var kv =
         new KvBatch(
             new EntryStore(engine.calls(), PayloadCipher.NONE), TENANT, fields(change), true);
-    var timer = timer(cancels ? "cancel" : "schedule", key, 3_600_000, "p");
+    var timer = timer(cancels ? "cancel" : "schedule", key, 3_600_000, cancels ? null : "p");
     var outcome =
         new TransactionCalls(engine.calls())
             .execute(
