@@ -25,7 +25,7 @@ final class BrokerHost {
   /** Takes an empty folder; the broker's settings are in the environment. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     var folder = Path.of(arguments[0]);
-    var programs = System.getenv("QUEENCELL_PG_PROGRAMS");
+    var programs = System.getenv("QUEENCELL_TEST_PG_BIN");
     var binaries =
         programs == null ? PostgresBinaries.install() : new PostgresBinaries(Path.of(programs));
     var cluster = new PostgresCluster(binaries, ServiceUser.resolve(), folder.resolve("data"));

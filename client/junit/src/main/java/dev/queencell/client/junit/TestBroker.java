@@ -77,7 +77,7 @@ record TestBroker(Process process, URI url, QueenTransport transport) {
                   "XDG_CACHE_HOME",
                   "QUEENCELL_CACHE",
                   "QUEENCELL_USER",
-                  "QUEENCELL_PG_PROGRAMS"));
+                  "QUEENCELL_TEST_PG_BIN"));
       command.environment().putAll(settings(folder));
       var process = command.redirectErrorStream(true).start();
       var url = awaitReady(process);
