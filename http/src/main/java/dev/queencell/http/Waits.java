@@ -11,42 +11,42 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * one look, and a wait that has ended is remembered until the next. Thread-safe.
  */
 public final class Waits implements AutoCloseable {
-  private static final long LOOK_INTERVAL_MS = 250;
+  private static final long CHECK_INTERVAL_MS = 250;
 
   /** Something that waits. */
   @FunctionalInterface
   public interface Wait {
     /** Does what is due at this time, without blocking; true when the wait is over. */
-    boolean look(long nanoTime);
+    boolean check(long nanoTime);
   }
 
   private final Queue<Wait> fresh = new ConcurrentLinkedQueue<>();
-  private final Thread looking;
+  private final Thread checker;
 
   /** Seen by the looking thread alone. */
   private final List<Wait> waiting = new ArrayList<>();
 
   /** Starts a daemon thread. */
   public Waits(String threadName) {
-    looking = Thread.ofPlatform().daemon().name(threadName).start(this::lookAtAll);
+    checker = Thread.ofPlatform().daemon().name(threadName).start(this::checkAll);
   }
 
   public void add(Wait wait) {
     fresh.add(wait);
   }
 
-  private void lookAtAll() {
-    while (Interrupts.sleep(LOOK_INTERVAL_MS)) {
+  private void checkAll() {
+    while (Interrupts.sleep(CHECK_INTERVAL_MS)) {
       for (var wait = fresh.poll(); wait != null; wait = fresh.poll()) {
         waiting.add(wait);
       }
       long now = System.nanoTime();
-      waiting.removeIf(wait -> wait.look(now));
+      waiting.removeIf(wait -> wait.check(now));
     }
   }
 
   @Override
   public void close() {
-    looking.interrupt();
+    checker.interrupt();
   }
 }

@@ -54,7 +54,7 @@ public record OwnerForward(
   /** Says that a broker has handed a request on, so that two don't do so in a circle. */
   private static final String FORWARDED = "x-queen-forwarded";
 
-  private static final List<String> ASKED =
+  private static final List<String> REQUEST_HEADERS =
       List.of(
           "Authorization",
           "Content-Type",
@@ -62,7 +62,7 @@ public record OwnerForward(
           Tenancy.HEADER,
           MessageHeaders.TRACEPARENT,
           GroupLimit.HEADER);
-  private static final List<String> ANSWERED =
+  private static final List<String> RESPONSE_HEADERS =
       List.of(
           "Content-Type",
           "Content-Length",
@@ -130,7 +130,7 @@ public record OwnerForward(
   private static void relay(Context ctx, HttpResponse<InputStream> answer) throws IOException {
     var response = ctx.res();
     response.setStatus(answer.statusCode());
-    for (var name : ANSWERED) {
+    for (var name : RESPONSE_HEADERS) {
       answer.headers().firstValue(name).ifPresent(value -> response.setHeader(name, value));
     }
     // Closed in the middle, it tells the owner that nobody got the rest.
@@ -267,7 +267,7 @@ public record OwnerForward(
       if (caller.userAgent() != null) {
         request.header("User-Agent", ascii(caller.userAgent()));
       }
-      for (var name : ASKED) {
+      for (var name : REQUEST_HEADERS) {
         var value = ctx.req().getHeader(name);
         if (value != null) {
           request.header(name, value);

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
  * only as long as nobody waits for one: then its connection is ended. Thread-safe.
  */
 final class Uploads {
-  private static final long LOOK_INTERVAL_MS = 3_000;
+  private static final long CHECK_INTERVAL_MS = 3_000;
 
   /** From one look to the next; what a bad mobile network brings in a second. */
   private static final long BYTES_MIN = 16 * 1024;
@@ -45,8 +45,8 @@ final class Uploads {
   private void watch() {
     try {
       do {
-        Thread.sleep(LOOK_INTERVAL_MS);
-        underWay.forEach(Upload::look);
+        Thread.sleep(CHECK_INTERVAL_MS);
+        underWay.forEach(Upload::checkProgress);
       } while (somebodyWaits.getAsBoolean());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -79,7 +79,7 @@ final class Uploads {
       return count;
     }
 
-    private void look() {
+    private void checkProgress() {
       long now = bytes.get();
       if (bytesSeen != NEVER && now - bytesSeen < BYTES_MIN) {
         HttpServer.cut(ctx);

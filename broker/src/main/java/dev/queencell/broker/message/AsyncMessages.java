@@ -167,10 +167,10 @@ public record AsyncMessages(
     var pop = pops.start(query);
     Runnable answerNothing = () -> exchange.execute(exchange::sendNothing);
     if (pop.waits()) {
-      pop.park(exchange::glance, exchange::watch, answerNothing);
+      pop.park(exchange::checkDisconnect, exchange::watch, answerNothing);
     } else {
       // A proxy, which names the lease, has no permit to spare for a pop that is held.
-      pop.poll(exchange::glance, query.request().leaseId() == null, answerNothing);
+      pop.poll(exchange::checkDisconnect, query.request().leaseId() == null, answerNothing);
     }
     var _ =
         pop.result()

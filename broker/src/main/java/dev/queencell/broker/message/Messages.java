@@ -45,7 +45,7 @@ public record Messages(Engine engine, Pushes pushes) {
   Call<?> push(UUID tenant, byte[] body, Slice producer, String traceparent, boolean again) {
     var items = PushBody.parse(body, producer, traceparent);
     if (again) {
-      refuseUntold(tenant, items);
+      requireDeduplication(tenant, items);
     }
     return new Call<>(
         pushes.start(tenant, items),
@@ -66,13 +66,13 @@ public record Messages(Engine engine, Pushes pushes) {
    *
    * @throws HttpProblem 503 when it does not
    */
-  private void refuseUntold(UUID tenant, List<PushItem> items) {
+  private void requireDeduplication(UUID tenant, List<PushItem> items) {
     var windows = new HashMap<String, Boolean>();
     for (var item : items) {
-      boolean told =
+      boolean deduplicated =
           item.transactionId() != null
               && windows.computeIfAbsent(item.queue(), queue -> deduplicates(tenant, queue));
-      if (!told) {
+      if (!deduplicated) {
         throw HttpProblem.unavailable(
             "the first try may have been stored, and deduplication can't tell",
             "in_doubt",
@@ -95,14 +95,14 @@ public record Messages(Engine engine, Pushes pushes) {
    * @throws HttpProblem 429 when none of it was taken, by queues that want to be heard
    */
   private static int status(Pushes.Result result) {
-    if (asksToSlowDown(result.outcomes())) {
+    if (isBackPressured(result.outcomes())) {
       throw new HttpProblem(429, PushOutcome.BACK_PRESSURE, "queue_full", RETRY_AFTER_SECONDS);
     }
     return result.pauseRefused() ? 500 : 201;
   }
 
   /** Nothing of the push was taken, by queues that want to be heard. */
-  private static boolean asksToSlowDown(List<PushOutcome> outcomes) {
+  private static boolean isBackPressured(List<PushOutcome> outcomes) {
     for (var outcome : outcomes) {
       if (!PushOutcome.BACK_PRESSURE.equals(outcome.reason())) {
         return false;

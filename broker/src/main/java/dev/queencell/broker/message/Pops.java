@@ -144,10 +144,10 @@ public final class Pops implements AutoCloseable {
     private Function<Runnable, ClientWatch> longWatch;
 
     /** Of the thread that parks and answers. */
-    private ClientWatch first;
+    private ClientWatch initialWatch;
 
     /** Guarded by this. */
-    private ClientWatch later;
+    private ClientWatch lateWatch;
 
     private Pop(PopTicket ticket, PopQuery query, String queue) {
       this.ticket = ticket;
@@ -182,8 +182,8 @@ public final class Pops implements AutoCloseable {
         Runnable onGone) {
       this.longWatch = longWatch;
       this.onGone = onGone;
-      first = watch.apply(this::gone);
-      parked.add(this::look);
+      initialWatch = watch.apply(this::gone);
+      parked.add(this::check);
     }
 
     /**
@@ -195,7 +195,7 @@ public final class Pops implements AutoCloseable {
     void poll(Function<Runnable, ClientWatch> watch, boolean mayHold, Runnable onGone) {
       this.onGone = onGone;
       ticket.allowHold(mayHold);
-      first = watch.apply(this::gone);
+      initialWatch = watch.apply(this::gone);
     }
 
     /** Waits on the request's own thread until there is a result, or the client has left. */
@@ -206,7 +206,7 @@ public final class Pops implements AutoCloseable {
       long unwatchedMs = query.request().autoAck() ? 0 : WATCH_AFTER_MS;
       if (waits() && !ended.await(unwatchedMs, TimeUnit.MILLISECONDS)) {
         onGone = ended::countDown;
-        first = watch.apply(this::gone);
+        initialWatch = watch.apply(this::gone);
         if (!ended.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           ticket.endWait();
         }
@@ -214,9 +214,9 @@ public final class Pops implements AutoCloseable {
       ended.await();
     }
 
-    private boolean look(long nanoTime) {
+    private boolean check(long nanoTime) {
       if (longWatch != null) {
-        waitsForLong();
+        openLongWatch();
         longWatch = null;
       }
       if (!over.get() && nanoTime - deadlineNanos >= 0) {
@@ -225,9 +225,9 @@ public final class Pops implements AutoCloseable {
       return over.get();
     }
 
-    private synchronized void waitsForLong() {
+    private synchronized void openLongWatch() {
       if (!over.get()) {
-        later = longWatch.apply(this::gone);
+        lateWatch = longWatch.apply(this::gone);
       }
     }
 
@@ -237,11 +237,11 @@ public final class Pops implements AutoCloseable {
         return false;
       }
       maintenance.forget(endWait);
-      if (first != null) {
-        first.close();
+      if (initialWatch != null) {
+        initialWatch.close();
         synchronized (this) {
-          if (later != null) {
-            later.close();
+          if (lateWatch != null) {
+            lateWatch.close();
           }
         }
       }

@@ -95,14 +95,14 @@ public final class Pushes implements AutoCloseable {
       return direct(engine.push(tenant, items));
     }
     if (engine.role() == Engine.Role.STANDBY) {
-      behindWhatIsSpooled(tenant, items);
+      awaitSpooledPredecessors(tenant, items);
       return direct(engine.push(tenant, items));
     }
     if (paused.getAsBoolean()) {
       var outcomes = spoolAll(tenant, items);
       return new Result(outcomes, anyFailed(outcomes));
     }
-    return direct(pushSome(tenant, items, behindWhatIsSpooled(tenant, items)));
+    return direct(pushSome(tenant, items, awaitSpooledPredecessors(tenant, items)));
   }
 
   /**
@@ -154,7 +154,7 @@ public final class Pushes implements AutoCloseable {
   }
 
   /** Waits a moment for the replay; tells of each item whether something is still before it. */
-  private BitSet behindWhatIsSpooled(UUID tenant, List<PushItem> items) {
+  private BitSet awaitSpooledPredecessors(UUID tenant, List<PushItem> items) {
     long waitMs = engine.role() == Engine.Role.LOADING ? 0 : REPLAY_WAIT_MS;
     return spool.pending.awaitReplayed(PendingPartitions.of(tenant, items), waitMs);
   }

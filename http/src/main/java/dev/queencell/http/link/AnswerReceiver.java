@@ -26,7 +26,7 @@ public interface AnswerReceiver {
         public void fails(Failure failure) {}
 
         @Override
-        public void lasts() {}
+        public void onSlowCall() {}
       };
 
   /**
@@ -53,7 +53,7 @@ public interface AnswerReceiver {
   void fails(Failure failure);
 
   /** It was not answered within a quarter of a second, and goes on. Told at most once. */
-  void lasts();
+  void onSlowCall();
 
   /** The call broke unanswered and is about to be sent once more, see {@link Call#replace}. */
   default void repeats() {}

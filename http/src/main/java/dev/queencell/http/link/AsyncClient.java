@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 public final class AsyncClient {
   record Address(String host, int port) {}
 
-  private static final long LOOK_INTERVAL_MS = 250;
+  private static final long SWEEP_INTERVAL_MS = 250;
 
   final AtomicInteger inUse = new AtomicInteger();
   final AtomicLong repeats = new AtomicLong();
@@ -61,7 +61,7 @@ public final class AsyncClient {
     outlets =
         used.selectors().stream()
             .collect(Collectors.toMap(one -> one, one -> new Outlet(used, one, links)));
-    used.getScheduler().schedule(this::look, LOOK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+    used.getScheduler().schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -110,14 +110,14 @@ public final class AsyncClient {
     outlets.values().forEach(outlet -> outlet.idle.closeAll(address));
   }
 
-  private void look() {
+  private void sweep() {
     try {
       for (var call = fresh.poll(); call != null; call = fresh.poll()) {
         waiting.add(call);
       }
       long now = System.nanoTime();
-      waiting.removeIf(call -> call.look(now));
-      outlets.values().forEach(outlet -> outlet.idle.closeRested(now));
+      waiting.removeIf(call -> call.checkDeadline(now));
+      outlets.values().forEach(outlet -> outlet.idle.closeExpired(now));
       for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
         for (var call : waiting) {
           if (call.address.equals(gone)) {
@@ -126,7 +126,7 @@ public final class AsyncClient {
         }
       }
     } finally {
-      server.getScheduler().schedule(this::look, LOOK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+      server.getScheduler().schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
   }
 }

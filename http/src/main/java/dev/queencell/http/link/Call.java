@@ -37,7 +37,7 @@ public final class Call {
   private boolean repeated;
 
   /** Seen by the looking thread alone. */
-  private boolean lasts;
+  private boolean reportedSlow;
 
   Call(
       AsyncClient client,
@@ -156,7 +156,7 @@ public final class Call {
    * The other side has a piece of the upload to take, and as long for it as for an answer; or has
    * taken it, and whoever sends the next one may take its time.
    */
-  void hasToTake(boolean piece) {
+  void awaitsServer(boolean piece) {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     held = !piece;
   }
@@ -208,7 +208,7 @@ public final class Call {
     if (!answered) {
       closeIdleOfItsServer();
     }
-    if (!answered && repeatable && !repeated && !halfClosed && broken.hasRested()) {
+    if (!answered && repeatable && !repeated && !halfClosed && broken.isReused()) {
       repeated = true;
       client.repeats.incrementAndGet();
       receiver.repeats();
@@ -235,7 +235,7 @@ public final class Call {
   }
 
   /** Checks the deadline; true once the call is over. */
-  boolean look(long nanoTime) {
+  boolean checkDeadline(long nanoTime) {
     if (over) {
       return true;
     }
@@ -246,16 +246,16 @@ public final class Call {
               fail(AnswerReceiver.Failure.TIMED_OUT);
             }
           });
-    } else if (!lasts && !answered) {
-      lasts = true;
-      outlet.later(this::tellThatItLasts);
+    } else if (!reportedSlow && !answered) {
+      reportedSlow = true;
+      outlet.later(this::reportSlowCall);
     }
     return false;
   }
 
-  private void tellThatItLasts() {
+  private void reportSlowCall() {
     if (!over && !answered) {
-      receiver.lasts();
+      receiver.onSlowCall();
     }
   }
 }

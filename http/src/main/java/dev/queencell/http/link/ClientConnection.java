@@ -32,7 +32,7 @@ final class ClientConnection extends AbstractConnection
   private static final Object GONE = new Object();
 
   /** A server that stops leaves its idle connections open for longer. */
-  private static final long LOOK_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long VALIDATE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final int HEAD_BYTES_MAX = 32 * 1024;
   private static final int INTERIM_STATUS_MAX = 199;
@@ -49,8 +49,8 @@ final class ClientConnection extends AbstractConnection
   /** The call that it carries; null while idle; {@link #GONE}. */
   private final AtomicReference<Object> current = new AtomicReference<>();
 
-  private volatile boolean rested;
-  volatile long restsSinceNanos;
+  private volatile boolean reused;
+  volatile long idleSinceNanos;
 
   /** Some of a request has yet to be taken; an answer before that leaves no connection to keep. */
   private volatile boolean sending;
@@ -134,7 +134,7 @@ final class ClientConnection extends AbstractConnection
    * call that may be sent only once. Under load no connection rests for long enough to be asked.
    */
   boolean hasEnded() {
-    if (!rested || System.nanoTime() - restsSinceNanos < LOOK_AFTER_NANOS) {
+    if (!reused || System.nanoTime() - idleSinceNanos < VALIDATE_AFTER_IDLE_NANOS) {
       return false;
     }
     var buffer = outlet.buffers.take();
@@ -155,8 +155,8 @@ final class ClientConnection extends AbstractConnection
   }
 
   @Override
-  public boolean hasRested() {
-    return rested;
+  public boolean isReused() {
+    return reused;
   }
 
   @Override
@@ -169,9 +169,9 @@ final class ClientConnection extends AbstractConnection
     close();
   }
 
-  void rests() {
-    rested = true;
-    restsSinceNanos = System.nanoTime();
+  void markIdle() {
+    reused = true;
+    idleSinceNanos = System.nanoTime();
   }
 
   /** Asks the selector for the next bytes. */

@@ -26,13 +26,13 @@ final class IdleConnections {
 
   /** Takes a connection to a server; null for none. */
   synchronized ClientConnection take(AsyncClient.Address address) {
-    var those = kept.get(address);
-    return those == null ? null : those.pollLast();
+    var connections = kept.get(address);
+    return connections == null ? null : connections.pollLast();
   }
 
   void keep(ClientConnection connection) {
     synchronized (this) {
-      connection.rests();
+      connection.markIdle();
       kept.computeIfAbsent(connection.address, ignored -> new ArrayDeque<>()).addLast(connection);
     }
     connection.fillMore();
@@ -40,9 +40,9 @@ final class IdleConnections {
 
   /** Forgets a connection that has ended by itself. */
   synchronized void remove(ClientConnection connection) {
-    var those = kept.get(connection.address);
-    if (those != null) {
-      those.remove(connection);
+    var connections = kept.get(connection.address);
+    if (connections != null) {
+      connections.remove(connection);
     }
   }
 
@@ -53,16 +53,17 @@ final class IdleConnections {
   }
 
   /** Closes those that were not used for a minute. */
-  void closeRested(long nanoTime) {
-    var rested = new ArrayList<ClientConnection>();
+  void closeExpired(long nanoTime) {
+    var expired = new ArrayList<ClientConnection>();
     synchronized (this) {
-      for (var those : kept.values()) {
-        while (!those.isEmpty() && nanoTime - those.peekFirst().restsSinceNanos >= IDLE_NANOS_MAX) {
-          rested.add(those.pollFirst());
+      for (var connections : kept.values()) {
+        while (!connections.isEmpty()
+            && nanoTime - connections.peekFirst().idleSinceNanos >= IDLE_NANOS_MAX) {
+          expired.add(connections.pollFirst());
         }
       }
       kept.values().removeIf(Deque::isEmpty);
     }
-    rested.forEach(ClientConnection::close);
+    expired.forEach(ClientConnection::close);
   }
 }

@@ -64,7 +64,7 @@ final class LinkClient extends LinkEnd implements Transport {
     int number = ++lastNumber;
     call.sentOver(this, number);
     calls.put(number, call);
-    say(Kind.REQUEST, number, request.remaining()).put(request);
+    writeFrame(Kind.REQUEST, number, request.remaining()).put(request);
     if (call.halfClosed) {
       halfClose(call);
     }
@@ -74,12 +74,12 @@ final class LinkClient extends LinkEnd implements Transport {
   @Override
   public void halfClose(Call call) {
     if (calls.containsKey(call.number)) {
-      say(Kind.CANCEL, call.number, 1).put((byte) 1);
+      writeFrame(Kind.CANCEL, call.number, 1).put((byte) 1);
     }
   }
 
   @Override
-  public boolean hasRested() {
+  public boolean isReused() {
     return true;
   }
 
@@ -88,7 +88,7 @@ final class LinkClient extends LinkEnd implements Transport {
     selector.later(
         () -> {
           if (calls.containsKey(call.number)) {
-            say(Kind.MORE, call.number);
+            writeFrame(Kind.MORE, call.number);
           }
         });
   }
@@ -96,7 +96,7 @@ final class LinkClient extends LinkEnd implements Transport {
   @Override
   public void drop(Call call) {
     if (calls.containsKey(call.number)) {
-      say(Kind.CANCEL, call.number);
+      writeFrame(Kind.CANCEL, call.number);
       over(call.number);
     }
   }
@@ -104,10 +104,10 @@ final class LinkClient extends LinkEnd implements Transport {
   /** A call has had all that it gets from here. */
   private void over(int number) {
     calls.remove(number);
-    leaveBehindTheLast();
+    closeIfDrained();
   }
 
-  private void leaveBehindTheLast() {
+  private void closeIfDrained() {
     if (leaving && calls.isEmpty()) {
       close();
     }
@@ -118,7 +118,7 @@ final class LinkClient extends LinkEnd implements Transport {
     if (kind == Kind.LAST) {
       leaving = true;
       leavingSinceNanos = System.nanoTime();
-      leaveBehindTheLast();
+      closeIfDrained();
       return;
     }
     var call = calls.get(number);
@@ -135,7 +135,7 @@ final class LinkClient extends LinkEnd implements Transport {
         case PIECE -> take(call, content);
         case ELSEWHERE -> {
           over(number);
-          outlet.sendAlone(call);
+          outlet.sendOverHttp(call);
         }
         case BROKEN -> {
           over(number);
@@ -189,7 +189,7 @@ final class LinkClient extends LinkEnd implements Transport {
       over(call.number);
       call.ended();
     } else if (call.more()) {
-      say(Kind.MORE, call.number);
+      writeFrame(Kind.MORE, call.number);
     }
   }
 

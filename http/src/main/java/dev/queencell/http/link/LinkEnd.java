@@ -91,12 +91,12 @@ abstract class LinkEnd extends AbstractConnection {
   static final int PIECE_BYTES_MAX = 32 * 1024;
 
   /** Kind and number. */
-  private static final int INTRODUCTION_BYTES = 1 + Integer.BYTES;
+  private static final int FRAME_HEADER_BYTES = 1 + Integer.BYTES;
 
   /** A request and some more than a head that HTTP would take. */
   static final int REQUEST_BYTES_MAX = 256 * 1024;
 
-  private static final int FRAME_BYTES_MAX = REQUEST_BYTES_MAX + INTRODUCTION_BYTES;
+  private static final int FRAME_BYTES_MAX = REQUEST_BYTES_MAX + FRAME_HEADER_BYTES;
   private static final int BUFFER_BYTES = 32 * 1024;
 
   /** A larger one, grown in a burst, is not kept. */
@@ -109,7 +109,7 @@ abstract class LinkEnd extends AbstractConnection {
   private static final int BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
 
   /** Each end says that it is there, since a machine that is gone sends no end. */
-  private static final long BEAT_MS = 5_000;
+  private static final long HEARTBEAT_MS = 5_000;
 
   /** A process may be stopped for a while and go on. */
   private static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
@@ -139,8 +139,8 @@ abstract class LinkEnd extends AbstractConnection {
   private volatile boolean flushing;
 
   private boolean closed;
-  private long heardNanos = System.nanoTime();
-  private long beatNanos = System.nanoTime();
+  private long lastReadNanos = System.nanoTime();
+  private long heartbeatNanos = System.nanoTime();
 
   /**
    * @param selector the thread that serves this connection
@@ -172,7 +172,7 @@ abstract class LinkEnd extends AbstractConnection {
   }
 
   /** Whether something that was said may not have been written. From any thread. */
-  final boolean isUnwritten() {
+  final boolean hasUnwrittenFrames() {
     return flushing;
   }
 
@@ -182,12 +182,12 @@ abstract class LinkEnd extends AbstractConnection {
   }
 
   /** A frame without content. */
-  final void say(Kind kind, int number) {
-    say(kind, number, 0);
+  final void writeFrame(Kind kind, int number) {
+    writeFrame(kind, number, 0);
   }
 
   /** Does something once the other end has room for it: at once, most often. */
-  final void whenRoom(Runnable task) {
+  final void whenWritable(Runnable task) {
     if (closed || out.position() < FULL_BYTES) {
       task.run();
     } else {
@@ -196,19 +196,19 @@ abstract class LinkEnd extends AbstractConnection {
   }
 
   /** Begins a frame; its content is put into what is returned before anything else is said. */
-  final ByteBuffer say(Kind kind, int number, int contentBytes) {
+  final ByteBuffer writeFrame(Kind kind, int number, int contentBytes) {
     if (closed) {
       out.clear();
     } else if (out.position() > BACKLOG_BYTES_MAX) {
       LOG.warn("a link's other end takes nothing: {} bytes wait for it", out.position());
       end();
     }
-    int needed = Integer.BYTES + INTRODUCTION_BYTES + contentBytes;
+    int needed = Integer.BYTES + FRAME_HEADER_BYTES + contentBytes;
     if (out.remaining() < needed) {
       int capacity = Math.max(out.position() + needed, 2 * out.capacity());
       out = ByteBuffer.allocate(capacity).put(out.flip());
     }
-    out.putInt(INTRODUCTION_BYTES + contentBytes).put(kind.code).putInt(number);
+    out.putInt(FRAME_HEADER_BYTES + contentBytes).put(kind.code).putInt(number);
     if (!flushing && !closed) {
       flushing = true;
       selector.later(this::flush);
@@ -227,7 +227,7 @@ abstract class LinkEnd extends AbstractConnection {
     // Its beat tells sooner.
     getEndPoint().setIdleTimeout(0);
     selector.later(this::read);
-    scheduler.schedule(() -> selector.later(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
+    scheduler.schedule(() -> selector.later(this::heartbeat), HEARTBEAT_MS, TimeUnit.MILLISECONDS);
   }
 
   /** Runs a task on the selector's thread after a while. */
@@ -235,25 +235,25 @@ abstract class LinkEnd extends AbstractConnection {
     return scheduler.schedule(() -> selector.later(task), nanos, TimeUnit.NANOSECONDS);
   }
 
-  private void beat() {
+  private void heartbeat() {
     if (closed) {
       return;
     }
     long now = System.nanoTime();
-    if (now - beatNanos >= 2 * TimeUnit.MILLISECONDS.toNanos(BEAT_MS)) {
+    if (now - heartbeatNanos >= 2 * TimeUnit.MILLISECONDS.toNanos(HEARTBEAT_MS)) {
       // This process was stopped itself; what came meanwhile has yet to be read.
-      heardNanos = now;
+      lastReadNanos = now;
     }
-    beatNanos = now;
-    if (now - heardNanos >= SILENCE_NANOS_MAX) {
+    heartbeatNanos = now;
+    if (now - lastReadNanos >= SILENCE_NANOS_MAX) {
       LOG.warn("a link's other end is silent");
       end();
       return;
     }
     if (!flushing) {
-      say(Kind.ALIVE, 0);
+      writeFrame(Kind.ALIVE, 0);
     }
-    scheduler.schedule(() -> selector.later(this::beat), BEAT_MS, TimeUnit.MILLISECONDS);
+    scheduler.schedule(() -> selector.later(this::heartbeat), HEARTBEAT_MS, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -297,7 +297,7 @@ abstract class LinkEnd extends AbstractConnection {
       if (read == 0) {
         break;
       }
-      heardNanos = System.nanoTime();
+      lastReadNanos = System.nanoTime();
       boolean tookAll = BufferUtil.space(in) > 0;
       var endOfBurst = burst();
       try {
@@ -315,7 +315,7 @@ abstract class LinkEnd extends AbstractConnection {
   private void takeFrames() throws IOException {
     while (in.remaining() >= Integer.BYTES && !closed) {
       int length = in.getInt(in.position());
-      if (length < INTRODUCTION_BYTES || length > FRAME_BYTES_MAX) {
+      if (length < FRAME_HEADER_BYTES || length > FRAME_BYTES_MAX) {
         throw new IOException("a frame of %d bytes".formatted(length));
       }
       if (in.remaining() < Integer.BYTES + length) {

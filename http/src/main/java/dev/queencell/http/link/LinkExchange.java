@@ -41,7 +41,7 @@ final class LinkExchange implements AsyncExchange {
 
   // Of an answer that is watched: when its last piece was taken, and the next look at that.
   private long pieceNanos;
-  private Scheduler.Task nextLook;
+  private Scheduler.Task nextStallCheck;
 
   private boolean over;
 
@@ -159,14 +159,14 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void send(int status, byte[] json, int length, Runnable failed) {
-    link.selector.soonest(() -> link.whenRoom(() -> begin(status, json, length, failed)));
+    link.selector.soonest(() -> link.whenWritable(() -> begin(status, json, length, failed)));
   }
 
   @Override
-  public void watchAnswer(long stallMsMax, Runnable told) {
+  public void watchAnswer(long stallMsMax, Runnable callback) {
     link.selector.soonest(
         () -> {
-          onOver = told;
+          onOver = callback;
           pieceNanos = System.nanoTime();
           cutIfStalled(TimeUnit.MILLISECONDS.toNanos(stallMsMax));
         });
@@ -177,7 +177,7 @@ final class LinkExchange implements AsyncExchange {
     if (leftNanos <= 0) {
       gone();
     } else if (!over) {
-      nextLook = link.after(leftNanos, () -> cutIfStalled(stallNanosMax));
+      nextStallCheck = link.after(leftNanos, () -> cutIfStalled(stallNanosMax));
     }
   }
 
@@ -204,20 +204,20 @@ final class LinkExchange implements AsyncExchange {
   }
 
   @Override
-  public ClientWatch watch(Runnable told) {
+  public ClientWatch watch(Runnable callback) {
     synchronized (this) {
       if (!ended) {
-        onGone = told;
+        onGone = callback;
         return this::unwatch;
       }
     }
-    told.run();
+    callback.run();
     return () -> {};
   }
 
   @Override
-  public ClientWatch glance(Runnable told) {
-    return watch(told);
+  public ClientWatch checkDisconnect(Runnable callback) {
+    return watch(callback);
   }
 
   private synchronized void unwatch() {
@@ -255,7 +255,7 @@ final class LinkExchange implements AsyncExchange {
     }
     var extra = answerFields.getBytes(StandardCharsets.ISO_8859_1);
     int first = Math.min(length, LinkEnd.PIECE_BYTES_MAX);
-    link.say(LinkEnd.Kind.ANSWER, number, ANSWER_HEAD_BYTES + extra.length + first)
+    link.writeFrame(LinkEnd.Kind.ANSWER, number, ANSWER_HEAD_BYTES + extra.length + first)
         .putShort((short) status)
         .putShort((short) extra.length)
         .put((byte) (status == NO_CONTENT ? 0 : 1))
@@ -279,7 +279,7 @@ final class LinkExchange implements AsyncExchange {
       return;
     }
     int next = Math.min(answerLength - sent, LinkEnd.PIECE_BYTES_MAX);
-    link.say(LinkEnd.Kind.PIECE, number, next).put(answer, sent, next);
+    link.writeFrame(LinkEnd.Kind.PIECE, number, next).put(answer, sent, next);
     sent += next;
     pieceNanos = System.nanoTime();
     if (sent == answerLength) {
@@ -298,15 +298,15 @@ final class LinkExchange implements AsyncExchange {
   }
 
   private void broken() {
-    link.say(LinkEnd.Kind.BROKEN, number);
+    link.writeFrame(LinkEnd.Kind.BROKEN, number);
     end();
   }
 
   private void end() {
     over = true;
     link.answered(number);
-    if (nextLook != null) {
-      nextLook.cancel();
+    if (nextStallCheck != null) {
+      nextStallCheck.cancel();
     }
     onOver.run();
   }

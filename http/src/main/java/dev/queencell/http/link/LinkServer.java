@@ -41,7 +41,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
 
   private final Handler handler;
   private final boolean knowsLast;
-  private volatile boolean saidLast;
+  private volatile boolean shutdownAnnounced;
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
   private LinkServer(
@@ -126,15 +126,15 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
     }
     if (exchange == null || !handler.begin(exchange)) {
       open.remove(number);
-      say(Kind.ELSEWHERE, number);
+      writeFrame(Kind.ELSEWHERE, number);
     }
   }
 
   /** Tells the other end that this one is about to stop. From any thread. */
-  public void sayLast() {
+  public void announceShutdown() {
     if (knowsLast) {
-      saidLast = true;
-      selector.later(() -> say(Kind.LAST, 0));
+      shutdownAnnounced = true;
+      selector.later(() -> writeFrame(Kind.LAST, 0));
     }
   }
 
@@ -143,7 +143,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
    * that was told to ask nothing more ends the link itself, behind the last answer.
    */
   public boolean isNeeded() {
-    return saidLast || isUnwritten();
+    return shutdownAnnounced || hasUnwrittenFrames();
   }
 
   /** A request has had its answer. */

@@ -26,13 +26,13 @@ final class Links {
   private static final int HANDSHAKE_BYTES_MAX = 4 * 1024;
 
   /** After a failure: a server that starts or stops is there again soon. */
-  private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** After a refusal: that is another kind of server. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final Outlet outlet;
-  private final Map<AsyncClient.Address, Way> ways = new HashMap<>();
+  private final Map<AsyncClient.Address, Peer> peers = new HashMap<>();
 
   Links(Outlet outlet) {
     this.outlet = outlet;
@@ -40,20 +40,20 @@ final class Links {
 
   /** The link to a server; null while there is none. */
   LinkClient to(AsyncClient.Address address) {
-    var way = ways.computeIfAbsent(address, Way::new);
-    if (way.link != null && (!way.link.isClosed() || way.link.hasJustLeft())) {
-      return way.link;
+    var peer = peers.computeIfAbsent(address, Peer::new);
+    if (peer.link != null && (!peer.link.isClosed() || peer.link.hasJustLeft())) {
+      return peer.link;
     }
-    way.link = null;
-    if (!way.opening && System.nanoTime() - way.notBeforeNanos >= 0) {
-      way.opening = true;
-      Thread.ofVirtual().name("link").start(way::open);
+    peer.link = null;
+    if (!peer.opening && System.nanoTime() - peer.notBeforeNanos >= 0) {
+      peer.opening = true;
+      Thread.ofVirtual().name("link").start(peer::open);
     }
     return null;
   }
 
   /** Where one server's link stands. */
-  private final class Way implements OutboundConnection {
+  private final class Peer implements OutboundConnection {
     private final AsyncClient.Address address;
     private LinkClient link;
     private boolean opening;
@@ -63,19 +63,19 @@ final class Links {
 
     private long notBeforeNanos = System.nanoTime();
 
-    Way(AsyncClient.Address address) {
+    Peer(AsyncClient.Address address) {
       this.address = address;
     }
 
     private void open() {
       try {
         var channel = OutboundConnection.connect(address.host(), address.port());
-        var status = asked(channel);
+        var status = requestUpgrade(channel);
         if (status.startsWith("101 ")) {
           outlet.register(channel, this);
         } else {
           channel.close();
-          long pauseNanos = status.startsWith("503 ") ? AGAIN_NANOS : REFUSED_NANOS;
+          long pauseNanos = status.startsWith("503 ") ? RETRY_NANOS : REFUSED_NANOS;
           outlet.later(() -> notBefore(pauseNanos));
         }
       } catch (IOException | RuntimeException e) {
@@ -85,7 +85,7 @@ final class Links {
     }
 
     /** Asks for the upgrade; returns the status and its reason. */
-    private String asked(SocketChannel channel) throws IOException {
+    private String requestUpgrade(SocketChannel channel) throws IOException {
       try {
         var socket = channel.socket();
         socket.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
@@ -136,7 +136,7 @@ final class Links {
 
     @Override
     public void failed() {
-      outlet.later(() -> notBefore(AGAIN_NANOS));
+      outlet.later(() -> notBefore(RETRY_NANOS));
     }
 
     private void notBefore(long nanos) {

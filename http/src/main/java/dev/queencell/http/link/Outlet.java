@@ -55,12 +55,12 @@ final class Outlet {
     if (link != null && link.isLeaving()) {
       call.fail(AnswerReceiver.Failure.UNREACHABLE);
     } else if (link == null || !link.begin(call)) {
-      sendAlone(call);
+      sendOverHttp(call);
     }
   }
 
   /** Sends a call over HTTP. */
-  void sendAlone(Call call) {
+  void sendOverHttp(Call call) {
     for (var kept = idle.take(call.address); kept != null; kept = idle.take(call.address)) {
       if (!call.repeatable && kept.hasEnded()) {
         kept.close();

@@ -12,5 +12,5 @@ sealed interface Transport permits ClientConnection, LinkClient {
   void halfClose(Call call);
 
   /** True when it was there before its call, so that it may have ended meanwhile. */
-  boolean hasRested();
+  boolean isReused();
 }

@@ -75,12 +75,12 @@ public final class Upload {
   }
 
   private static void write(Call call, EndPoint to, ByteBuffer... bytes) throws IOException {
-    call.hasToTake(true);
+    call.awaitsServer(true);
     try (var written = Blocker.callback()) {
       to.write(written, bytes);
       written.block();
     }
-    call.hasToTake(false);
+    call.awaitsServer(false);
   }
 
   private static ByteBuffer ascii(String text) {

@@ -77,7 +77,7 @@ public interface AsyncExchange extends Executor {
    * The same at next to no cost, for a wait that most often is short. On the thread that began the
    * request.
    */
-  ClientWatch glance(Runnable onGone);
+  ClientWatch checkDisconnect(Runnable onGone);
 
   /** The address at the other end of the connection; null where the request came over a link. */
   default InetAddress peer() {

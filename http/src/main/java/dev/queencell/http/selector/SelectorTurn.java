@@ -78,7 +78,7 @@ public final class SelectorTurn {
     try {
       task.run();
     } finally {
-      own.goOn();
+      own.resumeConnections();
     }
   }
 
@@ -91,7 +91,7 @@ public final class SelectorTurn {
     }
   }
 
-  private void goOn() {
+  private void resumeConnections() {
     try {
       for (var next = afterwards.poll(); next != null; next = afterwards.poll()) {
         next.run();

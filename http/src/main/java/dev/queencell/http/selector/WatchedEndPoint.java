@@ -49,19 +49,19 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   private final Object lock = new Object();
 
   /** Guarded by {@link #lock}; null while nobody watches. */
-  private Look look;
+  private Watch watch;
 
   /** In flush mode; null while empty. Written under {@link #lock}. */
   private volatile ByteBuffer stash;
 
   /** Null for none. Of the selector's thread alone. */
-  private Runnable glance;
+  private Runnable onDisconnect;
 
-  /** The glance has become a {@link Look}. Of the selector's thread alone. */
-  private boolean glanceLooks;
+  /** The glance has become a {@link Watch}. Of the selector's thread alone. */
+  private boolean checkBecameWatch;
 
   /** The interest stays as it is, see above. Of the selector's thread alone. */
-  private boolean kept;
+  private boolean interestKept;
 
   /** The last read took all there was. */
   private volatile boolean drained;
@@ -103,13 +103,13 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
    *
    * @param onGone null ends it
    */
-  public void glance(Runnable onGone) {
-    glance = onGone;
-    if (onGone == null && glanceLooks) {
-      glanceLooks = false;
+  public void checkDisconnect(Runnable onGone) {
+    onDisconnect = onGone;
+    if (onGone == null && checkBecameWatch) {
+      checkBecameWatch = false;
       unwatch();
-    } else if (onGone != null && !(drained && kept)) {
-      lookAside();
+    } else if (onGone != null && !(drained && interestKept)) {
+      probeSocket();
     }
   }
 
@@ -127,18 +127,18 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   }
 
   /** The socket has something to tell, and nobody has asked. */
-  private void lookAside() {
+  private void probeSocket() {
     synchronized (lock) {
       try {
-        if (look != null) {
+        if (watch != null) {
           return;
         }
         if (!readOnce()) {
-          if (!kept) {
+          if (!interestKept) {
             // The selector has lost its interest, and the end may yet come: under TLS it follows an
             // alert.
-            glanceLooks = true;
-            beginLook(glance);
+            checkBecameWatch = true;
+            beginWatch(onDisconnect);
           }
           return;
         }
@@ -146,33 +146,33 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
         LOG.debug("a client has reset its connection: {}", e.toString());
       }
     }
-    var told = glance;
-    glance = null;
-    told.run();
+    var callback = onDisconnect;
+    onDisconnect = null;
+    callback.run();
   }
 
   void watch(Runnable onGone) {
     setIdleTimeout(0);
     synchronized (lock) {
-      if (look == null) {
-        beginLook(onGone);
+      if (watch == null) {
+        beginWatch(onGone);
       } else {
-        look.onGone = onGone;
+        watch.onGone = onGone;
       }
     }
   }
 
-  private void beginLook(Runnable onGone) {
-    look = new Look(onGone);
-    fillInterested(look);
+  private void beginWatch(Runnable onGone) {
+    watch = new Watch(onGone);
+    fillInterested(watch);
   }
 
   void unwatch() {
     synchronized (lock) {
-      if (look == null) {
+      if (watch == null) {
         return;
       }
-      look = null;
+      watch = null;
       // The slot holds the look or nothing; failing it is Jetty's way to empty the slot.
       getFillInterest().onFail(new ConstantThrowable("no longer watched"));
     }
@@ -217,27 +217,28 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     }
     var task = super.onSelected();
     if (ready != SelectionKey.OP_READ) {
-      kept = false;
+      interestKept = false;
       return task;
     }
     // Asked after the interest is noted as served: who wants to read from here on notes it anew.
     boolean wanted = isFillInterested();
     if (wanted && getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
       // The first answer of TLS takes milliseconds of arithmetic, for which no request should wait.
-      kept = false;
+      interestKept = false;
       handshakes.execute(task);
       return null;
     }
-    kept = wanted && Invocable.getInvocationType(task) == Invocable.InvocationType.NON_BLOCKING;
-    if (!wanted && glance != null) {
-      lookAside();
+    interestKept =
+        wanted && Invocable.getInvocationType(task) == Invocable.InvocationType.NON_BLOCKING;
+    if (!wanted && onDisconnect != null) {
+      probeSocket();
     }
     return wanted ? task : null;
   }
 
   @Override
   public void updateKey() {
-    if (!kept || writing) {
+    if (!interestKept || writing) {
       super.updateKey();
     }
   }
@@ -260,7 +261,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   protected void needsFillInterest() {
     // Stashed bytes are no news to the selector. On another thread, since the connection registers
     // its interest from inside the loop that the notice would enter.
-    if (stash != null && look == null) {
+    if (stash != null && watch == null) {
       executor.execute(() -> getFillInterest().fillable());
     } else {
       super.needsFillInterest();
@@ -269,10 +270,10 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
 
   /** Reads once; true when the client has gone. */
   private boolean readOnce() throws IOException {
-    var kept = stash;
+    var stashed = stash;
     var buffer = ByteBuffer.allocate(STASH_BYTES_MAX);
-    if (kept != null) {
-      buffer.put(kept.duplicate());
+    if (stashed != null) {
+      buffer.put(stashed.duplicate());
     }
     buffer.flip();
     int before = buffer.remaining();
@@ -284,10 +285,10 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   }
 
   /** A watch's callback for a readable socket. */
-  private final class Look implements Callback {
+  private final class Watch implements Callback {
     private Runnable onGone;
 
-    Look(Runnable onGone) {
+    Watch(Runnable onGone) {
       this.onGone = onGone;
     }
 
@@ -297,7 +298,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     public void succeeded() {
       synchronized (lock) {
         try {
-          if (look != this) {
+          if (watch != this) {
             return;
           }
           if (readOnce()) {
@@ -314,14 +315,14 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     @Override
     public void failed(Throwable cause) {
       synchronized (lock) {
-        if (look == this) {
+        if (watch == this) {
           gone();
         }
       }
     }
 
     private void gone() {
-      look = null;
+      watch = null;
       // An answer may follow, which a client that does not read must not hold for ever.
       notIdle();
       setIdleTimeout(idleTimeoutMs);

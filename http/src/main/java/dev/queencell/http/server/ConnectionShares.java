@@ -74,13 +74,13 @@ public final class ConnectionShares implements Connection.Listener {
 
   private record Candidate(Connection connection, Rank rank, int holderCount, long idleMs) {}
 
-  private static final Comparator<Candidate> FIRST_TO_GO =
+  private static final Comparator<Candidate> EVICTION_ORDER =
       Comparator.comparing(Candidate::rank)
           .thenComparing(Comparator.comparingInt(Candidate::holderCount).reversed())
           .thenComparing(Comparator.comparingLong(Candidate::idleMs).reversed());
 
   private final int connectionsMax;
-  private final int crowdedAbove;
+  private final int evictionThreshold;
   private final Holder unknown;
   private final Map<Connection, Holder> holders = new ConcurrentHashMap<>();
   private final LongAdder closed = new LongAdder();
@@ -94,7 +94,7 @@ public final class ConnectionShares implements Connection.Listener {
 
   public ConnectionShares(int connectionsMax) {
     this.connectionsMax = connectionsMax;
-    this.crowdedAbove = connectionsMax - Math.max(1, connectionsMax / FREE_PARTS);
+    this.evictionThreshold = connectionsMax - Math.max(1, connectionsMax / FREE_PARTS);
     this.unknown = new Holder("unknown clients", Math.max(1, connectionsMax / UNKNOWN_PARTS));
   }
 
@@ -146,7 +146,7 @@ public final class ConnectionShares implements Connection.Listener {
     // Under TLS a socket has two of Jetty's connections; the one that speaks HTTP counts.
     if (connection instanceof ConnectionMetaData) {
       join(unknown, connection);
-      if (holders.size() > crowdedAbove && !reliefIsDue) {
+      if (holders.size() > evictionThreshold && !reliefIsDue) {
         reliefIsDue = true;
         Thread.ofVirtual().name("connection-relief").start(this::sweep);
       }
@@ -196,44 +196,44 @@ public final class ConnectionShares implements Connection.Listener {
   }
 
   private void sweep() {
-    var going = choose();
-    closed.add(going.size());
-    going.forEach(connection -> socket(connection).close());
+    var evicted = choose();
+    closed.add(evicted.size());
+    evicted.forEach(connection -> socket(connection).close());
   }
 
   /** Takes the connections that are to be closed out of the count. */
   private synchronized List<Connection> choose() {
-    var going = new ArrayList<Connection>();
+    var evicted = new ArrayList<Connection>();
     overLimit.removeIf(holder -> !holder.isOver());
     for (var holder : overLimit) {
-      drop(holder.connections, holder.count - holder.limit, Rank.IDLE, going, holder.name);
+      drop(holder.connections, holder.count - holder.limit, Rank.IDLE, evicted, holder.name);
     }
-    if (holders.size() > crowdedAbove) {
+    if (holders.size() > evictionThreshold) {
       // Some more than needed, so that not every new connection takes a sweep.
-      long excess = holders.size() - crowdedAbove + (connectionsMax - crowdedAbove) / 2L;
-      drop(holders.keySet(), excess, Rank.BUSY_OVER_SHARE, going, "the listener");
+      long excess = holders.size() - evictionThreshold + (connectionsMax - evictionThreshold) / 2L;
+      drop(holders.keySet(), excess, Rank.BUSY_OVER_SHARE, evicted, "the listener");
     }
     // While nothing can go, sweeps keep their interval instead of following each new connection.
-    reliefIsDue = holders.size() > crowdedAbove;
+    reliefIsDue = holders.size() > evictionThreshold;
     if (reliefIsDue || !overLimit.isEmpty()) {
       sweepLater();
     }
-    return going;
+    return evicted;
   }
 
   private void drop(
-      Set<Connection> among, long count, Rank last, List<Connection> going, String whose) {
+      Set<Connection> among, long count, Rank last, List<Connection> evicted, String whose) {
     int before = among.size();
     var chosen =
         among.stream()
             .map(this::candidate)
             .filter(candidate -> candidate.rank.compareTo(last) <= 0)
-            .sorted(FIRST_TO_GO)
+            .sorted(EVICTION_ORDER)
             .limit(count)
             .map(Candidate::connection)
             .toList();
     chosen.forEach(this::onClosed);
-    going.addAll(chosen);
+    evicted.addAll(chosen);
     if (!chosen.isEmpty() && System.nanoTime() - loggedAtNs >= LOG_INTERVAL_NS) {
       loggedAtNs = System.nanoTime();
       LOG.warn("too many connections of {}: closing {} of {}", whose, chosen.size(), before);
@@ -244,7 +244,7 @@ public final class ConnectionShares implements Connection.Listener {
     var holder = holders.get(connection);
     var socket = socket(connection);
     long idleMs = socket instanceof IdleTimeout timed ? timed.getIdleFor() : 0;
-    boolean isOverShare = holder.count > Math.max(1, crowdedAbove / (tenants.size() + 1));
+    boolean isOverShare = holder.count > Math.max(1, evictionThreshold / (tenants.size() + 1));
     boolean isIdle =
         connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
     Rank rank;

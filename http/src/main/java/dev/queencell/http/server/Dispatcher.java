@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
-  private static final int LOOK_INTERVAL_MS = 5;
+  private static final int POLL_INTERVAL_MS = 5;
 
   /** One for each selector of each proxy, and some that are about to end. */
   private static final int LINKS_MAX = 512;
@@ -168,7 +168,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   void refuse() {
     if (!stopping) {
       stopping = true;
-      links.forEach(LinkServer::sayLast);
+      links.forEach(LinkServer::announceShutdown);
     }
   }
 
@@ -178,7 +178,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     try {
       while ((underWay.get() > 0 || links.stream().anyMatch(LinkServer::isNeeded))
           && System.nanoTime() - deadlineNanos < 0) {
-        Thread.sleep(LOOK_INTERVAL_MS);
+        Thread.sleep(POLL_INTERVAL_MS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -330,10 +330,10 @@ public final class HttpExchange implements AsyncExchange {
   }
 
   @Override
-  public ClientWatch glance(Runnable onGone) {
+  public ClientWatch checkDisconnect(Runnable onGone) {
     var endPoint = WatchedEndPoint.of(request);
-    endPoint.glance(onGone);
-    return () -> endPoint.glance(null);
+    endPoint.checkDisconnect(onGone);
+    return () -> endPoint.checkDisconnect(null);
   }
 
   /** Ends the request after a failed write, or after the last one, which has no {@code onPiece}. */

@@ -185,7 +185,7 @@ public final class SampleTraffic {
     }
 
     @Override
-    public void lasts() {
+    public void onSlowCall() {
       // The call's timeout ends the wait.
     }
   }

@@ -62,7 +62,7 @@ public final class CollectedAnswer implements AnswerReceiver {
   }
 
   @Override
-  public void lasts() {}
+  public void onSlowCall() {}
 
   public String text() throws Exception {
     return new String(outcome.get(), StandardCharsets.US_ASCII);

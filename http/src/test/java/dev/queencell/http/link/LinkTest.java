@@ -249,15 +249,15 @@ class LinkTest {
   void aWatchThatBeginsAfterTheCancellationIsToldAtOnceAndAnEndedOneNever() throws Exception {
     var parked = call("GET", "/held", "", "");
     var exchange = held.take();
-    var told = new AtomicInteger();
-    exchange.watch(told::incrementAndGet).close();
+    var callback = new AtomicInteger();
+    exchange.watch(callback::incrementAndGet).close();
     parked.call.cancel();
     assertEquals("CANCELLED", parked.failure());
     // One more there and back, so that the cancellation has come.
     assertEquals("a", call("GET", "/query?a", "", "").text());
-    assertEquals(0, told.get());
-    exchange.watch(told::incrementAndGet);
-    assertEquals(1, told.get());
+    assertEquals(0, callback.get());
+    exchange.watch(callback::incrementAndGet);
+    assertEquals(1, callback.get());
     var lost = new CompletableFuture<Void>();
     exchange.send(200, new byte[1], 1, () -> lost.complete(null));
     lost.get();

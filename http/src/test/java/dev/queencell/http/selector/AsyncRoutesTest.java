@@ -84,7 +84,7 @@ class AsyncRoutesTest {
     switch (exchange.path()) {
       case "/later" -> begun.add(exchange);
       case "/glance" -> {
-        exchange.glance(gone::countDown);
+        exchange.checkDisconnect(gone::countDown);
         begun.add(exchange);
       }
       case "/now" -> exchange.send(new HttpProblem(418, exchange.query(), null));

@@ -78,9 +78,9 @@ public final class PushScan {
     static final State NONE = new State(false, false, false, 0);
   }
 
-  private static final Set<String> KV_HARMLESS =
+  private static final Set<String> KV_NOT_GROWING =
       Set.of("get", "getMany", "getPrefix", "check", "delete", "renew", "release");
-  private static final Set<String> TIMERS_HARMLESS = Set.of("cancel");
+  private static final Set<String> TIMERS_NOT_GROWING = Set.of("cancel");
 
   /** Deeper nesting is refused: a parser remembers every level. */
   public static final int DEPTH_MAX = 10_000;
@@ -289,7 +289,8 @@ public final class PushScan {
         default -> parser.skipChildren();
       }
     }
-    boolean grows = names.isEmpty() || !(timers ? TIMERS_HARMLESS : KV_HARMLESS).containsAll(names);
+    boolean grows =
+        names.isEmpty() || !(timers ? TIMERS_NOT_GROWING : KV_NOT_GROWING).containsAll(names);
     if (timers && grows) {
       // Without quotes and padding. The room that a timer takes is counted as state.
       note(Math.max(0, (base64Bytes - 4) * 3 / 4), queue, partition);

@@ -19,10 +19,10 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
   private static final int ELSEWHERE = 307;
 
   /** Of a push that was sent again: whether the first try was stored can't be told later either. */
-  private static final String UNTOLD = "in_doubt";
+  private static final String IN_DOUBT_CODE = "in_doubt";
 
   /** Codes of brokers without the header that did nothing. */
-  private static final Set<String> UNDONE = Set.of("loading", "standby", "stopping");
+  private static final Set<String> NOT_DONE_CODES = Set.of("loading", "standby", "stopping");
 
   static boolean isOne(int status) {
     return status == UNAVAILABLE || status == ELSEWHERE;
@@ -43,13 +43,13 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
       trouble = Trouble.REFUSED;
       text = "another broker takes over";
       code = "standby";
-    } else if (done != null && !UNTOLD.equals(code)) {
+    } else if (done != null && !IN_DOUBT_CODE.equals(code)) {
       trouble = done.equals("no") ? Trouble.REFUSED : Trouble.IN_DOUBT;
-    } else if (code != null && UNDONE.contains(code)) {
+    } else if (code != null && NOT_DONE_CODES.contains(code)) {
       trouble = Trouble.REFUSED;
     }
     int seconds = (int) Numbers.parse(retryAfter, 0, Integer.MAX_VALUE).orElse(0);
-    var problem = Refusals.passing(UNAVAILABLE, text, code, seconds);
+    var problem = Refusals.retryable(UNAVAILABLE, text, code, seconds);
     return new BrokerRefusal(trouble, problem);
   }
 }

@@ -34,7 +34,7 @@ final class CallGate {
   private static final int SPARE_CALLS = 64;
 
   /** A tenant with fewer calls running may take a spare permit. */
-  private static final int MODEST_CALLS = 4;
+  private static final int SPARE_THRESHOLD_CALLS = 4;
 
   /** Charged when a permit is handed over, so that permits freed together go round. */
   private static final long TURN_COST_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -138,7 +138,7 @@ final class CallGate {
   }
 
   private boolean mayRun(Line line) {
-    return running < (line.running < MODEST_CALLS ? CALLS_MAX + SPARE_CALLS : CALLS_MAX);
+    return running < (line.running < SPARE_THRESHOLD_CALLS ? CALLS_MAX + SPARE_CALLS : CALLS_MAX);
   }
 
   /** Gives a permit to the call whose turn it is; null when none may run. */

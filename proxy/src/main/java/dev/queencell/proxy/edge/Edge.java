@@ -100,7 +100,7 @@ public final class Edge implements ChangeFollower.Listener {
       cell.clusterChanged(clusterId);
     }
     if (!kind.equals("settings")) {
-      parkedPops.judgeAgain(clusterId);
+      parkedPops.reauthorize(clusterId);
     }
   }
 

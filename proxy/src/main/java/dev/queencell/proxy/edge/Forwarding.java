@@ -26,12 +26,12 @@ final class Forwarding implements AnswerReceiver {
 
   // What the request holds until its answer begins.
   private Attempts attempts;
-  private boolean parkedOwn;
+  private boolean hasParkedSlot;
   private boolean parked;
-  private boolean gated;
-  private long gatedAtNs;
+  private boolean hasPermit;
+  private long permitAtNs;
   private ClientWatch watch;
-  private ClientWatch glance;
+  private ClientWatch disconnectCheck;
 
   private WaitingRoom.Ticket ticket;
   private Call call;
@@ -59,9 +59,9 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void park() {
-    parkedOwn = exchange.limits.park();
+    hasParkedSlot = exchange.limits.park();
     parked = true;
-    edge.parkedPops.add(exchange, reason -> soon(() -> cut(reason)));
+    edge.parkedPops.add(exchange, reason -> onSelector(() -> cut(reason)));
     attempt();
   }
 
@@ -84,24 +84,27 @@ final class Forwarding implements AnswerReceiver {
       // Whoever waits for messages, or is paced by its client, would keep others from a permit.
       send();
     } else if (edge.gate.enter(
-        exchange.cluster().id(), isPush, () -> soon(this::permitted), () -> soon(this::late))) {
+        exchange.cluster().id(),
+        isPush,
+        () -> onSelector(this::permitted),
+        () -> onSelector(this::permitWaitExpired))) {
       permitted();
     }
   }
 
   private void permitted() {
-    gated = true;
-    gatedAtNs = System.nanoTime();
+    hasPermit = true;
+    permitAtNs = System.nanoTime();
     send();
   }
 
-  private void late() {
+  private void permitWaitExpired() {
     giveUp(Trouble.SILENT, Refusals.brokerTimedOut());
   }
 
   private void send() {
-    if (glance == null && (parked || exchange.route.is(Operation.POP))) {
-      glance = exchange.http.glance(this::noteClientEnd);
+    if (disconnectCheck == null && (parked || exchange.route.is(Operation.POP))) {
+      disconnectCheck = exchange.http.checkDisconnect(this::noteClientEnd);
     }
     if (clientEnded) {
       cancelled();
@@ -130,7 +133,9 @@ final class Forwarding implements AnswerReceiver {
     }
     ticket =
         attempts.awaitBroker(
-            trouble, () -> soon(this::attempt), () -> soon(() -> tooLong(trouble, problem)));
+            trouble,
+            () -> onSelector(this::attempt),
+            () -> onSelector(() -> brokerWaitExpired(trouble, problem)));
     if (ticket == null) {
       giveUp(trouble, problem);
     } else if (attempts.endsWithClient()) {
@@ -139,7 +144,7 @@ final class Forwarding implements AnswerReceiver {
   }
 
   /** The broker was away for as long as the request may wait. */
-  private void tooLong(Trouble trouble, HttpProblem problem) {
+  private void brokerWaitExpired(Trouble trouble, HttpProblem problem) {
     ticket = null;
     if (parked) {
       leave();
@@ -190,7 +195,7 @@ final class Forwarding implements AnswerReceiver {
 
   /** A client that waits for long is exempt from the idle timeout. */
   @Override
-  public void lasts() {
+  public void onSlowCall() {
     if (parked) {
       watchClient();
     }
@@ -272,7 +277,7 @@ final class Forwarding implements AnswerReceiver {
     attempts.noteBreak();
     if (parked && !cut && attempts.hasBrokenTooOften()) {
       // Most likely the pop only happened to wait there.
-      tooLong(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
+      brokerWaitExpired(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     } else {
       failed(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     }
@@ -291,7 +296,7 @@ final class Forwarding implements AnswerReceiver {
     if (parked) {
       parked = false;
       edge.parkedPops.remove(exchange);
-      exchange.limits.use().unpark(parkedOwn);
+      exchange.limits.use().unpark(hasParkedSlot);
     }
   }
 
@@ -303,7 +308,7 @@ final class Forwarding implements AnswerReceiver {
 
   private void noteClientEnd() {
     clientEnded = true;
-    soon(
+    onSelector(
         () -> {
           if (call == null) {
             cut(null);
@@ -314,9 +319,9 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void unwatch() {
-    if (glance != null) {
-      glance.close();
-      glance = null;
+    if (disconnectCheck != null) {
+      disconnectCheck.close();
+      disconnectCheck = null;
     }
     if (watch != null) {
       watch.close();
@@ -329,16 +334,16 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void leaveGate(long answerBytes) {
-    if (gated) {
-      gated = false;
-      long tookNs = System.nanoTime() - gatedAtNs;
+    if (hasPermit) {
+      hasPermit = false;
+      long tookNs = System.nanoTime() - permitAtNs;
       exchange.brokerNs += tookNs;
       edge.gate.leave(exchange.cluster().id(), tookNs, exchange.bytesIn + answerBytes);
     }
   }
 
   /** Hands a step from any thread to the selector's. */
-  private void soon(Runnable step) {
+  private void onSelector(Runnable step) {
     exchange.http.execute(() -> guarded(step));
   }
 

@@ -80,7 +80,7 @@ final class LateAcknowledgement implements AnswerReceiver {
   }
 
   @Override
-  public void lasts() {
+  public void onSlowCall() {
     // Nobody waits for it.
   }
 }

@@ -47,8 +47,8 @@ record ManagementBodies(Allowance quota) {
 
   void replay(byte[] bytes) {
     var body = Members.pick(bytes, READ);
-    var queue = half(body.path("queue"));
-    var partition = half(body.path("partition"));
+    var queue = nameOrNull(body.path("queue"));
+    var partition = nameOrNull(body.path("partition"));
     if (queue == null && partition == null) {
       return;
     }
@@ -66,7 +66,7 @@ record ManagementBodies(Allowance quota) {
   /** A job that replays into another queue keeps the names of the partitions. */
   void replayJob(byte[] bytes) {
     var body = Members.pick(bytes, READ);
-    var toQueue = half(body.path("toQueue"));
+    var toQueue = nameOrNull(body.path("toQueue"));
     if (toQueue != null && body.path("queue").isString()) {
       var partitions =
           quota.partitionsOf(body.path("queue").stringValue()).orElse(Set.of(PARTITION_DEFAULT));
@@ -98,7 +98,7 @@ record ManagementBodies(Allowance quota) {
     }
   }
 
-  private static String half(JsonNode value) {
+  private static String nameOrNull(JsonNode value) {
     return value.isString() && !value.stringValue().isBlank() ? value.stringValue().strip() : null;
   }
 }

@@ -24,7 +24,7 @@ final class ParkedPops {
 
   // Guarded by the monitor: the clusters whose pops are yet to be judged again.
   private Set<String> changed = new HashSet<>();
-  private boolean judging;
+  private boolean reauthorizing;
 
   ParkedPops(Gatekeeper gatekeeper) {
     this.gatekeeper = gatekeeper;
@@ -52,17 +52,17 @@ final class ParkedPops {
    *
    * @param clusterId whose pops; all when it is empty
    */
-  synchronized void judgeAgain(String clusterId) {
+  synchronized void reauthorize(String clusterId) {
     if (pops.isEmpty()) {
       return;
     }
     changed.add(clusterId);
-    if (!judging) {
-      judging = true;
+    if (!reauthorizing) {
+      reauthorizing = true;
       Runnable soon =
           () -> {
             Interrupts.sleep(GATHER_MS);
-            judge(takeChanged());
+            reauthorizeNow(takeChanged());
           };
       Thread.ofVirtual().name("judge-waiting").start(soon);
     }
@@ -82,11 +82,11 @@ final class ParkedPops {
   private synchronized Set<String> takeChanged() {
     var taken = changed;
     changed = new HashSet<>();
-    judging = false;
+    reauthorizing = false;
     return taken;
   }
 
-  private void judge(Set<String> clusterIds) {
+  private void reauthorizeNow(Set<String> clusterIds) {
     boolean all = clusterIds.contains("");
     pops.forEach(
         (exchange, cut) -> {

@@ -72,17 +72,18 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   /** The most messages that a pop with this query may get; null is no query. */
   static long batch(String query, boolean isEphemeral) {
-    long unsaid = isEphemeral ? 1 : BATCH_DEFAULT;
-    long said = 0;
+    long fallback = isEphemeral ? 1 : BATCH_DEFAULT;
+    long requested = 0;
     for (var pair : query == null ? new String[0] : query.split("&", -1)) {
       var name = name(pair);
       if (name.equals("batch") && !value(pair).isEmpty()) {
-        said = Math.max(said, Numbers.parse(value(pair).strip(), 1, Long.MAX_VALUE).orElse(1));
+        requested =
+            Math.max(requested, Numbers.parse(value(pair).strip(), 1, Long.MAX_VALUE).orElse(1));
       } else if (name.equals("autopilot") && isTrue(value(pair))) {
-        unsaid = Math.min(unsaid, AUTOPILOT_BATCH_DEFAULT);
+        fallback = Math.min(fallback, AUTOPILOT_BATCH_DEFAULT);
       }
     }
-    return said == 0 ? unsaid : Math.min(said, BATCH_MAX);
+    return requested == 0 ? fallback : Math.min(requested, BATCH_MAX);
   }
 
   /** The same query with another batch. */

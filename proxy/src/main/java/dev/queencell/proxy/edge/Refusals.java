@@ -18,7 +18,7 @@ final class Refusals {
   private Refusals() {}
 
   /** A temporary refusal, worded so that client libraries keep consuming. */
-  static HttpProblem passing(int status, String text, String code, int retryAfterSeconds) {
+  static HttpProblem retryable(int status, String text, String code, int retryAfterSeconds) {
     return new HttpProblem(
         status,
         text.contains("timeout") ? text : TIMEOUT + text,
@@ -26,8 +26,8 @@ final class Refusals {
         Math.max(RETRY_SECONDS, retryAfterSeconds));
   }
 
-  private static HttpProblem passing(int status, String text, String code) {
-    return passing(status, text, code, RETRY_SECONDS);
+  private static HttpProblem retryable(int status, String text, String code) {
+    return retryable(status, text, code, RETRY_SECONDS);
   }
 
   static HttpProblem unauthorized() {
@@ -78,7 +78,7 @@ final class Refusals {
   }
 
   static HttpProblem noTurn() {
-    return passing(
+    return retryable(
         503, "the cluster's lists and searches have used its share of time", "overloaded");
   }
 
@@ -91,7 +91,7 @@ final class Refusals {
   }
 
   static HttpProblem notConfigured() {
-    return passing(503, "sign-in and console are away", "not_configured");
+    return retryable(503, "sign-in and console are away", "not_configured");
   }
 
   static HttpProblem routeBlocked() {
@@ -99,20 +99,20 @@ final class Refusals {
   }
 
   static HttpProblem stateAway() {
-    return passing(502, "the tenant state is away", "bad_gateway");
+    return retryable(502, "the tenant state is away", "bad_gateway");
   }
 
   static HttpProblem brokerUnreachable() {
-    return passing(502, "the broker can't be reached", "bad_gateway");
+    return retryable(502, "the broker can't be reached", "bad_gateway");
   }
 
   static HttpProblem brokerBrokeOff() {
-    return passing(
+    return retryable(
         502, "the broker broke off; the request may have been carried out", "bad_gateway");
   }
 
   static HttpProblem brokerTimedOut() {
-    return passing(504, "the broker did not answer in time", "upstream_timeout");
+    return retryable(504, "the broker did not answer in time", "upstream_timeout");
   }
 
   static HttpProblem bodyCutShort() {

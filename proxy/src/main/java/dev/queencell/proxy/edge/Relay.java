@@ -70,11 +70,11 @@ final class Relay {
   /**
    * Passes on what has come of an answer that is not in one piece.
    *
-   * @param goOn is called when the client has taken it, unless this returns true
+   * @param onWritten is called when the client has taken it, unless this returns true
    * @param onLeft is called instead when the client has gone
    * @return whether the client has taken it
    */
-  boolean pass(Runnable goOn, Runnable onLeft) {
+  boolean pass(Runnable onWritten, Runnable onLeft) {
     if (filled == 0) {
       return true;
     }
@@ -93,17 +93,17 @@ final class Relay {
       bill.meter();
     }
     writeHead();
-    var met = new AtomicBoolean();
+    var completed = new AtomicBoolean();
     http.write(
         next,
         false,
         () -> {
-          if (!met.compareAndSet(false, true)) {
-            goOn.run();
+          if (!completed.compareAndSet(false, true)) {
+            onWritten.run();
           }
         },
         onLeft);
-    return !met.compareAndSet(false, true);
+    return !completed.compareAndSet(false, true);
   }
 
   /** Bills the complete answer. */

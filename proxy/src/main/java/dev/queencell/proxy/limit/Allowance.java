@@ -63,7 +63,7 @@ public final class Allowance {
   private final ClusterUse use;
   private final ClusterLimits limits;
   private final Rules rules;
-  private boolean passedOver;
+  private boolean shadowDenied;
   private long promisedBatch;
   private long advanceBytes;
 
@@ -86,8 +86,8 @@ public final class Allowance {
     return use;
   }
 
-  public boolean isPassedOver() {
-    return passedOver;
+  public boolean isShadowDenied() {
+    return shadowDenied;
   }
 
   public long pushItems() {
@@ -119,7 +119,7 @@ public final class Allowance {
    * moved before it. {@link #resume} follows the pause.
    */
   public long bytesPauseMs() {
-    long pauseMs = passedOver ? 0 : use.bytesPauseMs();
+    long pauseMs = shadowDenied ? 0 : use.bytesPauseMs();
     if (pauseMs == 0) {
       return 0;
     }
@@ -143,7 +143,7 @@ public final class Allowance {
 
   /** Counts bytes of the request or of its answer. */
   public void moved(long bytes) {
-    if (!passedOver) {
+    if (!shadowDenied) {
       use.bookBytes(bytes);
     }
   }
@@ -218,7 +218,7 @@ public final class Allowance {
 
   /** Takes the tokens of messages, and neither queues nor room. */
   public void takeMessages(long count) {
-    int waitSeconds = passedOver ? ClusterUse.GRANTED : use.takeMessages(count);
+    int waitSeconds = shadowDenied ? ClusterUse.GRANTED : use.takeMessages(count);
     if (waitSeconds != ClusterUse.GRANTED) {
       var text =
           use.isOverBurst(count)
@@ -241,7 +241,7 @@ public final class Allowance {
   /** Admits queues and partitions that a request is about to make. May wait for the broker. */
   public void admitTargets(List<Messages.Target> targets) {
     for (var target : targets) {
-      if (passedOver) {
+      if (shadowDenied) {
         return;
       }
       var verdict =
@@ -278,7 +278,7 @@ public final class Allowance {
    *     passed over before; the caller gives it back, unless this denies
    */
   public boolean park() {
-    if (!passedOver) {
+    if (!shadowDenied) {
       if (use.park(rules.cellParkedMax)) {
         return true;
       }
@@ -290,7 +290,7 @@ public final class Allowance {
 
   /** Messages were handed out. */
   public void debitDelivered(long messages) {
-    if (!passedOver) {
+    if (!shadowDenied) {
       use.debitDelivered(messages);
     }
   }
@@ -305,14 +305,14 @@ public final class Allowance {
 
   /** Throws the denial if limits are enforced, and notes it otherwise. */
   public void deny(Denial denial) {
-    if (passedOver) {
+    if (shadowDenied) {
       return;
     }
     if (rules.enforced.getAsBoolean()) {
       rules.notes.blocked(cluster, denial.reason().label());
       throw denial;
     }
-    passedOver = true;
+    shadowDenied = true;
     rules.notes.wouldBlock(cluster, denial.reason().label());
   }
 }

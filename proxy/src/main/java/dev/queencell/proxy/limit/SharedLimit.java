@@ -34,7 +34,7 @@ final class SharedLimit implements Limit {
   private final String bucket;
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Rate rate;
-  private TokenBucket standIn;
+  private TokenBucket fallbackBucket;
   private long reserve;
   private long debt;
 
@@ -73,7 +73,7 @@ final class SharedLimit implements Limit {
         return GRANTED;
       }
       if (shared.isAway()) {
-        return takeAlone(tokens);
+        return takeFromFallback(tokens);
       }
       if (refusedSeconds > 0 && tokens >= refusedNeed && now - refusedUntilNs < 0) {
         return refusedSeconds;
@@ -107,8 +107,8 @@ final class SharedLimit implements Limit {
     try {
       rate = wanted;
       refusedSeconds = 0;
-      if (standIn != null) {
-        standIn.change(shared.share(wanted));
+      if (fallbackBucket != null) {
+        fallbackBucket.change(shared.share(wanted));
       }
     } finally {
       lock.unlock();
@@ -185,9 +185,9 @@ final class SharedLimit implements Limit {
     try {
       grant = shared.ask(List.of(ask)).getFirst();
     } catch (StateAwayException e) {
-      return takeAlone(tokens);
+      return takeFromFallback(tokens);
     }
-    standIn = null;
+    fallbackBucket = null;
     debt = 0;
     if (grant.granted() == SharedLimits.Grant.NO_LIMIT) {
       return GRANTED;
@@ -207,12 +207,12 @@ final class SharedLimit implements Limit {
     return GRANTED;
   }
 
-  private int takeAlone(long tokens) {
+  private int takeFromFallback(long tokens) {
     shared.noteFallback();
-    if (standIn == null) {
-      standIn = new TokenBucket(shared.share(rate), clock);
+    if (fallbackBucket == null) {
+      fallbackBucket = new TokenBucket(shared.share(rate), clock);
     }
-    int wait = standIn.take(tokens);
+    int wait = fallbackBucket.take(tokens);
     if (wait == GRANTED) {
       debt += tokens;
       shared.inUse(this);

@@ -34,7 +34,7 @@ public final class StorageUse {
       measuredBytes = bytes;
       inFlightBytes = 0;
     }
-    judge(capBytes);
+    updateBlock(capBytes);
   }
 
   /**
@@ -72,7 +72,7 @@ public final class StorageUse {
     if (capBytes == ClusterLimits.UNLIMITED) {
       return false;
     }
-    judge(capBytes);
+    updateBlock(capBytes);
     return blocked || Math.max(0, measuredBytes) + inFlightBytes + stateBytes >= capBytes;
   }
 
@@ -81,7 +81,7 @@ public final class StorageUse {
     return capBytes != ClusterLimits.UNLIMITED && measuredBytes - FAR_OVER_BYTES > capBytes;
   }
 
-  private void judge(long capBytes) {
+  private void updateBlock(long capBytes) {
     if (capBytes == ClusterLimits.UNLIMITED) {
       blocked = false;
     } else if (measuredBytes > capBytes) {

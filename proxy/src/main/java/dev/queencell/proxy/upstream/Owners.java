@@ -37,17 +37,17 @@ public final class Owners implements AutoCloseable {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(Owners.class);
-  private static final long LOOK_MS = 500;
+  private static final long PROBE_MS = 500;
   private static final long TIMEOUT_MS = 2_000;
   private static final int ANSWER_BYTES_MAX = 64 * 1024;
 
   /** A cell that nobody asked for during so many looks is not watched any more. */
-  private static final int UNUSED_LOOKS_MAX = 600;
+  private static final int UNUSED_PROBES_MAX = 600;
 
   private final HttpCalls calls;
   private final Consumer<BrokerAddress> onReplaced;
   private final Map<CellBrokers, BrokerAddress> found = new ConcurrentHashMap<>();
-  private final Map<CellBrokers, AtomicInteger> unusedLooks = new ConcurrentHashMap<>();
+  private final Map<CellBrokers, AtomicInteger> unusedProbes = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
   /**
@@ -61,7 +61,7 @@ public final class Owners implements AutoCloseable {
   /** The broker that gets a cell's requests now. Does not block. */
   public BrokerAddress of(CellBrokers cell) {
     if (cell.all().size() > 1) {
-      unusedLooks.computeIfAbsent(cell, this::startWatch).set(0);
+      unusedProbes.computeIfAbsent(cell, this::startWatch).set(0);
     }
     return last(cell);
   }
@@ -75,7 +75,7 @@ public final class Owners implements AutoCloseable {
    * Asks the brokers, and answers the state of the best one: the owner, else a broker that can
    * spool pushes. Among equals the last choice stays, so that pushes stay in one spool.
    */
-  State look(CellBrokers cell) {
+  State probe(CellBrokers cell) {
     var last = last(cell);
     var states = ask(cell, last);
     for (var wanted : List.of(State.SERVES, State.ANSWERS)) {
@@ -152,10 +152,12 @@ public final class Owners implements AutoCloseable {
   private void watch(CellBrokers cell, AtomicInteger unused) {
     try {
       do {
-        var _ = look(cell);
-      } while (unused.incrementAndGet() < UNUSED_LOOKS_MAX && Interrupts.sleep(LOOK_MS) && !closed);
+        var _ = probe(cell);
+      } while (unused.incrementAndGet() < UNUSED_PROBES_MAX
+          && Interrupts.sleep(PROBE_MS)
+          && !closed);
     } finally {
-      unusedLooks.remove(cell);
+      unusedProbes.remove(cell);
     }
   }
 

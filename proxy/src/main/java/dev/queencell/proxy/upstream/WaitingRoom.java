@@ -49,9 +49,9 @@ public final class WaitingRoom implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WaitingRoom.class);
 
   private static final int REQUESTS_MAX = 10_000;
-  private static final long LOOK_MS_MIN = 50;
-  private static final long LOOK_MS_MAX = 1_000;
-  private static final long LATE_LOOK_MS = 50;
+  private static final long PROBE_MS_MIN = 50;
+  private static final long PROBE_MS_MAX = 1_000;
+  private static final long EXPIRY_CHECK_MS = 50;
 
   /** A broker's thread stays for so long when nobody waits, and with it how rarely it looks. */
   private static final long LINGER_MS = 5_000;
@@ -68,7 +68,7 @@ public final class WaitingRoom implements AutoCloseable {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("broker-watch").factory());
 
   /** Guarded by the room's monitor, like {@link #closed}. */
-  private final Map<CellBrokers, Crowd> crowds = new HashMap<>();
+  private final Map<CellBrokers, FairQueue> queues = new HashMap<>();
 
   private boolean closed;
 
@@ -116,13 +116,13 @@ public final class WaitingRoom implements AutoCloseable {
       return over.get();
     }
 
-    private void call(AtomicLong counter, Runnable told) {
+    private void call(AtomicLong counter, Runnable callback) {
       if (!leave()) {
         return;
       }
       counter.incrementAndGet();
       try {
-        told.run();
+        callback.run();
       } catch (RuntimeException e) {
         // Those behind it are to be called too.
         LOG.error("a request that waited for its broker could not be called", e);
@@ -138,7 +138,7 @@ public final class WaitingRoom implements AutoCloseable {
     }
     var ticket = new Ticket(guest);
     waiting.incrementAndGet();
-    crowds.computeIfAbsent(guest.cell, this::startWatch).add(ticket);
+    queues.computeIfAbsent(guest.cell, this::startWatch).add(ticket);
     notifyAll();
     return ticket;
   }
@@ -179,39 +179,40 @@ public final class WaitingRoom implements AutoCloseable {
     var all = new ArrayList<Ticket>();
     synchronized (this) {
       closed = true;
-      crowds.values().forEach(crowd -> all.addAll(crowd.next(true, Integer.MAX_VALUE)));
+      queues.values().forEach(queue -> all.addAll(queue.next(true, Integer.MAX_VALUE)));
     }
     threads.shutdownNow();
     all.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
   }
 
   /** Two threads, since a question to a broker can take longer than a guest may wait. */
-  private Crowd startWatch(CellBrokers cell) {
-    var crowd = new Crowd();
-    threads.execute(() -> watch(cell, crowd));
-    threads.execute(() -> endLate(cell, crowd));
-    return crowd;
+  private FairQueue startWatch(CellBrokers cell) {
+    var queue = new FairQueue();
+    threads.execute(() -> watch(cell, queue));
+    threads.execute(() -> expireWaiters(cell, queue));
+    return queue;
   }
 
-  private void watch(CellBrokers cell, Crowd crowd) {
-    long pauseMs = LOOK_MS_MIN;
-    while (Interrupts.await(() -> somebodyWaits(cell, crowd)) && Interrupts.sleep(pauseMs)) {
-      var state = look(cell);
+  private void watch(CellBrokers cell, FairQueue queue) {
+    long pauseMs = PROBE_MS_MIN;
+    while (Interrupts.await(() -> awaitWaiter(cell, queue)) && Interrupts.sleep(pauseMs)) {
+      var state = probe(cell);
       boolean serves = state == Owners.State.SERVES;
       boolean answers = serves || state == Owners.State.ANSWERS;
-      boolean went = answers && letGo(crowd, serves);
-      pauseMs = went ? Math.min(2 * pauseMs, LOOK_MS_MAX) : Math.max(LOOK_MS_MIN, pauseMs / 2);
+      boolean released = answers && release(queue, serves);
+      pauseMs =
+          released ? Math.min(2 * pauseMs, PROBE_MS_MAX) : Math.max(PROBE_MS_MIN, pauseMs / 2);
     }
   }
 
   /** Waits for somebody; false when nobody came for long and the crowd is given up. */
-  private synchronized boolean somebodyWaits(CellBrokers cell, Crowd crowd)
+  private synchronized boolean awaitWaiter(CellBrokers cell, FairQueue queue)
       throws InterruptedException {
     long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LINGER_MS);
-    while (crowd.size() == 0) {
+    while (queue.size() == 0) {
       long leftNs = endNs - System.nanoTime();
       if (leftNs <= 0) {
-        crowds.remove(cell);
+        queues.remove(cell);
         gone.remove(cell);
         return false;
       }
@@ -220,13 +221,13 @@ public final class WaitingRoom implements AutoCloseable {
     return true;
   }
 
-  private synchronized boolean isWatched(CellBrokers cell, Crowd crowd) {
-    return crowds.get(cell) == crowd;
+  private synchronized boolean isWatched(CellBrokers cell, FairQueue queue) {
+    return queues.get(cell) == queue;
   }
 
   /** Asks for the state of the cell's owner, and notes whether the cell is gone. */
-  private Owners.State look(CellBrokers cell) {
-    var state = owners.look(cell);
+  private Owners.State probe(CellBrokers cell) {
+    var state = owners.probe(cell);
     if (state == Owners.State.AWAY) {
       gone.add(cell);
     } else {
@@ -236,25 +237,27 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Lets as many go as there are: who comes back meanwhile waits for the next look. */
-  private boolean letGo(Crowd crowd, boolean serves) {
-    boolean went = false;
-    int left = crowd.size();
+  private boolean release(FairQueue queue, boolean serves) {
+    boolean released = false;
+    int left = queue.size();
     while (left > 0) {
-      var next = crowd.next(serves, Math.min(STEP, left));
+      var next = queue.next(serves, Math.min(STEP, left));
       if (next.isEmpty()) {
-        return went;
+        return released;
       }
-      went = true;
+      released = true;
       left -= next.size();
       next.forEach(ticket -> ticket.call(wentOn, ticket.guest.back));
       Interrupts.sleep(STEP_MS);
     }
-    return went;
+    return released;
   }
 
-  private void endLate(CellBrokers cell, Crowd crowd) {
-    while (isWatched(cell, crowd) && Interrupts.sleep(LATE_LOOK_MS)) {
-      crowd.late(System.nanoTime()).forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
+  private void expireWaiters(CellBrokers cell, FairQueue queue) {
+    while (isWatched(cell, queue) && Interrupts.sleep(EXPIRY_CHECK_MS)) {
+      queue
+          .removeExpired(System.nanoTime())
+          .forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
     }
   }
 }

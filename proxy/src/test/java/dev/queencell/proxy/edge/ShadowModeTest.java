@@ -92,7 +92,7 @@ class ShadowModeTest {
           case 0 -> quota.admit(step.messages(), false);
           case 1 -> {
             boolean own = quota.park();
-            if (own || quota.isPassedOver()) {
+            if (own || quota.isShadowDenied()) {
               parked.addLast(own);
             }
           }
@@ -102,7 +102,7 @@ class ShadowModeTest {
       } catch (Denial e) {
         return false;
       }
-      return !quota.isPassedOver();
+      return !quota.isShadowDenied();
     }
 
     @Override

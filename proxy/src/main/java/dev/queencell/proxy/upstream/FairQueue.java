@@ -12,7 +12,7 @@ import java.util.SequencedMap;
  *
  * <p>Thread-safe.
  */
-final class Crowd {
+final class FairQueue {
   /** By tenant, in the order of their turns. No line is empty. */
   private final SequencedMap<String, Deque<WaitingRoom.Ticket>> lines = new LinkedHashMap<>();
 
@@ -30,23 +30,23 @@ final class Crowd {
    * @param serves whether the broker serves; otherwise only those may go who don't need that
    */
   synchronized List<WaitingRoom.Ticket> next(boolean serves, int max) {
-    var going = new ArrayList<WaitingRoom.Ticket>();
-    int passed = 0;
-    while (going.size() < max && passed < lines.size()) {
+    var released = new ArrayList<WaitingRoom.Ticket>();
+    int skipped = 0;
+    while (released.size() < max && skipped < lines.size()) {
       var turn = lines.pollFirstEntry();
       var line = turn.getValue();
       var first = serves ? line.remove() : firstWithoutOwner(line);
       if (first == null) {
-        passed++;
+        skipped++;
       } else {
-        passed = 0;
-        going.add(first);
+        skipped = 0;
+        released.add(first);
       }
       if (!line.isEmpty()) {
         lines.putLast(turn.getKey(), line);
       }
     }
-    return going;
+    return released;
   }
 
   /** Pushes pass those that wait for an owner: a broker without a database may keep them. */
@@ -62,19 +62,19 @@ final class Crowd {
   }
 
   /** Takes out those whose time is over, and forgets those who have left. */
-  synchronized List<WaitingRoom.Ticket> late(long nanoTime) {
-    var late = new ArrayList<WaitingRoom.Ticket>();
+  synchronized List<WaitingRoom.Ticket> removeExpired(long nanoTime) {
+    var expired = new ArrayList<WaitingRoom.Ticket>();
     for (var line : lines.values()) {
       line.removeIf(
           ticket -> {
-            boolean isLate = nanoTime - ticket.guest().deadlineNanos() >= 0;
-            if (isLate) {
-              late.add(ticket);
+            boolean isExpired = nanoTime - ticket.guest().deadlineNanos() >= 0;
+            if (isExpired) {
+              expired.add(ticket);
             }
-            return isLate || ticket.isOver();
+            return isExpired || ticket.isOver();
           });
     }
     lines.values().removeIf(Deque::isEmpty);
-    return late;
+    return expired;
   }
 }
