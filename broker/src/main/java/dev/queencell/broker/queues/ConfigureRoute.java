@@ -9,23 +9,21 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.OptionTable;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code POST /api/v1/configure}: creates a queue or changes its options. */
 public record ConfigureRoute(Engine engine) {
 
-  private static final String SINK_HOLD = "retentionSinkHold";
-  private static final String SINK_HOLD_MAX = "retentionSinkHoldMaxSeconds";
-  private static final Pattern SINK_HOLD_PATTERN = Pattern.compile("[A-Za-z0-9._-]{0,64}");
-  private static final long SINK_HOLD_SECONDS_MIN = 60;
-  private static final long SINK_HOLD_SECONDS_MAX = 31_536_000;
+  /** The options whose refusal names them in a field {@code invalid}, as Queen MQ's does. */
+  private static final List<String> SINK_HOLDS =
+      List.of("retentionSinkHold", "retentionSinkHoldMaxSeconds");
 
   /** Top-level keys that are no options when the options stand at the top level. */
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
@@ -104,20 +102,11 @@ public record ConfigureRoute(Engine engine) {
 
   /** The two options whose refusal has a shape of its own; null when they are fine. */
   private static Document sinkHoldRefusal(ObjectNode options) {
-    var hold = options.get(SINK_HOLD);
-    if (options.hasNonNull(SINK_HOLD)
-        && !(hold.isString() && SINK_HOLD_PATTERN.matcher(hold.stringValue()).matches())) {
-      return invalid(SINK_HOLD, "must match " + SINK_HOLD_PATTERN);
-    }
-    var max = options.get(SINK_HOLD_MAX);
-    if (options.hasNonNull(SINK_HOLD_MAX)
-        && !(max.isIntegralNumber()
-            && max.canConvertToLong()
-            && max.longValue() >= SINK_HOLD_SECONDS_MIN
-            && max.longValue() <= SINK_HOLD_SECONDS_MAX)) {
-      return invalid(
-          SINK_HOLD_MAX,
-          "must be from %d to %d".formatted(SINK_HOLD_SECONDS_MIN, SINK_HOLD_SECONDS_MAX));
+    for (var name : SINK_HOLDS) {
+      var option = OptionTable.named(name).orElseThrow();
+      if (options.hasNonNull(name) && !option.accepts(options.get(name))) {
+        return invalid(name, option.bounds());
+      }
     }
     return null;
   }

@@ -1,10 +1,9 @@
 package dev.queencell.broker.rule;
 
 import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.http.Json;
-import java.util.Map;
-import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -13,26 +12,10 @@ import tools.jackson.databind.node.ObjectNode;
  * absent option keeps its value; in both modes {@code null} resets one, and a value sets it.
  */
 public final class OptionsJson {
-  private static final String SINK_HOLD_PATTERN = "[A-Za-z0-9._-]{0,64}";
-  private static final int SINK_HOLD_SECONDS_MIN = 60;
-  private static final int SINK_HOLD_SECONDS_MAX = 31_536_000;
-  private static final Set<String> COUNTED =
-      Set.of("", QueueOptions.COUNTS_FAILURES, QueueOptions.COUNTS_DELIVERIES);
-
-  /** What is known of a queue, and no option. */
-  private static final String DELAYS = "delaysMessages";
-
   private static final String PAUSED = "paused";
 
-  /** No option: the route says who calls. */
+  /** No option: the configure route adds the caller to the changes under this name. */
   private static final String PAUSER = "pauser";
-
-  /** Options that do more where a queue has asked for them: what says so. */
-  private static final Map<String, String> ASKED_FOR =
-      Map.of(
-          "ttl", "ttlEnforced",
-          "retryDelay", "retryDelayEnforced",
-          "retryLimit", "retryLimitAsked");
 
   private OptionsJson() {}
 
@@ -42,7 +25,7 @@ public final class OptionsJson {
 
   /** Reads a stored row; options that it does not know yet take their defaults. */
   public static QueueOptions read(String json) {
-    var defaults = defaults();
+    var defaults = OptionTable.defaults();
     defaults.setAll((ObjectNode) Json.mapper().readTree(json));
     return Json.mapper().treeToValue(defaults, QueueOptions.class);
   }
@@ -54,30 +37,28 @@ public final class OptionsJson {
    * @throws OptionRefusedException naming the option that can't be taken
    */
   public static QueueOptions apply(QueueOptions current, ObjectNode changes, boolean replace) {
-    var defaults = defaults();
     ObjectNode result =
-        current == null || replace ? defaults.deepCopy() : Json.mapper().valueToTree(current);
-    for (Map.Entry<String, JsonNode> entry : defaults.properties()) {
-      var name = entry.getKey();
-      var value = changes.get(name);
-      if (value == null
-          || ASKED_FOR.containsValue(name)
-          || name.equals(PAUSED)
-          || name.equals(PAUSER)) {
-        continue;
+        current == null ? OptionTable.defaults() : Json.mapper().valueToTree(current);
+    for (var option : OptionTable.ROWS) {
+      var value = changes.path(option.name());
+      if (!option.name().equals(PAUSED) && (replace || !value.isMissingNode())) {
+        set(result, option, value);
       }
-      if (ASKED_FOR.containsKey(name)) {
-        result.put(ASKED_FOR.get(name), !value.isNull());
-      }
-      result.set(name, value.isNull() ? entry.getValue() : checked(name, value, entry.getValue()));
     }
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
-    result.put(DELAYS, current != null && current.delaysMessages());
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
-    check(options);
     Undeliverable.check(options, changes);
     return options;
+  }
+
+  /** Sets an option to a value that was sent, or to its default for null or no value. */
+  private static void set(ObjectNode result, OptionTable.Row option, JsonNode value) {
+    boolean sent = !value.isNull() && !value.isMissingNode();
+    result.set(option.name(), sent ? checked(option, value) : option.byDefault());
+    if (!option.spec().sentFlag().isEmpty()) {
+      result.put(option.spec().sentFlag(), sent);
+    }
   }
 
   /**
@@ -119,7 +100,7 @@ public final class OptionsJson {
   /** The same options of a queue that has got a message with a delay of its own. */
   public static QueueOptions delaying(QueueOptions options) {
     ObjectNode result = Json.mapper().valueToTree(options);
-    return Json.mapper().treeToValue(result.put(DELAYS, true), QueueOptions.class);
+    return Json.mapper().treeToValue(result.put("delaysMessages", true), QueueOptions.class);
   }
 
   /** The same options with {@code encryptionEnabled}. */
@@ -128,42 +109,25 @@ public final class OptionsJson {
     return Json.mapper().treeToValue(result.put("encryptionEnabled", true), QueueOptions.class);
   }
 
-  private static ObjectNode defaults() {
-    return Json.mapper()
-        .valueToTree(QueueOptions.defaults(QueueOptions.LEASE_TIME_CONFIGURED_SECONDS));
-  }
-
-  /** The value in the type of the option's default. */
-  private static JsonNode checked(String name, JsonNode value, JsonNode sample) {
-    if (sample.isBoolean()) {
+  /** A value in the option's type and within its bounds. */
+  private static JsonNode checked(OptionTable.Row option, JsonNode sent) {
+    var name = option.name();
+    var value = sent;
+    if (option.type() == boolean.class) {
       require(value.isBoolean(), name + " must be true or false");
-    } else if (!sample.isNumber()) {
+    } else if (option.type() == String.class) {
       require(value.isString(), name + " must be a string");
+    } else if (option.type() != int.class) {
+      require(value.isObject(), name + " must be an object");
     } else if (value.isString() && value.stringValue().matches("-?\\d{1,9}")) {
       // Some client libraries send whole numbers as text.
-      return Json.mapper().getNodeFactory().numberNode(Integer.parseInt(value.stringValue()));
+      value = Json.mapper().getNodeFactory().numberNode(Integer.parseInt(value.stringValue()));
     } else {
       boolean whole = value.isIntegralNumber() && value.canConvertToInt();
       require(whole, name + " must be a whole number of 32 bits");
     }
+    require(option.accepts(value), name + " " + option.bounds());
     return value;
-  }
-
-  private static void check(QueueOptions options) {
-    require(
-        options.retentionSinkHold().matches(SINK_HOLD_PATTERN),
-        "retentionSinkHold must match " + SINK_HOLD_PATTERN);
-    int hold = options.retentionSinkHoldMaxSeconds();
-    require(
-        hold >= SINK_HOLD_SECONDS_MIN && hold <= SINK_HOLD_SECONDS_MAX,
-        "retentionSinkHoldMaxSeconds must be from %d to %d"
-            .formatted(SINK_HOLD_SECONDS_MIN, SINK_HOLD_SECONDS_MAX));
-    require(
-        options.relaxesLeases() || options.leaseDurability().equals(QueueOptions.LEASES_STRICT),
-        "leaseDurability must be \"strict\" or \"relaxed\"");
-    require(
-        COUNTED.contains(options.retryLimitCounts()),
-        "retryLimitCounts must be \"failures\", \"deliveries\" or null");
   }
 
   private static void require(boolean holds, String rule) {

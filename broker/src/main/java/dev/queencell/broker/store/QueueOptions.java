@@ -1,50 +1,59 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.Json;
+
 /**
- * The options of a queue as the contract names them, seconds and milliseconds as there; the two
- * that name the queue's place ({@code namespace}, {@code task}) belong to the queue itself.
+ * The options of a queue, and the one table of them: a component with {@link Option} is parsed,
+ * checked, stored and shown by that declaration alone. docs/queue-options.md states each option's
+ * effect. {@code namespace} and {@code task} belong to the queue itself.
  *
- * <p>Stored as given: the contract validates few of them, and readers clamp what they use.
+ * <p>A number without bounds is stored as given, as Queen MQ does, and its rule clamps it. A
+ * component without {@link Option} is a fact that the broker records about the queue.
  *
- * @param ttlEnforced {@code ttl} was set by a configure call. Its default has never been enforced
- *     for anybody, and must not begin to hide messages of queues that did not ask for it.
- * @param retryDelayEnforced the same of {@code retryDelay}
- * @param retryLimitAsked {@code retryLimit} was set by a configure call
- * @param retryLimitCounts {@link #COUNTS_FAILURES}, {@link #COUNTS_DELIVERIES}, or empty
+ * @param ttlEnforced a configure call sent {@code ttl}. The default of {@code ttl} is only shown:
+ *     it must not hide messages of queues that did not ask for it.
+ * @param retryDelayEnforced a configure call sent {@code retryDelay}
+ * @param retryLimitAsked a configure call sent {@code retryLimit}
  * @param delaysMessages some message of the queue has had a delay of its own
- * @param backPressure a full queue answers a push with 429
- * @param leaseDurability {@link #LEASES_STRICT} or {@link #LEASES_RELAXED}
- * @param paused the queue's pauses
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
  */
 public record QueueOptions(
-    int leaseTime,
-    int retryLimit,
-    boolean deadLetterQueue,
-    boolean dlqAfterMaxRetries,
-    int delayedProcessing,
-    int windowBuffer,
-    int minPopWaitTime,
-    boolean retentionEnabled,
-    int retentionSeconds,
-    int completedRetentionSeconds,
-    int maxWaitTimeSeconds,
-    boolean encryptionEnabled,
-    int dedupWindowSeconds,
-    String retentionSinkHold,
-    int retentionSinkHoldMaxSeconds,
-    int priority,
-    int ttl,
-    int maxSize,
-    int retryDelay,
+    @Option(byDefault = "300", unit = "s") int leaseTime,
+    @Option(byDefault = "3", unit = "retries", sentFlag = "retryLimitAsked") int retryLimit,
+    @Option(byDefault = "true") boolean deadLetterQueue,
+    @Option(byDefault = "true") boolean dlqAfterMaxRetries,
+    @Option(byDefault = "0", unit = "s") int delayedProcessing,
+    @Option(byDefault = "0", unit = "s") int windowBuffer,
+    @Option(byDefault = "0", unit = "ms") int minPopWaitTime,
+    @Option(byDefault = "false") boolean retentionEnabled,
+    @Option(byDefault = "0", unit = "s") int retentionSeconds,
+    @Option(byDefault = "0", unit = "s") int completedRetentionSeconds,
+    @Option(byDefault = "0", unit = "s") int maxWaitTimeSeconds,
+    @Option(byDefault = "false") boolean encryptionEnabled,
+    @Option(byDefault = "3600", unit = "s") int dedupWindowSeconds,
+    @Option(byDefault = "", pattern = "[A-Za-z0-9._-]{0,64}") String retentionSinkHold,
+    @Option(byDefault = "604800", unit = "s", min = 60, max = 31_536_000)
+        int retentionSinkHoldMaxSeconds,
+    @Option(byDefault = "0") int priority,
+    @Option(byDefault = "3600", unit = "s", sentFlag = "ttlEnforced") int ttl,
+    @Option(byDefault = "0", unit = "messages") int maxSize,
+    @Option(byDefault = "1000", unit = "ms", sentFlag = "retryDelayEnforced") int retryDelay,
+    @Option(byDefault = "false", shownAtDefault = false) boolean backPressure,
+    @Option(
+            byDefault = "",
+            oneOf = {COUNTS_FAILURES, COUNTS_DELIVERIES},
+            shownAtDefault = false)
+        String retryLimitCounts,
+    @Option(
+            byDefault = LEASES_STRICT,
+            oneOf = {LEASES_STRICT, LEASES_RELAXED},
+            shownAtDefault = false)
+        String leaseDurability,
+    @Option(byDefault = "{\"pops\":false,\"pushes\":false}", shownAtDefault = false) Paused paused,
     boolean ttlEnforced,
     boolean retryDelayEnforced,
     boolean retryLimitAsked,
-    String retryLimitCounts,
     boolean delaysMessages,
-    boolean backPressure,
-    String leaseDurability,
-    Paused paused,
     Pauser pauser) {
 
   /**
@@ -70,51 +79,22 @@ public record QueueOptions(
   /** Every delivery counts that does not end with a completed message. */
   public static final String COUNTS_DELIVERIES = "deliveries";
 
-  /** So many leases in a row may always end without a word. */
+  /** The least value of {@link #unansweredMax}. */
   private static final int UNANSWERED_MIN = 6;
 
   /** Every lease is durable before it is answered. */
   public static final String LEASES_STRICT = "strict";
 
-  /** Young leases stay in memory. */
+  /** A lease is answered at once, and written only when it has lasted a while. */
   public static final String LEASES_RELAXED = "relaxed";
 
   /** Lease of a queue that a push or pop created. */
   public static final int LEASE_TIME_IMPLICIT_SECONDS = 60;
 
-  /** Lease of a queue that configure created. */
-  public static final int LEASE_TIME_CONFIGURED_SECONDS = 300;
-
+  /** The default options, with another lease time. */
   public static QueueOptions defaults(int leaseTimeSeconds) {
-    return new QueueOptions(
-        leaseTimeSeconds,
-        3,
-        true,
-        true,
-        0,
-        0,
-        0,
-        false,
-        0,
-        0,
-        0,
-        false,
-        3600,
-        "",
-        604_800,
-        0,
-        3600,
-        0,
-        1000,
-        false,
-        false,
-        false,
-        "",
-        false,
-        false,
-        LEASES_STRICT,
-        Paused.NOTHING,
-        null);
+    var values = OptionTable.defaults().put("leaseTime", leaseTimeSeconds);
+    return Json.mapper().treeToValue(values, QueueOptions.class);
   }
 
   /** How old a message may be to be delivered, in seconds; 0 for any age. */
@@ -133,9 +113,9 @@ public record QueueOptions(
   }
 
   /**
-   * How many leases of a message may end in a row without a word before it becomes a dead letter; 0
-   * for any number. A bound of its own, twice as wide as {@code retryLimit}, for a queue that has
-   * set that limit and says no more.
+   * How many leases of a message may expire in a row, unacknowledged, before the message becomes a
+   * dead letter; 0 for any number. The bound is twice {@code retryLimit}, and applies to a queue
+   * that has set that limit and not {@code retryLimitCounts}.
    */
   public int unansweredMax() {
     if (!retryLimitAsked || !retryLimitCounts.isEmpty() || !deadLetters()) {

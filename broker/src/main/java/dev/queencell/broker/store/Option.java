@@ -1,0 +1,38 @@
+package dev.queencell.broker.store;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a component of {@link QueueOptions} an option that a configure call can set. The component
+ * gives the option its name and type; {@link OptionTable} reads both.
+ */
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.RECORD_COMPONENT)
+public @interface Option {
+  /** The default: the text itself for a string, JSON for every other type. */
+  String byDefault();
+
+  /** The unit of a number, as docs/queue-options.md writes it. */
+  String unit() default "";
+
+  /** The least accepted number. */
+  int min() default Integer.MIN_VALUE;
+
+  /** The greatest accepted number. */
+  int max() default Integer.MAX_VALUE;
+
+  /** The regular expression that a string must match; empty for any string. */
+  String pattern() default "";
+
+  /** The strings that are accepted besides the default; empty for any string. */
+  String[] oneOf() default {};
+
+  /** False for an option that Queen MQ lacks: answers leave it out while it has its default. */
+  boolean shownAtDefault() default true;
+
+  /** The boolean component that records whether a configure call sent a value; empty for none. */
+  String sentFlag() default "";
+}
