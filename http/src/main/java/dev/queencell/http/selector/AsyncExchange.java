@@ -42,7 +42,7 @@ public interface AsyncExchange extends Executor {
   AsyncExchange answerHeader(String name, String value);
 
   /**
-   * Answers with JSON.
+   * Answers with JSON, or over HTTP with the {@code Content-Type} that was set before.
    *
    * @param json must be left alone from here on
    * @param onFailed is called when the answer could not be written
@@ -59,6 +59,11 @@ public interface AsyncExchange extends Executor {
 
   /** Answers with a refusal. */
   void send(HttpProblem problem);
+
+  /** Answers with a refusal in another form. The request's body need not have been read. */
+  default void refuse(int status, byte[] body) {
+    send(status, body, body.length, () -> {});
+  }
 
   /** Answers that there is nothing. */
   void sendNothing();

@@ -290,7 +290,11 @@ public final class HttpExchange implements AsyncExchange {
   @Override
   public void send(int status, byte[] json, int length, Runnable onFailed) {
     response.setStatus(status);
-    response.getHeaders().put(JSON).put(HttpHeader.CONTENT_LENGTH, length);
+    var headers = response.getHeaders();
+    if (!headers.contains(HttpHeader.CONTENT_TYPE)) {
+      headers.add(JSON);
+    }
+    headers.put(HttpHeader.CONTENT_LENGTH, length);
     write(ByteBuffer.wrap(json, 0, length), true, null, onFailed);
   }
 
@@ -302,8 +306,13 @@ public final class HttpExchange implements AsyncExchange {
   @Override
   public void send(HttpProblem problem) {
     problem.headers(this::answerHeader);
-    var body = problem.body();
-    Runnable answer = () -> send(problem.status(), body, body.length, () -> {});
+    response.getHeaders().put(JSON);
+    refuse(problem.status(), problem.body());
+  }
+
+  @Override
+  public void refuse(int status, byte[] body) {
+    Runnable answer = () -> send(status, body, body.length, () -> {});
     if (response instanceof UnreadBody.Draining) {
       answer.run();
     } else {
