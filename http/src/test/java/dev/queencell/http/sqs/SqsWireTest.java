@@ -1,28 +1,31 @@
 package dev.queencell.http.sqs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class SqsWireTest {
   @Test
   void callsOfSqsAreToldFromTheConsoleAndTheNativeApi() {
-    assertThat(SqsProtocol.claims("POST", "/", null)).isTrue();
-    assertThat(SqsProtocol.claims("GET", "/", "Version=1&Action=ListQueues")).isTrue();
-    assertThat(SqsProtocol.claims("GET", "/000000000000/jobs.fifo", null)).isTrue();
-    assertThat(SqsProtocol.claims("GET", "/", "NoAction=1")).isFalse();
-    assertThat(SqsProtocol.claims("PUT", "/", null)).isFalse();
-    assertThat(SqsProtocol.claims("POST", "/000000000000/jobs/more", null)).isFalse();
-    assertThat(SqsProtocol.claims("POST", "/api/v1/push", null)).isFalse();
+    assertTrue(SqsProtocol.claims("POST", "/", null));
+    assertTrue(SqsProtocol.claims("GET", "/", "Version=1&Action=ListQueues"));
+    assertTrue(SqsProtocol.claims("GET", "/000000000000/jobs.fifo", null));
+    assertFalse(SqsProtocol.claims("GET", "/", "NoAction=1"));
+    assertFalse(SqsProtocol.claims("PUT", "/", null));
+    assertFalse(SqsProtocol.claims("POST", "/000000000000/jobs/more", null));
+    assertFalse(SqsProtocol.claims("POST", "/api/v1/push", null));
   }
 
   @Test
   void aTargetNamesAnActionOnlyBehindItsPrefix() {
-    assertThat(SqsAction.ofTarget("AmazonSQS.PurgeQueue")).contains(SqsAction.PURGE_QUEUE);
-    assertThat(SqsAction.ofTarget("PurgeQueue")).isEmpty();
+    assertEquals(Optional.of(SqsAction.PURGE_QUEUE), SqsAction.ofTarget("AmazonSQS.PurgeQueue"));
+    assertEquals(Optional.empty(), SqsAction.ofTarget("PurgeQueue"));
   }
 
   @Test
@@ -31,21 +34,23 @@ class SqsWireTest {
     Map<String, String> headers = new HashMap<>();
     refusal.headers(SqsProtocol.JSON, "7", headers::put);
 
-    assertThat(new String(refusal.body(SqsProtocol.JSON, "7"), UTF_8))
-        .isEqualTo(
-            "{\"__type\":\"com.amazonaws.sqs#QueueDoesNotExist\",\"message\":\"no such queue\"}");
-    assertThat(headers)
-        .containsEntry("x-amzn-query-error", "AWS.SimpleQueueService.NonExistentQueue;Sender");
+    assertEquals(
+        "{\"__type\":\"com.amazonaws.sqs#QueueDoesNotExist\",\"message\":\"no such queue\"}",
+        new String(refusal.body(SqsProtocol.JSON, "7"), UTF_8));
+    assertEquals(
+        "AWS.SimpleQueueService.NonExistentQueue;Sender", headers.get("x-amzn-query-error"));
   }
 
   @Test
   void anXmlErrorIsWellFormedWhateverItsTextQuotes() {
     var refusal = SqsError.REQUEST_THROTTLED.because("<a>&\0\ud800");
 
-    assertThat(new String(refusal.body(SqsProtocol.QUERY, "7"), UTF_8))
-        .endsWith(
+    var xml = new String(refusal.body(SqsProtocol.QUERY, "7"), UTF_8);
+    assertTrue(
+        xml.endsWith(
             "<Error><Type>Receiver</Type><Code>RequestThrottled</Code>"
                 + "<Message>&lt;a&gt;&amp;??</Message></Error>"
-                + "<RequestId>7</RequestId></ErrorResponse>");
+                + "<RequestId>7</RequestId></ErrorResponse>"),
+        xml);
   }
 }
