@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -135,7 +136,7 @@ public final class ApiFixture implements AutoCloseable {
     return engine instanceof OwnerEngine cell
         ? cell.calls()
         : new WriterCalls(
-            new Terms(),
+            new Terms(Clock.system()),
             new ReadSessions(
                 new Database("jdbc:postgresql://127.0.0.1:0/none", "", ""), engine.shares()));
   }

@@ -6,11 +6,13 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.queencell.broker.engine.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -106,6 +108,12 @@ class BrokerArchitectureTest {
               Map.entry("crypto", List.of("store")),
               Map.entry("auth", List.of())));
 
+  /** The ways to the system's time. */
+  private static final Pattern SYSTEM_TIME =
+      Pattern.compile(
+          "System\\.(nanoTime|currentTimeMillis)|^java\\.time\\.\\w+\\.(now|system|tick)"
+              + "|Clock\\.system|\\.Waits\\.<init>");
+
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
@@ -129,6 +137,20 @@ class BrokerArchitectureTest {
       }
     }
     assertEquals("", String.join("\n", against));
+  }
+
+  @Test
+  void theWriterAndItsRulesTakeTimeOnlyFromTheInjectedClock() {
+    var readers = new TreeSet<String>();
+    for (var type : CLASSES) {
+      if (packageOf(type).matches("(writer|rule|journal|retention)(\\..+)?")) {
+        type.getAccessesFromSelf().stream()
+            .map(access -> access.getTarget().getFullName())
+            .filter(SYSTEM_TIME.asPredicate())
+            .forEach(source -> readers.add(type.getSimpleName() + " uses " + source));
+      }
+    }
+    assertEquals(Set.of("EngineConfig uses " + Clock.class.getName() + ".system()"), readers);
   }
 
   private static Set<JavaClass> used(JavaClass type) {

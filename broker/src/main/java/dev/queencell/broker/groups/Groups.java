@@ -225,7 +225,7 @@ public record Groups(WriterCalls calls) {
         tenant,
         writer -> {
           // What was decided before is committed first: a group's row must be there to go.
-          writer.flush(System.nanoTime());
+          writer.flush(writer.clock.nanoTime());
           int cursors = 0;
           for (var group : named(writer, tenant, name).toList()) {
             if (queue == null || group.queue.key.name().equals(queue)) {

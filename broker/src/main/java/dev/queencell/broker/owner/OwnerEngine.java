@@ -51,7 +51,7 @@ public final class OwnerEngine implements Engine {
   private final EngineCounters counters = new EngineCounters();
   private final OwnerLoop loop;
   private final Thread loopThread;
-  private final Terms terms = new Terms();
+  private final Terms terms;
   private final ReadSessions reads;
   private final WriterCalls calls;
   private final PopCalls pops;
@@ -60,6 +60,7 @@ public final class OwnerEngine implements Engine {
 
   private OwnerEngine(EngineConfig config) {
     database = config.database();
+    terms = new Terms(config.clock());
     reads = new ReadSessions(database, config.shares());
     calls = new WriterCalls(terms, reads);
     pops = new PopCalls(terms, calls, counters);

@@ -290,7 +290,7 @@ final class OwnerLoop implements Runnable {
   /** The doubts stay: what turns out to be leased to somebody who has gone is given back. */
   private void refuseOldDoubts() {
     for (var doubt : doubts) {
-      if (System.nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
+      if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
         doubt.refuse(Work.class);
       }
     }

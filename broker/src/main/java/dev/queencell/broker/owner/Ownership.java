@@ -89,7 +89,7 @@ final class Ownership {
       boolean inDoubt =
           cause instanceof SQLException e && Database.sessionLost(e) && !left.answers().isEmpty();
       if (inDoubt) {
-        doubt = new Doubt(left.commit(), left.answers(), System.nanoTime());
+        doubt = new Doubt(left.commit(), left.answers(), term.clock.nanoTime());
       } else {
         left.answers().forEach(this::leave);
       }

@@ -53,7 +53,7 @@ final class TermLoader {
       var tx = new Tx(connection, SQL);
       var ids = tx.one("load/ids", HighestIds.class).orElseThrow();
       term = new Term(epoch, counters, ids, config);
-      retention = Retention.open(term, config, MessageClock.behind(ids.createdAtMicros()));
+      retention = Retention.open(term, config, new MessageClock(term.clock, ids.createdAtMicros()));
       loadQueuesAndGroups(tx);
       tx.visit("load/partitions", this::addPartition, tx.number("load/checkpoint"));
       tx.visit("load/cursors", this::addCursor, Limits.LEASE_SECONDS_MAX * 1_000L);
@@ -141,7 +141,7 @@ final class TermLoader {
     cursor.retries = row.getInt("retries");
     if (row.getLong("lease_ms") > 0) {
       var id = new UUID(row.getLong("lease_high"), row.getLong("lease_low"));
-      long deadlineNanos = System.nanoTime() + row.getLong("lease_ms") * 1_000_000;
+      long deadlineNanos = term.clock.nanoTime() + row.getLong("lease_ms") * 1_000_000;
       cursor.lease = new Lease(id, row.getLong("lease_end"), deadlineNanos);
       term.writer.delivery.leases.watch(cursor);
     }

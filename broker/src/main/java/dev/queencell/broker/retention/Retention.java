@@ -59,13 +59,14 @@ public final class Retention implements Runnable {
   /** Written by this thread once it runs; closed by others, which ends what it is at. */
   private volatile Connection connection;
 
-  private long nextCleanupNanos = System.nanoTime();
+  private long nextCleanupNanos;
 
   /** Some traces may have outlived their retention. */
   private boolean tracesDue;
 
   private Retention(Term term, EngineConfig engine, MessageClock clock) {
     this.term = term;
+    this.nextCleanupNanos = term.clock.nanoTime();
     this.config = engine.retention();
     this.slots = new Slots(term, clock, config.batchSize());
     this.reclaimer =
@@ -128,8 +129,8 @@ public final class Retention implements Runnable {
         break;
       }
     }
-    if (System.nanoTime() - nextCleanupNanos >= 0) {
-      nextCleanupNanos = System.nanoTime() + CLEANUP_INTERVAL_NANOS;
+    if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
+      nextCleanupNanos = term.clock.nanoTime() + CLEANUP_INTERVAL_NANOS;
       cleanUp(store);
       tracesDue = config.traceDays() > 0 && term.queues.sums.total().traceBytes() > 0;
     }
@@ -194,9 +195,9 @@ public final class Retention implements Runnable {
    * when nothing is left.
    */
   private boolean inSteps(Step step) throws SQLException, InterruptedException {
-    long begin = System.nanoTime();
-    for (long start = begin; start - begin < RECLAIM_NANOS; start = System.nanoTime()) {
-      if (!step.take() || term.awaitEnd((System.nanoTime() - start) / 1_000_000)) {
+    long begin = term.clock.nanoTime();
+    for (long start = begin; start - begin < RECLAIM_NANOS; start = term.clock.nanoTime()) {
+      if (!step.take() || term.awaitEnd((term.clock.nanoTime() - start) / 1_000_000)) {
         return false;
       }
     }

@@ -75,7 +75,7 @@ final class Slots {
 
   /** Now, by a clock like that of messages. */
   long nowMicros() {
-    return clock.stamp(System.nanoTime());
+    return clock.stamp(term.clock.nanoTime());
   }
 
   /** Finds out which slots are in use, and tells the writer, which does not run yet. */

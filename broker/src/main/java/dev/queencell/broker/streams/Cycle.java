@@ -101,7 +101,7 @@ final class Cycle implements Rider {
         .map(messages(writer)::refusal)
         .filter(Objects::nonNull)
         .findFirst()
-        .orElseGet(() -> body.ack() == null ? null : body.ack().refusal(partition));
+        .orElseGet(() -> body.ack() == null ? null : body.ack().refusal(writer, partition));
   }
 
   @Override

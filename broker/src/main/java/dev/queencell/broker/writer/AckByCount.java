@@ -28,9 +28,9 @@ public record AckByCount(
   }
 
   /** Why the acknowledgement can't be done; null when it can. */
-  public String refusal(Partition partition) {
+  public String refusal(Writer writer, Partition partition) {
     var cursor = held(partition);
-    if (cursor == null || !cursor.lease.isLive()) {
+    if (cursor == null || !cursor.lease.isLive(writer.clock.nanoTime())) {
       return AckOutcome.LEASE_INVALID;
     }
     return isRepeated(cursor) ? AckOutcome.ALREADY_COMMITTED : null;

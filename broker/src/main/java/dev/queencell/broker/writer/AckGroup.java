@@ -116,7 +116,7 @@ final class AckGroup {
       return refused(AckOutcome.CONSUMER_NOT_FOUND);
     }
     var lease = cursor.lease;
-    var live = lease != null && lease.isLive() ? lease : null;
+    var live = lease != null && lease.isLive(writer.clock.nanoTime()) ? lease : null;
     if (rule.refuses(live)) {
       return refused(AckOutcome.LEASE_INVALID);
     }

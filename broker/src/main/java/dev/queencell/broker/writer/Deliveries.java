@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.share.TenantShares;
 
 /**
@@ -19,6 +20,7 @@ public final class Deliveries {
   final PopMatch match;
   final RoomWaits rooms = new RoomWaits(this);
   final TenantShares answers;
+  final Clock clock;
   final OpenCommit commit;
   final Alarms<Runnable> alarms;
   final ColdReader reader;
@@ -34,6 +36,7 @@ public final class Deliveries {
       QueueMinutes history,
       EngineCounters counters,
       EngineConfig config) {
+    this.clock = config.clock();
     this.commit = commit;
     this.alarms = alarms;
     this.reader = reader;
@@ -116,7 +119,7 @@ public final class Deliveries {
   void restAfterFailure(GroupCursor cursor) {
     long millis = cursor.partition.queue.options.retryDelayInForceMs();
     if (millis > 0) {
-      rest(cursor, CursorRest.Why.RETRY, System.nanoTime() + millis * 1_000_000);
+      rest(cursor, CursorRest.Why.RETRY, clock.nanoTime() + millis * 1_000_000);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
@@ -18,6 +19,7 @@ import java.util.function.Consumer;
  * @param answering runs what gives all answers of a commit, so that they can be sent together
  * @param pace how much of the CPU commits may take
  * @param shares what tenants share of heap and turns
+ * @param clock the time of all decisions
  */
 public record EngineConfig(
     Database database,
@@ -29,7 +31,8 @@ public record EngineConfig(
     CommitWatch watch,
     Consumer<Runnable> answering,
     CommitPace.Budget pace,
-    Shares shares) {
+    Shares shares,
+    Clock clock) {
 
   /** Without a key, and with retention as it is by default. */
   public EngineConfig(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
@@ -43,7 +46,8 @@ public record EngineConfig(
         CommitWatch.NONE,
         Runnable::run,
         CommitPace.Budget.DEFAULT,
-        new Shares(Shares.ANSWER_BYTES));
+        new Shares(Shares.ANSWER_BYTES),
+        Clock.system());
   }
 
   /** Entries kept in memory: a quarter as much as of recent segments. */
@@ -63,7 +67,8 @@ public record EngineConfig(
         watch,
         answering,
         pace,
-        shares);
+        shares,
+        clock);
   }
 
   /** The same, watched. */
@@ -78,7 +83,8 @@ public record EngineConfig(
         other,
         answering,
         pace,
-        shares);
+        shares,
+        clock);
   }
 
   /** The same with a retention of its own. */
@@ -93,7 +99,8 @@ public record EngineConfig(
         watch,
         answering,
         pace,
-        shares);
+        shares,
+        clock);
   }
 
   /** The same with answers that are given together in some way. */
@@ -108,7 +115,8 @@ public record EngineConfig(
         watch,
         other,
         pace,
-        shares);
+        shares,
+        clock);
   }
 
   /** The same at another pace. */
@@ -123,7 +131,8 @@ public record EngineConfig(
         watch,
         answering,
         other,
-        shares);
+        shares,
+        clock);
   }
 
   /** The same with other shares. */
@@ -138,6 +147,23 @@ public record EngineConfig(
         watch,
         answering,
         pace,
+        other,
+        clock);
+  }
+
+  /** The same on another clock. */
+  public EngineConfig with(Clock other) {
+    return new EngineConfig(
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        retention,
+        watch,
+        answering,
+        pace,
+        shares,
         other);
   }
 }

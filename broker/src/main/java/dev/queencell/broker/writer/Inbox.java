@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.WorkKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,6 +40,7 @@ public final class Inbox {
   /** A consumer that takes longer for its next request loses little by a paced commit. */
   private static final long HURRY_NANOS = 20_000_000;
 
+  private final Clock clock;
   private final WorkMeters meters;
 
   /** Is told of each tenant whose work is taken. */
@@ -64,7 +66,8 @@ public final class Inbox {
   /** The number of open bursts, see {@link #holdOn}. */
   private int held;
 
-  Inbox(WorkMeters meters, Consumer<UUID> onTurn) {
+  Inbox(Clock clock, WorkMeters meters, Consumer<UUID> onTurn) {
+    this.clock = clock;
     this.onTurn = onTurn;
     this.meters = meters;
   }
@@ -83,7 +86,7 @@ public final class Inbox {
         turns.add(work.tenant);
       }
       queue.add(work);
-      meters.arrived(work);
+      meters.arrived(work, clock.nanoTime());
       bytes += work.bytes();
       works++;
       note(work);
@@ -133,7 +136,7 @@ public final class Inbox {
 
   /** Lets work gather for as long as the pace asks, unless something presses. */
   void pause(CommitPace pace) throws InterruptedException {
-    long start = System.nanoTime();
+    long start = clock.nanoTime();
     long left = pace.waitNanos(start);
     if (left == 0) {
       return;
@@ -146,7 +149,7 @@ public final class Inbox {
       }
       pausing = false;
       if (!isPressing()) {
-        pace.waited(start, System.nanoTime(), works, lastWriteNanos);
+        pace.waited(start, clock.nanoTime(), works, lastWriteNanos);
       }
     } finally {
       lock.unlock();
@@ -203,7 +206,7 @@ public final class Inbox {
       }
       bytes -= taken;
       urgent = works > 0;
-      long now = into.isEmpty() ? 0 : System.nanoTime();
+      long now = into.isEmpty() ? 0 : clock.nanoTime();
       into.forEach(work -> meters.admitted(work, now));
     } finally {
       lock.unlock();

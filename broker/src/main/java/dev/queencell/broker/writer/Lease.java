@@ -52,8 +52,8 @@ public final class Lease {
     this.deadlineNanos = deadlineNanos;
   }
 
-  boolean isLive() {
-    return deadlineNanos - System.nanoTime() > 0;
+  boolean isLive(long nanoTime) {
+    return deadlineNanos - nanoTime > 0;
   }
 
   boolean hasKeys() {

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.ExtendOutcome;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,7 +30,7 @@ public final class Leases {
     byId.computeIfAbsent(lease.id, key -> new ArrayList<>(1)).add(cursor);
     long first =
         lease.unwritten
-            ? Math.min(lease.deadlineNanos, System.nanoTime() + YOUNG_NANOS)
+            ? Math.min(lease.deadlineNanos, delivery.clock.nanoTime() + YOUNG_NANOS)
             : lease.deadlineNanos;
     lease.alarm = delivery.alarms.at(first, () -> due(cursor, lease));
   }
@@ -40,7 +39,7 @@ public final class Leases {
     if (cursor.lease != lease) {
       return;
     }
-    if (lease.isLive()) {
+    if (lease.isLive(delivery.clock.nanoTime())) {
       if (lease.unwritten) {
         delivery.commit.dirty(cursor);
       }
@@ -90,7 +89,7 @@ public final class Leases {
 
   /** Moves the ends of a lease on, never back. */
   public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
-    long now = System.nanoTime();
+    long now = delivery.clock.nanoTime();
     long wished = now + seconds * 1_000_000_000L;
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
@@ -106,7 +105,8 @@ public final class Leases {
       renewed++;
       earliest = Math.min(earliest, lease.deadlineNanos - now);
     }
-    return new ExtendOutcome(renewed, renewed == 0 ? null : Instant.now().plusNanos(earliest));
+    return new ExtendOutcome(
+        renewed, renewed == 0 ? null : delivery.clock.instant().plusNanos(earliest));
   }
 
   /** Ends all leases of a queue that is being deleted. */

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import dev.queencell.broker.engine.Clock;
 
 /**
  * The time of messages: microseconds since the epoch that never go back and never repeat. Starts at
@@ -9,20 +8,17 @@ import java.time.temporal.ChronoUnit;
  * a jump of the wall clock changes nothing. Used by one thread.
  */
 public final class MessageClock {
+  private final Clock clock;
   private final long baseMicros;
   private final long baseNanos;
   private long last;
 
-  public MessageClock(long wallMicros, long newestMicros, long nanoTime) {
-    baseMicros = Math.max(wallMicros, newestMicros + 1);
-    baseNanos = nanoTime;
+  /** Starts now, or after the newest time that was given out. */
+  public MessageClock(Clock clock, long newestMicros) {
+    this.clock = clock;
+    baseMicros = Math.max(clock.wallMicros(), newestMicros + 1);
+    baseNanos = clock.nanoTime();
     last = baseMicros - 1;
-  }
-
-  /** A clock that starts now, or behind the newest time that was given out. */
-  public static MessageClock behind(long newestMicros) {
-    long wallMicros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
-    return new MessageClock(wallMicros, newestMicros, System.nanoTime());
   }
 
   /** A time above every one before. */
@@ -33,6 +29,6 @@ public final class MessageClock {
 
   /** The time now, which no later stamp is below; read from anywhere. */
   long now() {
-    return baseMicros + (System.nanoTime() - baseNanos) / 1_000;
+    return baseMicros + (clock.nanoTime() - baseNanos) / 1_000;
   }
 }

@@ -17,7 +17,7 @@ public final class MoveTasks {
     writer.moving.shut(tenant, gone);
     writer.history.flush();
     writer.delivery.leases.writeAll();
-    writer.flush(System.nanoTime());
+    writer.flush(writer.clock.nanoTime());
     for (var pop : writer.delivery.pops.allParked()) {
       if (pop.tenant.equals(tenant)) {
         writer.delivery.pops.leave(pop);

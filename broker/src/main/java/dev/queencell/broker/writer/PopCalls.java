@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
@@ -25,6 +26,11 @@ public record PopCalls(Terms terms, WriterCalls calls, EngineCounters counters)
     var work = new PopWork(request, waits, this);
     enter(work);
     return work;
+  }
+
+  @Override
+  public Clock clock() {
+    return terms.clock();
   }
 
   @Override

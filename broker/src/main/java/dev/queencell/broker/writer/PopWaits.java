@@ -50,7 +50,7 @@ public final class PopWaits {
     }
     if (pop.waits) {
       // Not in this pass: a pop whose time ran out in the inbox still gets what is there.
-      long now = System.nanoTime();
+      long now = delivery.clock.nanoTime();
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
     }
     delivery.counters.parked.increment();
@@ -78,7 +78,7 @@ public final class PopWaits {
 
   private void timedOut(PopWork pop) {
     if (!pop.isOver() && lastCall(pop)) {
-      endAt(pop, System.nanoTime() + LAST_CALL_NANOS);
+      endAt(pop, delivery.clock.nanoTime() + LAST_CALL_NANOS);
       lookAgain(pop);
       return;
     }

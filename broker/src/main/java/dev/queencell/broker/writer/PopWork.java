@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
@@ -22,6 +23,8 @@ public final class PopWork extends Work implements PopTicket {
 
   /** A pop's way to the term that serves. */
   interface Calls {
+    Clock clock();
+
     /**
      * Ends when there is a term, or there is none for it; cancelled by a pop that waits no more.
      */
@@ -46,7 +49,7 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   public final PopRequest request;
-  final long cameNanos = System.nanoTime();
+  final long cameNanos;
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
 
@@ -83,6 +86,7 @@ public final class PopWork extends Work implements PopTicket {
     super(request.tenant());
     this.request = request;
     this.calls = calls;
+    this.cameNanos = calls.clock().nanoTime();
     this.waits = waits;
     this.deadlineNanos = cameNanos + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
   }
@@ -132,7 +136,7 @@ public final class PopWork extends Work implements PopTicket {
 
   /** Its client's wait is over, and nobody may come again to end it. */
   private boolean isLate() {
-    return waits && System.nanoTime() - deadlineNanos >= 0;
+    return waits && calls.clock().nanoTime() - deadlineNanos >= 0;
   }
 
   /** Leaves the place where it waits for a term, if it does. */

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.store.Rows.CellMinuteRow;
 import java.util.function.IntSupplier;
@@ -13,12 +14,15 @@ public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;
   private static final double NANOS_PER_SECOND = 1e9;
 
+  private final Clock clock;
   private final IntSupplier openSessions;
   private volatile int minute;
   private long cpuMicros = cpuMicros();
-  private long atNanos = System.nanoTime();
+  private long atNanos;
 
-  ProcessSampler(IntSupplier openSessions) {
+  ProcessSampler(Clock clock, IntSupplier openSessions) {
+    this.clock = clock;
+    this.atNanos = clock.nanoTime();
     this.openSessions = openSessions;
   }
 
@@ -28,7 +32,7 @@ public final class ProcessSampler {
       return null;
     }
     minute = newMinute;
-    long now = System.nanoTime();
+    long now = clock.nanoTime();
     long cpu = cpuMicros();
     double seconds = Math.max(1, now - atNanos) / NANOS_PER_SECOND;
     double percent = 100 * (cpu - cpuMicros) / MICROS_PER_SECOND / seconds;

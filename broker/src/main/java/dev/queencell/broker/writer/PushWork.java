@@ -43,7 +43,9 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     term.counters.pushRequests.increment();
     var answer = term.start(new PushWork(tenant, items));
     // The watch outlives the answer by a moment, and so must not hold the payloads.
-    WriterCalls.whenLate(answer, WriterCalls.deadlineNanos(), () -> answer.complete(null));
+    var clock = term.clock;
+    WriterCalls.whenLate(
+        clock, answer, WriterCalls.deadlineNanos(clock), () -> answer.complete(null));
     return answer.thenApply(
         outcomes -> {
           term.counters.pushMessages.add(items.size());
@@ -140,7 +142,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
       return duplicate(writer, partition, item, seen[index], index);
     }
     // What was promised before, with its id, is owed a place.
-    refusal = item.id() == null ? obstacle(partition.queue, item) : null;
+    refusal = item.id() == null ? obstacle(writer, partition.queue, item) : null;
     if (refusal != null) {
       return PushOutcome.failed(item.transactionId(), refusal);
     }
@@ -157,7 +159,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   }
 
   /** Why a queue takes no such message now; null when it does. */
-  private static String obstacle(Queue queue, PushItem item) {
+  private static String obstacle(Writer writer, Queue queue, PushItem item) {
     int kept = queue.retention.allSeconds();
     if (kept > 0 && item.delaySeconds() >= kept) {
       return "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept);
@@ -166,7 +168,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
       return PushOutcome.QUEUE_PAUSED;
     }
     var full = queue.options.backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
-    return queue.size.hasRoom() ? null : full;
+    return queue.size.hasRoom(writer.clock) ? null : full;
   }
 
   private PushOutcome duplicate(

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Metering.LastMinute;
 import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.store.QueueCount;
@@ -28,6 +29,7 @@ public final class QueueMinutes {
   private static final int STEP_ROWS = 500;
   private static final long STEP_PAUSE_NANOS = 50_000_000;
 
+  private final Clock clock;
   private final OpenCommit commit;
   private final Alarms<Runnable> alarms;
   private final ProcessSampler sampler;
@@ -62,7 +64,8 @@ public final class QueueMinutes {
   /** The counts of one queue, for other threads. */
   public record Counted(Named queue, int minute, QueueCounts counts) {}
 
-  QueueMinutes(OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
+  QueueMinutes(Clock clock, OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
+    this.clock = clock;
     this.commit = commit;
     this.alarms = alarms;
     this.sampler = sampler;
@@ -111,7 +114,7 @@ public final class QueueMinutes {
       if (touched.isEmpty()) {
         minute = (int) (commit.createdAtMicros() / MICROS_PER_MINUTE);
         long leftMicros = MICROS_PER_MINUTE - commit.createdAtMicros() % MICROS_PER_MINUTE;
-        alarms.at(System.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
+        alarms.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
       }
       touched.add(queue);
     }
@@ -133,7 +136,7 @@ public final class QueueMinutes {
   private void writeSome() {
     write(Math.min(STEP_ROWS, closed.size()));
     if (!closed.isEmpty()) {
-      alarms.at(System.nanoTime() + STEP_PAUSE_NANOS, this::writeSome);
+      alarms.at(clock.nanoTime() + STEP_PAUSE_NANOS, this::writeSome);
     }
   }
 
@@ -220,7 +223,7 @@ public final class QueueMinutes {
     written
         .queues()
         .forEach((key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));
-    long ageSeconds = System.currentTimeMillis() / 1_000 - (written.minute() + 1L) * 60;
+    long ageSeconds = clock.instant().getEpochSecond() - (written.minute() + 1L) * 60;
     return new LastMinute(written.minute() == 0 ? -1 : Math.max(0, ageSeconds), queues);
   }
 }

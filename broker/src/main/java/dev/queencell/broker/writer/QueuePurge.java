@@ -43,7 +43,7 @@ public record QueuePurge(WriterCalls calls) {
 
   private static long empty(Writer writer, Queue queue, List<String> names) throws SQLException {
     // A first offset never lies inside a segment: what was pushed before is committed first.
-    writer.flush(System.nanoTime());
+    writer.flush(writer.clock.nanoTime());
     long deleted = 0;
     for (var name : names) {
       var partition = queue == null ? null : queue.partitions.get(name);

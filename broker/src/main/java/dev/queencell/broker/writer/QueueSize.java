@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
+
 /**
  * How many messages a queue holds that some group has yet to complete, for {@code maxSize}: behind
  * the slowest cursor of each partition, or all that are kept where no group reads. Pushes count up;
@@ -13,24 +15,24 @@ final class QueueSize {
 
   private final Queue queue;
   private long atMost = Long.MAX_VALUE;
-  private long nextCountNanos = System.nanoTime();
+  private long nextCountNanos;
 
   QueueSize(Queue queue) {
     this.queue = queue;
   }
 
   /** Whether one more message may be taken. */
-  boolean hasRoom() {
+  boolean hasRoom(Clock clock) {
     int limit = queue.options.maxSize();
     if (limit <= 0) {
       atMost = Long.MAX_VALUE;
       return true;
     }
     if (atMost >= limit) {
-      long now = System.nanoTime();
-      if (now - nextCountNanos >= 0) {
+      long now = clock.nanoTime();
+      if (atMost == Long.MAX_VALUE || now - nextCountNanos >= 0) {
         atMost = count();
-        long end = System.nanoTime();
+        long end = clock.nanoTime();
         nextCountNanos = end + REST_FACTOR * (end - now);
       }
     }

@@ -62,11 +62,11 @@ public final class QueueTasks {
       return false;
     }
     // What was decided before is committed first; the deletion is a commit of its own.
-    writer.flush(System.nanoTime());
+    writer.flush(writer.clock.nanoTime());
     writer.delivery.pops.endEmpty(queue.waiting());
     writer.drop(queue);
     writer.commit.rows().deletedQueues.add(queue.id);
-    writer.flush(System.nanoTime());
+    writer.flush(writer.clock.nanoTime());
     writer.queues.rowsLeft.set(true);
     return true;
   }

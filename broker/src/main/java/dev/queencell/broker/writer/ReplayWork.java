@@ -135,7 +135,7 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
     if (destination.options.paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
-    return destination.size.hasRoom()
+    return destination.size.hasRoom(writer.clock)
         ? writer.commit.sealing.refusal(destination.options)
         : "the destination queue is full (maxSize)";
   }

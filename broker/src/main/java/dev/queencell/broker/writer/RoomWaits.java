@@ -30,7 +30,8 @@ final class RoomWaits {
   void add(PopWork pop) {
     waiting.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
     if (pop.alarm == null) {
-      pop.alarm = delivery.alarms.at(System.nanoTime() + IMPATIENT_NANOS_MAX, () -> refuse(pop));
+      pop.alarm =
+          delivery.alarms.at(delivery.clock.nanoTime() + IMPATIENT_NANOS_MAX, () -> refuse(pop));
     }
     if (!looking) {
       lookSoon();
@@ -54,7 +55,7 @@ final class RoomWaits {
 
   private void lookSoon() {
     looking = true;
-    delivery.alarms.at(System.nanoTime() + LOOK_NANOS, this::look);
+    delivery.alarms.at(delivery.clock.nanoTime() + LOOK_NANOS, this::look);
   }
 
   private void look() {

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Journal;
@@ -29,13 +30,14 @@ public final class Term {
   private static final Logger LOG = LoggerFactory.getLogger(Term.class);
 
   public final long epoch;
+  public final Clock clock;
   public final EngineCounters counters;
   public final TermQueues queues;
   public final Writer writer;
   public final MovingTenants moving = new MovingTenants();
 
   /** Samples what the process uses. */
-  public final ProcessSampler sampler = new ProcessSampler(this::sessions);
+  public final ProcessSampler sampler;
 
   private final Database database;
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -62,11 +64,13 @@ public final class Term {
   private Term(
       long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Journal journal) {
     this.epoch = epoch;
+    this.clock = config.clock();
+    this.sampler = new ProcessSampler(clock, this::sessions);
     this.database = config.database();
     this.counters = counters;
     this.queues = new TermQueues(ids);
 
-    this.writer = new Writer(this, journal, MessageClock.behind(ids.createdAtMicros()), config);
+    this.writer = new Writer(this, journal, new MessageClock(clock, ids.createdAtMicros()), config);
   }
 
   /** Gives the writer work; refused at once when the term is over. */

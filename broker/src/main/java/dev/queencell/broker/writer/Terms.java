@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
@@ -33,6 +34,7 @@ public final class Terms {
   private static final String STOPPING = "the broker is stopping";
   private static final String FULL = "too many requests wait for the broker";
 
+  private final Clock clock;
   private final long requestsMax =
       Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES);
 
@@ -57,6 +59,14 @@ public final class Terms {
 
   /** A waiting request. A parked pop ends its wait itself, and takes none of the places. */
   private record Waiter(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
+
+  public Terms(Clock clock) {
+    this.clock = clock;
+  }
+
+  Clock clock() {
+    return clock;
+  }
 
   private static EngineUnavailableException refusal(String why) {
     return new EngineUnavailableException(why, null);
@@ -108,7 +118,8 @@ public final class Terms {
    */
   public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
     var next = enter(new Waiter(tenant, false, new CompletableFuture<>()));
-    WriterCalls.whenLate(next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
+    WriterCalls.whenLate(
+        clock, next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
     return next;
   }
 

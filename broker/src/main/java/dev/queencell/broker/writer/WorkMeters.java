@@ -37,8 +37,8 @@ public final class WorkMeters {
   }
 
   /** A work waits for the writer from here on. */
-  void arrived(Work work) {
-    work.arrivedNanos = System.nanoTime();
+  void arrived(Work work, long nanoTime) {
+    work.arrivedNanos = nanoTime;
     byKind.get(work.kind()).arrived.increment();
   }
 

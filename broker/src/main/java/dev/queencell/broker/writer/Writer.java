@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
@@ -40,6 +41,7 @@ public final class Writer {
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
+  public final Clock clock;
   public final Inbox inbox;
   public final AppendWatch appends = new AppendWatch();
 
@@ -58,7 +60,7 @@ public final class Writer {
 
   private final Journal journal;
   private final CommitPace pace;
-  private final MessageClock clock;
+  private final MessageClock messageClock;
   private final TailCache cache;
   private final Alarms<Runnable> alarms = new Alarms<>();
   private final SegmentPacker packer =
@@ -78,22 +80,22 @@ public final class Writer {
   volatile long cacheBytes;
   volatile long partitionCount;
 
-  Writer(Term term, Journal journal, MessageClock clock, EngineConfig config) {
-
+  Writer(Term term, Journal journal, MessageClock messageClock, EngineConfig config) {
+    this.clock = config.clock();
     this.journal = journal;
-    this.pace = new CommitPace(config.pace(), System.nanoTime());
-    this.clock = clock;
+    this.pace = new CommitPace(config.pace(), clock.nanoTime());
+    this.messageClock = messageClock;
     this.counters = term.counters;
     this.queues = term.queues;
     this.moving = term.moving;
     this.answering = config.answering();
-    this.inbox = new Inbox(counters.works, config.shares().pace::active);
+    this.inbox = new Inbox(clock, counters.works, config.shares().pace::active);
     Executor later =
         task -> {
           var _ = term.tell(null, writer -> task.run());
         };
     this.commit = new OpenCommit(new Sealing(config.cipher()), later);
-    this.history = new QueueMinutes(commit, alarms, term.sampler);
+    this.history = new QueueMinutes(clock, commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader =
@@ -107,7 +109,7 @@ public final class Writer {
     this.delivery = new Deliveries(commit, alarms, reader, directory, history, counters, config);
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
-    this.entries = new Entries(term.epoch, commit, clock, entryCache);
+    this.entries = new Entries(term.epoch, commit, messageClock, entryCache);
     this.retention = new RetentionDue(delivery, dedup.budget, config.retention());
   }
 
@@ -120,7 +122,7 @@ public final class Writer {
       }
       while (!stopping) {
         inbox.pause(pace);
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         long wait = alarms.untilNext(now, untilCheckpointNanos(now));
         inbox.gather(gathered, wait, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
         pass();
@@ -148,8 +150,8 @@ public final class Writer {
 
   /** Decides, commits and answers once. */
   private void pass() throws SQLException {
-    long now = System.nanoTime();
-    commit.stamp(clock.stamp(now));
+    long now = clock.nanoTime();
+    commit.stamp(messageClock.stamp(now));
     for (turn = 0; turn < gathered.size(); turn++) {
       process(gathered.get(turn));
     }
@@ -181,22 +183,22 @@ public final class Writer {
     addCheckpoint(nanoTime);
     commit.closeContents();
     if (!commit.rows().isEmpty()) {
-      long start = System.nanoTime();
+      long start = clock.nanoTime();
       journal.write(commit.rows());
-      long end = System.nanoTime();
+      long end = clock.nanoTime();
       pace.committed(start, end, commit.answers.size(), commit.messagesAppended);
       counters.committed(end - start, commit.messagesAppended);
       counters.works.committed(commit.answers);
       commit.begin();
       // What this pass still appends is of another segment, and of a later time.
-      commit.stamp(clock.stamp(System.nanoTime()));
+      commit.stamp(messageClock.stamp(clock.nanoTime()));
     }
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
     dedup.budget.trim();
     entries.committed();
     reader.start();
-    inbox.hurry(commit.behind, System.nanoTime());
+    inbox.hurry(commit.behind, clock.nanoTime());
     commit.behind.clear();
     // An answer may add work for the next pass, never for this list.
     if (!commit.answers.isEmpty()) {
@@ -303,12 +305,12 @@ public final class Writer {
   }
 
   private void stopInOrder() throws SQLException {
-    long now = System.nanoTime();
+    long now = clock.nanoTime();
     history.flush();
     delivery.pops.endEmpty(delivery.pops.allParked());
     delivery.leases.writeAll();
     nextCheckpointNanos = now;
-    commit.stamp(clock.stamp(now));
+    commit.stamp(messageClock.stamp(now));
     flush(now);
   }
 

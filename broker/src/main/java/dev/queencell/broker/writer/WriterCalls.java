@@ -3,12 +3,12 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.engine.EngineUnavailableException.inDoubt;
 
 import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.http.Waits;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
@@ -25,18 +25,18 @@ import java.util.function.Function;
  * built on this. Thread-safe.
  */
 public final class WriterCalls {
-  private static final Waits TIMEOUTS = new Waits("answer-timeouts");
-
   /**
    * An answer that takes longer is given as not done, or as in doubt: a little before published
    * clients stop waiting, which is after 30 s.
    */
   static final long ANSWER_NANOS_MAX = 28_000_000_000L;
 
+  private final Clock clock;
   private final Terms terms;
   private final ReadSessions reads;
 
   public WriterCalls(Terms terms, ReadSessions reads) {
+    this.clock = terms.clock();
     this.terms = terms;
     this.reads = reads;
   }
@@ -105,8 +105,8 @@ public final class WriterCalls {
   }
 
   /** When a request that comes now is to be answered at the latest. */
-  static long deadlineNanos() {
-    return System.nanoTime() + ANSWER_NANOS_MAX;
+  static long deadlineNanos(Clock clock) {
+    return clock.nanoTime() + ANSWER_NANOS_MAX;
   }
 
   /** The term that serves now; null between terms and on a standby. Does not wait. */
@@ -117,7 +117,7 @@ public final class WriterCalls {
   /** The term that serves now, or the next one. */
   public Term term() {
     var now = terms.now();
-    return now == null ? joined(terms.serving(null, deadlineNanos())) : now;
+    return now == null ? joined(terms.serving(null, deadlineNanos(clock))) : now;
   }
 
   /**
@@ -127,7 +127,7 @@ public final class WriterCalls {
    * @return ends in doubt when it takes too long
    */
   public <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
-    return start(tenant, body, deadlineNanos());
+    return start(tenant, body, deadlineNanos(clock));
   }
 
   private <T> CompletableFuture<T> start(
@@ -155,12 +155,12 @@ public final class WriterCalls {
    * whenever a term ends before anything of it was done.
    */
   public <T> T inOneTerm(Function<Term, T> steps) {
-    long deadlineNanos = deadlineNanos();
+    long deadlineNanos = deadlineNanos(clock);
     while (true) {
       try {
         return steps.apply(term());
       } catch (EngineUnavailableException e) {
-        if (!e.isForNextTerm() || System.nanoTime() - deadlineNanos >= 0) {
+        if (!e.isForNextTerm() || clock.nanoTime() - deadlineNanos >= 0) {
           throw e;
         }
       }
@@ -169,19 +169,22 @@ public final class WriterCalls {
 
   /** The value, which may be null; when it does not come in time, what was asked is in doubt. */
   public static <T> T joined(CompletableFuture<T> future) {
-    return Answers.await(limit(future, deadlineNanos()));
+    return Answers.await(future, ANSWER_NANOS_MAX, WriterCalls::tooLate);
   }
 
-  private static <T> CompletableFuture<T> limit(CompletableFuture<T> answer, long deadlineNanos) {
-    var why = "the database does not answer in time";
-    whenLate(answer, deadlineNanos, () -> answer.completeExceptionally(inDoubt(why)));
+  private static EngineUnavailableException tooLate() {
+    return inDoubt("the database does not answer in time");
+  }
+
+  private <T> CompletableFuture<T> limit(CompletableFuture<T> answer, long deadlineNanos) {
+    whenLate(clock, answer, deadlineNanos, () -> answer.completeExceptionally(tooLate()));
     return answer;
   }
 
   /** Has {@code end} complete an answer that is still missing at a deadline. */
-  static void whenLate(CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
+  static void whenLate(Clock clock, CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
     if (!answer.isDone()) {
-      TIMEOUTS.add(
+      clock.poll(
           now -> {
             if (!answer.isDone() && now - deadlineNanos >= 0) {
               end.run();

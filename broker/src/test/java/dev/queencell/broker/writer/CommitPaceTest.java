@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.WorkKind;
 import java.util.Set;
@@ -106,7 +107,7 @@ class CommitPaceTest {
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new CommitPace.Budget(1e-9, 3_600_000, 0), start);
     endless.committed(start, start + MS, 1, 1);
-    var inbox = new Inbox(new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
     inbox.hurry(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
     inbox.put(work(UUID.randomUUID(), WorkKind.ACK));

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
@@ -29,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class WriterPartsTest {
   @Test
   void messageTimeNeverGoesBackWhateverTheWallClockSays() {
-    var clock = new MessageClock(1_000, 5_000, 0);
+    var clock = new MessageClock(new VirtualClock(0, 1_000), 5_000);
     long first = clock.stamp(0);
     assertEquals(5_001, first);
     assertEquals(5_002, clock.stamp(0));
@@ -177,7 +179,7 @@ class WriterPartsTest {
 
   @Test
   void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
-    var inbox = new Inbox(new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
     var taken = new ArrayList<Work>();
     var writer =
         Thread.ofPlatform()
@@ -202,7 +204,7 @@ class WriterPartsTest {
 
   @Test
   void aCommitTakesOneLargeBodyOfATenantAndTheWorkOfTheOthers() throws InterruptedException {
-    var inbox = new Inbox(new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
     var heavy = UUID.randomUUID();
     inbox.put(new Item(heavy, "large", 2 << 20));
     inbox.put(new Item(heavy, "next large", 2 << 20));
@@ -216,7 +218,7 @@ class WriterPartsTest {
 
   @Test
   void aFloodOfOneTenantDoesNotKeepAnotherWaiting() throws InterruptedException {
-    var inbox = new Inbox(new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
     var flooding = UUID.randomUUID();
     for (int i = 0; i < 1_000; i++) {
       inbox.put(new Item(flooding, "flood" + i));

@@ -1,0 +1,30 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.http.Waits;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/**
+ * The engine's only source of time. A broker runs on the system's clock; a simulation moves time by
+ * itself. Thread-safe.
+ */
+public interface Clock {
+  /** The clock of the operating system. */
+  static Clock system() {
+    return SystemClock.INSTANCE;
+  }
+
+  /** Monotonic time, like {@link System#nanoTime}: only differences have a meaning. */
+  long nanoTime();
+
+  /** Wall time, which may jump in both directions. */
+  Instant instant();
+
+  /** Wall time in microseconds since the epoch. */
+  default long wallMicros() {
+    return ChronoUnit.MICROS.between(Instant.EPOCH, instant());
+  }
+
+  /** Polls a wait with the monotonic time, at least four times a second, until the wait is over. */
+  void poll(Waits.Wait wait);
+}
