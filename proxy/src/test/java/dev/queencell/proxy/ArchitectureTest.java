@@ -1,5 +1,6 @@
 package dev.queencell.proxy;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -58,6 +59,15 @@ class ArchitectureTest {
         .mayOnlyBeAccessedByLayers("directory", "inventory", "edge", "main")
         .whereLayer("metrics")
         .mayOnlyBeAccessedByLayers("edge", "main")
+        .check(CLASSES);
+  }
+
+  @Test
+  void onlyTheModuleHttpKnowsJetty() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.eclipse.jetty..")
         .check(CLASSES);
   }
 

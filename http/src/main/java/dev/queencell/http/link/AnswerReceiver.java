@@ -1,7 +1,7 @@
 package dev.queencell.http.link;
 
+import dev.queencell.http.Headers;
 import java.nio.ByteBuffer;
-import org.eclipse.jetty.http.HttpFields;
 
 /** The caller of an {@link AsyncClient}, told by one thread at a time; it must not block. */
 public interface AnswerReceiver {
@@ -9,7 +9,7 @@ public interface AnswerReceiver {
   AnswerReceiver NOBODY =
       new AnswerReceiver() {
         @Override
-        public void begins(int status, HttpFields headers, long lengthBytes) {}
+        public void begins(int status, Headers headers, long lengthBytes) {}
 
         @Override
         public void body(ByteBuffer bytes) {}
@@ -34,7 +34,7 @@ public interface AnswerReceiver {
    *
    * @param lengthBytes of its body; -1 when that is not announced
    */
-  void begins(int status, HttpFields headers, long lengthBytes);
+  void begins(int status, Headers headers, long lengthBytes);
 
   /** Bytes of the body, good until this returns. */
   void body(ByteBuffer bytes);

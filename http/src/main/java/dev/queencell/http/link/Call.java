@@ -1,10 +1,10 @@
 package dev.queencell.http.link;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.selector.SelectorThread;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import org.eclipse.jetty.http.HttpFields;
 
 /** A request of an {@link AsyncClient} and what has become of it. */
 public final class Call {
@@ -176,7 +176,7 @@ public final class Call {
         : new ByteBuffer[] {request.duplicate(), body.duplicate()};
   }
 
-  void begins(int status, HttpFields headers, long lengthBytes) {
+  void begins(int status, Headers headers, long lengthBytes) {
     answered = true;
     receiver.begins(status, headers, lengthBytes);
   }

@@ -1,5 +1,6 @@
 package dev.queencell.http.link;
 
+import dev.queencell.http.Headers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -297,7 +298,8 @@ final class ClientConnection extends AbstractConnection
   @Override
   public boolean headerComplete() {
     if (status > INTERIM_STATUS_MAX && current.get() instanceof Call call) {
-      call.begins(status, headers, parser.isChunking() ? -1 : parser.getContentLength());
+      call.begins(
+          status, new Headers(headers), parser.isChunking() ? -1 : parser.getContentLength());
     }
     return false;
   }

@@ -1,5 +1,6 @@
 package dev.queencell.http.link;
 
+import dev.queencell.http.Headers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -163,7 +164,7 @@ final class LinkClient extends LinkEnd implements Transport {
       addFields(fields, content, fieldBytes);
     }
     call.bytesToCome = length;
-    call.begins(status, fields, length);
+    call.begins(status, new Headers(fields), length);
   }
 
   private static void addFields(HttpFields.Mutable fields, ByteBuffer content, int bytes) {

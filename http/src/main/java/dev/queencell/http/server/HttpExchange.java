@@ -1,5 +1,6 @@
 package dev.queencell.http.server;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
@@ -12,12 +13,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
-import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.http.MimeTypes;
 import org.eclipse.jetty.http.PreEncodedHttpField;
 import org.eclipse.jetty.io.Connection;
@@ -244,22 +244,30 @@ public final class HttpExchange implements AsyncExchange {
 
   @Override
   public InetAddress peer() {
+    return peer(request);
+  }
+
+  static InetAddress peer(Request request) {
     var remote = request.getConnectionMetaData().getRemoteSocketAddress();
     return remote instanceof InetSocketAddress socket ? socket.getAddress() : null;
   }
 
   /** All header fields of the request. */
-  public HttpFields headers() {
-    return request.getHeaders();
+  public Headers headers() {
+    return new Headers(request.getHeaders());
   }
 
-  public HttpURI uri() {
-    return request.getHttpURI();
+  /** The announced length of the body: 0 for no body, -1 for a chunked one. */
+  public long announcedBytes() {
+    var fields = request.getHeaders();
+    return fields.contains(HttpHeader.TRANSFER_ENCODING)
+        ? -1
+        : Math.max(0, fields.getLongField(HttpHeader.CONTENT_LENGTH));
   }
 
-  /** The header fields of the answer, until it begins. */
-  public HttpFields.Mutable answerHeaders() {
-    return response.getHeaders();
+  /** Adds another answer's fields to this answer, see {@link Headers#forward}. */
+  public void answerHeaders(Headers from, Predicate<String> isForwarded) {
+    from.forward(isForwarded, response.getHeaders());
   }
 
   /** The status of an answer that is written piece by piece. */

@@ -1,5 +1,6 @@
 package dev.queencell.http.server;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.LinkServer;
@@ -14,10 +15,12 @@ import io.javalin.http.HandlerType;
 import io.javalin.router.Endpoint;
 import io.javalin.util.JavalinException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -261,6 +264,31 @@ public final class HttpServer implements AutoCloseable {
         .getConnection()
         .getEndPoint()
         .close();
+  }
+
+  /** All header fields of a request. */
+  public static Headers headers(Context ctx) {
+    return new Headers(ServletContextRequest.getServletContextRequest(ctx.req()).getHeaders());
+  }
+
+  /** The address at the other end of a request's connection; null when it is not known. */
+  public static InetAddress peer(Context ctx) {
+    return HttpExchange.peer(ServletContextRequest.getServletContextRequest(ctx.req()));
+  }
+
+  /** Sends another server's answer. The servlet API would respell its {@code Content-Type}. */
+  public static void relay(
+      Context ctx, int status, List<Map.Entry<String, String>> headers, byte[] body)
+      throws IOException {
+    var response =
+        ServletContextRequest.getServletContextRequest(ctx.req()).getServletContextResponse();
+    response.setStatus(status);
+    response.getHeaders().remove(HttpHeader.CONTENT_TYPE);
+    headers.forEach(header -> response.getHeaders().add(header.getKey(), header.getValue()));
+    if (body.length > 0) {
+      ctx.res().setContentLength(body.length);
+      ctx.res().getOutputStream().write(body);
+    }
   }
 
   /** Sends JSON bytes as they are; the length is known, so that one write carries the answer. */

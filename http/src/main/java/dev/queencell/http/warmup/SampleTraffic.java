@@ -1,5 +1,7 @@
 package dev.queencell.http.warmup;
 
+import dev.queencell.http.Headers;
+import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.AsyncClient;
 import java.io.ByteArrayOutputStream;
@@ -15,8 +17,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * Producers and consumers for a {@link WarmUp}. Each round pushes, pops and acknowledges. The
@@ -153,7 +153,7 @@ public final class SampleTraffic {
     private int status;
 
     @Override
-    public void begins(int code, HttpFields fields, long lengthBytes) {
+    public void begins(int code, Headers fields, long lengthBytes) {
       status = code;
     }
 
@@ -172,7 +172,7 @@ public final class SampleTraffic {
     @Override
     public void ends() {
       var body = text.toString(StandardCharsets.UTF_8);
-      if (HttpStatus.isSuccess(status)) {
+      if (Status.isSuccess(status)) {
         whole.complete(body);
       } else {
         whole.completeExceptionally(new IOException(status + " " + body));

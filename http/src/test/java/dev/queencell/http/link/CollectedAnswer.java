@@ -1,5 +1,6 @@
 package dev.queencell.http.link;
 
+import dev.queencell.http.Headers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,7 +9,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.eclipse.jetty.http.HttpFields;
 
 /**
  * What comes of one call of an {@link AsyncClient}. One that holds asks for the next piece only by
@@ -20,7 +20,7 @@ public final class CollectedAnswer implements AnswerReceiver {
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
   private final boolean holds;
   volatile int status;
-  volatile HttpFields fields;
+  volatile Headers fields;
   volatile long announced;
   private int inPiece;
   Call call;
@@ -30,7 +30,7 @@ public final class CollectedAnswer implements AnswerReceiver {
   }
 
   @Override
-  public void begins(int code, HttpFields headers, long lengthBytes) {
+  public void begins(int code, Headers headers, long lengthBytes) {
     status = code;
     fields = headers;
     announced = lengthBytes;

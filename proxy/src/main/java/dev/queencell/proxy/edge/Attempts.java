@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
@@ -14,7 +15,6 @@ import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * How often and how long one request is sent to its broker: until it is answered, as long as its
@@ -100,15 +100,13 @@ final class Attempts {
    */
   private String pathAndQuery() {
     if (inDoubt && exchange.route.is(Operation.PUSH)) {
-      return exchange.uri.getPath() + "?again=true";
+      return exchange.path + "?again=true";
     }
     if (again && sharesItsWait()) {
       long leftMs = Math.max(1, leftMs(popMs()));
-      return exchange.uri.getPath() + "?" + PopQuery.withTimeout(exchange.query, leftMs);
+      return exchange.path + "?" + PopQuery.withTimeout(exchange.query, leftMs);
     }
-    return exchange.query == null
-        ? exchange.uri.getPath()
-        : exchange.uri.getPath() + "?" + exchange.query;
+    return exchange.query == null ? exchange.path : exchange.path + "?" + exchange.query;
   }
 
   /** The next try, to the broker that owns the cell now; the caller sends it. */
@@ -180,9 +178,7 @@ final class Attempts {
 
   /** Whether an answer with this status brings messages under a lease. */
   boolean hasLeased(int status) {
-    return leaseId != null
-        && status == HttpStatus.OK_200
-        && !PopQuery.autoAcks(exchange.uri.getQuery());
+    return leaseId != null && status == Status.OK && !PopQuery.autoAcks(exchange.sentQuery);
   }
 
   /**

@@ -1,14 +1,14 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.Numbers;
+import dev.queencell.http.Status;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.meter.UsageClass;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * What one answered request costs its cluster: counted from what the broker says that it did, piece
@@ -35,12 +35,12 @@ final class Bill {
     this.edge = edge;
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route);
-    this.counter = HttpStatus.isSuccess(status) ? counter(exchange) : null;
+    this.counter = Status.isSuccess(status) ? counter(exchange) : null;
   }
 
   /** A request that the broker never answered: it counts, and nothing else does. */
   static void unanswered(Edge edge, Exchange exchange) {
-    new Bill(edge, exchange, HttpStatus.BAD_GATEWAY_502).settle();
+    new Bill(edge, exchange, Status.BAD_GATEWAY).settle();
   }
 
   /** True when the count is known only at the end, so that the last piece has to wait for it. */
@@ -49,7 +49,7 @@ final class Bill {
   }
 
   /** Meters the stored bytes that the broker has searched for the answer, if it names any. */
-  void scanned(HttpFields answerHeaders) {
+  void scanned(Headers answerHeaders) {
     var said = exchange.route.operation().isFrequent() ? null : answerHeaders.get(SCANNED_HEADER);
     long bytes = said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
     if (bytes > 0) {

@@ -1,10 +1,9 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * Who a request says that it comes from. Only the hash of a key leaves this class, and the key
@@ -26,8 +25,8 @@ record Credential(String keyHash, String session) {
    * follows a link to an API path, or that another site's page has send something, sends its cookie
    * without anybody having meant to: it counts as nothing.
    */
-  static Credential of(HttpFields headers, String path, boolean reads, boolean pops) {
-    var value = headers.get(HttpHeader.AUTHORIZATION);
+  static Credential of(Headers headers, String path, boolean reads, boolean pops) {
+    var value = headers.get("Authorization");
     if (value != null && value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
       var token = value.substring(SCHEME.length()).strip();
       boolean isKey = token.startsWith(KEY_PREFIX) && token.length() <= KEY_CHARS_MAX;
@@ -41,8 +40,8 @@ record Credential(String keyHash, String session) {
     return isMeant ? ofCookie(headers) : NONE;
   }
 
-  private static Credential ofCookie(HttpFields headers) {
-    for (var part : String.join(";", headers.getValuesList(HttpHeader.COOKIE)).split(";", -1)) {
+  private static Credential ofCookie(Headers headers) {
+    for (var part : String.join(";", headers.all("Cookie")).split(";", -1)) {
       var pair = part.strip();
       if (pair.startsWith(COOKIE)) {
         return ofSession(pair.substring(COOKIE.length()));

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
@@ -9,9 +10,6 @@ import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.ReadTurns;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpURI;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
 final class Exchange {
@@ -20,13 +18,16 @@ final class Exchange {
 
   final HttpExchange http;
   final String method;
-  final HttpFields headers;
+  final Headers headers;
   final Route route;
   final Credential credential;
   final long startedNs = System.nanoTime();
 
-  /** Path and query as the client spelled them. */
-  final HttpURI uri;
+  /** The path as the client spelled it. */
+  final String path;
+
+  /** The query as the client spelled it; null for none. */
+  final String sentQuery;
 
   /** 0 for no body, -1 for one that comes in chunks. */
   final long bodyLength;
@@ -64,15 +65,15 @@ final class Exchange {
   Exchange(HttpExchange http, Route route) {
     this.http = http;
     this.method = http.method();
-    this.uri = http.uri();
+    this.path = http.path();
+    this.sentQuery = http.query();
     this.headers = http.headers();
     this.route = route;
-    this.query = uri.getQuery();
-    this.credential = Credential.of(headers, uri.getPath(), reads(), route.pops());
+    this.query = sentQuery;
+    this.credential = Credential.of(headers, path, reads(), route.pops());
     this.waiting =
-        route.waiting() == Route.Waiting.QUERY ? PopQuery.of(uri.getQuery()) : PopQuery.AT_ONCE;
-    boolean chunked = headers.contains(HttpHeader.TRANSFER_ENCODING);
-    this.bodyLength = chunked ? -1 : Math.max(0, headers.getLongField(HttpHeader.CONTENT_LENGTH));
+        route.waiting() == Route.Waiting.QUERY ? PopQuery.of(sentQuery) : PopQuery.AT_ONCE;
+    this.bodyLength = http.announcedBytes();
   }
 
   ClusterView cluster() {

@@ -1,12 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.BrowserHeaders;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.upstream.RequestBytes;
 import java.util.Set;
-import org.eclipse.jetty.http.HttpField;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * Which headers cross the proxy. What belongs to one connection stays on its side; credentials and
@@ -59,32 +58,18 @@ final class ForwardedHeaders {
   private ForwardedHeaders() {}
 
   /** Copies the client's headers that the broker may see. */
-  static void toBroker(HttpFields client, RequestBytes broker) {
-    var named = client.getField(HttpHeader.CONNECTION);
-    for (HttpField field : client) {
-      var name = field.getLowerCaseName();
-      if (!CONNECTION_ONLY.contains(name)
-          && !CLIENT_ONLY.contains(name)
-          && !BrowserHeaders.NAMES.contains(name)
-          && !isNamed(named, name)) {
-        broker.header(field.getName(), field.getValue());
-      }
-    }
+  static void toBroker(Headers client, RequestBytes broker) {
+    client.forward(ForwardedHeaders::isForBroker, broker::header);
   }
 
   /** Copies the broker's headers that the client may see. */
-  static void toClient(HttpFields broker, HttpFields.Mutable client) {
-    var named = broker.getField(HttpHeader.CONNECTION);
-    for (HttpField field : broker) {
-      var name = field.getLowerCaseName();
-      if (!CONNECTION_ONLY.contains(name) && !isNamed(named, name)) {
-        client.add(field);
-      }
-    }
+  static void toClient(Headers broker, HttpExchange client) {
+    client.answerHeaders(broker, name -> !CONNECTION_ONLY.contains(name));
   }
 
-  /** True when a {@code Connection} header claims the header for its own connection. */
-  private static boolean isNamed(HttpField connection, String name) {
-    return connection != null && connection.contains(name);
+  private static boolean isForBroker(String name) {
+    return !CONNECTION_ONLY.contains(name)
+        && !CLIENT_ONLY.contains(name)
+        && !BrowserHeaders.NAMES.contains(name);
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
@@ -8,7 +9,6 @@ import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
-import org.eclipse.jetty.http.HttpFields;
 
 /**
  * Gets a broker's answer for one admitted request: decides when the next of its {@link Attempts}
@@ -202,7 +202,7 @@ final class Forwarding implements AnswerReceiver {
   }
 
   @Override
-  public void begins(int status, HttpFields headers, long lengthBytes) {
+  public void begins(int status, Headers headers, long lengthBytes) {
     leaveGate(Math.max(0, lengthBytes));
     var bill = new Bill(edge, exchange, status);
     bill.scanned(headers);

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpServer;
@@ -7,17 +8,14 @@ import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import io.javalin.http.Context;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.message.BasicHeader;
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * Carries sign-in, console and operators' calls of the control plane to the tenant state, which
@@ -73,65 +71,60 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
   }
 
   void handle(Context ctx) throws IOException {
-    var request = ServletContextRequest.getServletContextRequest(ctx.req());
+    var request = ctx.req();
     if (!METHODS.contains(request.getMethod())) {
       throw Refusals.routeBlocked();
     }
-    refuseForeignSignIn(request);
+    refuseForeignSignIn(ctx);
     var body = HttpServer.body(ctx, BODY_BYTES_MAX);
-    var prefix = isControlPlane(request.getHttpURI().getPath()) ? "" : PREFIX;
-    var target = prefix + request.getHttpURI().getPathQuery();
+    var prefix = isControlPlane(request.getRequestURI()) ? "" : PREFIX;
+    var query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
+    var target = prefix + request.getRequestURI() + query;
     try {
-      var answer = state.carry(request.getMethod(), target, headers(request), body, TIMEOUT_MS);
-      send(ctx, request, answer);
+      var answer = state.carry(request.getMethod(), target, headers(ctx), body, TIMEOUT_MS);
+      send(ctx, answer);
     } catch (StateAwayException e) {
       throw Refusals.notConfigured();
     }
   }
 
   /** The tenant state would refuse it too, but only the proxy sees the headers that differ. */
-  private static void refuseForeignSignIn(ServletContextRequest request) {
-    var browser = new BrowserHeaders(request.getHeaders()::get);
+  private static void refuseForeignSignIn(Context ctx) {
+    var request = ctx.req();
+    var browser = new BrowserHeaders(HttpServer.headers(ctx)::get);
     if (request.getMethod().equals("POST")
-        && request.getHttpURI().getPath().equals("/auth/login")
+        && request.getRequestURI().equals("/auth/login")
         && browser.isForeign(false)) {
       throw new HttpProblem(
           403, "another site asked to log in here: " + browser.cause(), "forbidden");
     }
   }
 
-  private static void send(Context ctx, ServletContextRequest request, StateClient.Answer answer)
-      throws IOException {
-    var response = request.getServletContextResponse();
-    response.setStatus(answer.status());
-    response.getHeaders().remove(HttpHeader.CONTENT_TYPE);
-    for (var header : answer.headers()) {
-      if (RETURNED.contains(header.getName().toLowerCase(Locale.ROOT))) {
-        response.getHeaders().add(header.getName(), header.getValue());
-      }
-    }
-    if (answer.body().length > 0) {
-      ctx.res().setContentLength(answer.body().length);
-      ctx.res().getOutputStream().write(answer.body());
-    }
+  private static void send(Context ctx, StateClient.Answer answer) throws IOException {
+    var returned =
+        answer.headers().stream()
+            .filter(header -> RETURNED.contains(header.getName().toLowerCase(Locale.ROOT)))
+            .map(header -> Map.entry(header.getName(), header.getValue()))
+            .toList();
+    HttpServer.relay(ctx, answer.status(), returned, answer.body());
   }
 
-  private List<Header> headers(ServletContextRequest request) {
-    var client = request.getHeaders();
+  private List<Header> headers(Context ctx) {
+    var client = HttpServer.headers(ctx);
     var headers = new ArrayList<Header>();
     for (var name : FORWARDED) {
-      for (var value : client.getValuesList(name)) {
+      for (var value : client.all(name)) {
         headers.add(new BasicHeader(name, value));
       }
     }
     if (new BrowserHeaders(client::get).isForeign(false)) {
       headers.add(new BasicHeader("Sec-Fetch-Site", "cross-site"));
     }
-    if (request.getConnectionMetaData().isSecure()) {
+    if (ctx.req().isSecure()) {
       headers.removeIf(header -> header.getName().equals(PROTOCOL));
       headers.add(new BasicHeader(PROTOCOL, "https"));
     }
-    var host = HostName.whole(client.get(HttpHeader.HOST));
+    var host = HostName.whole(client.get("Host"));
     if (gatekeeper.isShared(host, client, true)) {
       headers.add(new BasicHeader("x-queen-edge-shared", "true"));
     } else {
@@ -140,17 +133,14 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
         headers.add(new BasicHeader("x-queen-edge-cluster", cluster.id()));
       }
     }
-    headers.add(new BasicHeader("x-queen-edge-client", client(request, client)));
+    headers.add(new BasicHeader("x-queen-edge-client", client(ctx, client)));
     return headers;
   }
 
-  /** Whom attempts to sign in are counted under. */
-  private String client(ServletContextRequest request, HttpFields headers) {
-    var remote = request.getConnectionMetaData().getRemoteSocketAddress();
-    if (!(remote instanceof InetSocketAddress peer) || peer.getAddress() == null) {
-      return "unknown";
-    }
-    return trusted.client(peer.getAddress(), headers).getHostAddress();
+  /** The address under which attempts to sign in are counted. */
+  private String client(Context ctx, Headers headers) {
+    var peer = HttpServer.peer(ctx);
+    return peer == null ? "unknown" : trusted.client(peer, headers).getHostAddress();
   }
 
   private static boolean isPlain(String path) {

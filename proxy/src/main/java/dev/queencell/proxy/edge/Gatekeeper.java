@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.route.Feature;
 import dev.queencell.http.route.Route;
@@ -17,8 +18,6 @@ import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * Which cluster a request is for and whether its key or session may make it: steps 1 to 6 of the
@@ -63,7 +62,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
    * Whether the credential names the cluster: on a shared host, and for a session that names a
    * cluster on a host that names none, such as the bare address of the console.
    */
-  boolean isShared(String host, HttpFields headers, boolean mayAsk) {
+  boolean isShared(String host, Headers headers, boolean mayAsk) {
     return policy.sharedHosts().contains(host)
         || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayAsk) == null);
   }
@@ -105,7 +104,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
 
   private ClusterView check(Exchange exchange, boolean mayAsk) {
     boolean sharing = !policy.sharedHosts().isEmpty();
-    var host = HostName.whole(exchange.headers.get(HttpHeader.HOST));
+    var host = HostName.whole(exchange.headers.get("Host"));
     Principal principal = null;
     ClusterView named;
     if (isShared(host, exchange.headers, mayAsk) || isKeyAtAddress(exchange, host)) {

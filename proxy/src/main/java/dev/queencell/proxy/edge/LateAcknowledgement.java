@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.http.HttpFields;
 
 /**
  * An acknowledgement whose client was told that the broker is away: carried out all the same when
@@ -46,7 +46,7 @@ final class LateAcknowledgement implements AnswerReceiver {
   }
 
   @Override
-  public void begins(int code, HttpFields headers, long lengthBytes) {
+  public void begins(int code, Headers headers, long lengthBytes) {
     status = code;
   }
 

@@ -1,11 +1,10 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.HttpExchange;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * A broker's answer on its way to the client. A short one of known length crosses in one piece; of
@@ -23,7 +22,7 @@ final class Relay {
 
   private final HttpExchange http;
   private final int status;
-  private final HttpFields headers;
+  private final Headers headers;
   private final Bill bill;
   private final boolean inOnePiece;
   private byte[] piece;
@@ -37,7 +36,7 @@ final class Relay {
   /**
    * @param lengthBytes -1 when it is not announced
    */
-  Relay(HttpExchange http, int status, HttpFields headers, long lengthBytes, Bill bill) {
+  Relay(HttpExchange http, int status, Headers headers, long lengthBytes, Bill bill) {
     this.http = http;
     this.status = status;
     this.headers = headers;
@@ -131,7 +130,7 @@ final class Relay {
   /** Reads the answer as a broker's refusal. */
   BrokerRefusal refusal() {
     return BrokerRefusal.of(
-        status, headers.get(HttpProblem.DONE_HEADER), headers.get(HttpHeader.RETRY_AFTER), piece);
+        status, headers.get(HttpProblem.DONE_HEADER), headers.get("Retry-After"), piece);
   }
 
   private void writeHead() {
@@ -141,7 +140,7 @@ final class Relay {
         http.shortenIdleTimeout(UNREAD_MS_MAX);
       }
       http.answerStatus(status);
-      ForwardedHeaders.toClient(headers, http.answerHeaders());
+      ForwardedHeaders.toClient(headers, http);
     }
   }
 }

@@ -1,13 +1,13 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Status;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.RouteClassifier;
 import java.util.UUID;
-import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,12 +60,12 @@ final class Reply {
       answer.settle();
     } catch (RuntimeException e) {
       // Uncounted, so nobody may know of it.
-      LOG.error("{} {} failed", exchange.method, exchange.uri.getPath(), e);
+      LOG.error("{} {} failed", exchange.method, exchange.path, e);
       http.abandon();
       return;
     }
-    if (exchange.route.is(Operation.QUEUE_DELETE) && HttpStatus.isSuccess(answer.status())) {
-      exchange.limits.use().queues().remove(RouteClassifier.deletedQueue(exchange.uri.getPath()));
+    if (exchange.route.is(Operation.QUEUE_DELETE) && Status.isSuccess(answer.status())) {
+      exchange.limits.use().queues().remove(RouteClassifier.deletedQueue(exchange.path));
     }
     count(answer.status());
     answer.end(edge.metrics::clientGone);
@@ -80,7 +80,7 @@ final class Reply {
       return;
     }
     finish();
-    count(HttpStatus.NO_CONTENT_204);
+    count(Status.NO_CONTENT);
     if (edge.parkedPops.isStopping()) {
       http.answerHeader("Connection", "close");
     }
@@ -94,7 +94,7 @@ final class Reply {
     } else if (why instanceof HttpProblem problem) {
       send(problem, Refusals.usageClass(problem));
     } else {
-      LOG.error("{} {} failed", exchange.method, exchange.uri.getPath(), why);
+      LOG.error("{} {} failed", exchange.method, exchange.path, why);
       refuse(new HttpProblem(500, "internal error", "internal"));
     }
   }
@@ -109,7 +109,7 @@ final class Reply {
     if (counted != null && clusterId != null) {
       edge.meter.add(UUID.fromString(clusterId), counted, 1, 0, 0, 0);
     }
-    long pauseMs = HttpStatus.isClientError(problem.status()) ? refusalPauseMs() : 0;
+    long pauseMs = Status.isClientError(problem.status()) ? refusalPauseMs() : 0;
     if (pauseMs == 0) {
       http.send(problem);
     } else {

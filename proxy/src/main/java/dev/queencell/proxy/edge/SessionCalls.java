@@ -29,7 +29,8 @@ record SessionCalls(StateClient state) {
 
   void note(Exchange exchange, byte[] body) {
     boolean cellWide = exchange.route.routeClass() == RouteClass.OPERATOR;
-    var call = printable(exchange.method + " " + exchange.uri.getPathQuery());
+    var query = exchange.sentQuery == null ? "" : "?" + exchange.sentQuery;
+    var call = printable(exchange.method + " " + exchange.path + query);
     var start = new String(body, 0, Math.min(body.length, TEXT_CHARS_MAX), StandardCharsets.UTF_8);
     var note =
         Json.object()

@@ -1,12 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Headers;
 import dev.queencell.http.server.HttpExchange;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * The proxies before this one whose word about their clients counts. Immutable.
@@ -62,10 +61,10 @@ public final class TrustedProxies {
   }
 
   /** The client's address, by who holds the connection and the headers of the request. */
-  InetAddress client(InetAddress peer, HttpFields headers) {
+  InetAddress client(InetAddress peer, Headers headers) {
     return networks.isEmpty()
         ? peer
-        : client(peer, headers.getValuesList(HttpHeader.X_FORWARDED_FOR), headers.get("X-Real-IP"));
+        : client(peer, headers.all("X-Forwarded-For"), headers.get("X-Real-IP"));
   }
 
   /**

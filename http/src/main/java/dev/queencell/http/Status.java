@@ -1,0 +1,18 @@
+package dev.queencell.http;
+
+/** The HTTP status codes, and their classes, on which the proxy decides. */
+public final class Status {
+  public static final int OK = 200;
+  public static final int NO_CONTENT = 204;
+  public static final int BAD_GATEWAY = 502;
+
+  private Status() {}
+
+  public static boolean isSuccess(int status) {
+    return status / 100 == 2;
+  }
+
+  public static boolean isClientError(int status) {
+    return status / 100 == 4;
+  }
+}
