@@ -49,8 +49,7 @@ start_script_jobs
 while read -r module; do
   if [[ " ${SLOW_MODULES[*]} " != *" $module "* ]]; then start_module_job "$module"; fi
 done < <(sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml)
-start_job prettier npx --yes prettier@3.10.3 --check console/src/main/resources
-start_job tsc npx --yes --package typescript@5.9.3 tsc --checkJs --project console
+start_job languages tests/lint/languages.sh
 start_job spotless mvn -B -q spotless:check
 finish_jobs
 printf 'all passed in %d s\n' "$SECONDS"
