@@ -73,6 +73,8 @@
     <jackson2.version>2.23.0</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
     <jctools.version>4.0.7</jctools.version>
+    <!-- The module http relies on Jetty's inner behaviour: see JettyAssumptionsTest. -->
+    <jetty.version>12.1.12</jetty.version>
     <jmustache.version>1.16</jmustache.version>
     <jmh.version>1.37</jmh.version>
     <!-- Releases from 1.10 on print text into every test log. -->
@@ -158,6 +160,20 @@
         <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-bom</artifactId>
+        <version>${jetty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty.ee10</groupId>
+        <artifactId>jetty-ee10-bom</artifactId>
+        <version>${jetty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
