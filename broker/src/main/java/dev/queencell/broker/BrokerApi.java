@@ -61,6 +61,8 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.warmup.WarmUp;
@@ -123,10 +125,7 @@ public final class BrokerApi implements AutoCloseable {
     store.measure(meters);
     firing.measure(meters);
     ephemeral.measure(meters);
-    // Checking a token may mean asking another server, and the routes add the headers for browsers.
-    boolean needsThreads = gates.access().enabled() || config.corsOrigin() != null;
-    var async =
-        needsThreads ? null : new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
+    var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
     Consumer<RoutesConfig> all =
         routes -> {
           beforeEveryRoute(routes, config, gates.access());
@@ -148,8 +147,7 @@ public final class BrokerApi implements AutoCloseable {
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
-    var threadless =
-        new HttpServer.Async(needsThreads ? null : BrowserGate.forPrograms(async), async, null);
+    var threadless = gated(async, config, gates.access());
     var listener = new Listener(socket, null, config.probes());
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
     Routing.requireRows(server.routes());
@@ -167,10 +165,22 @@ public final class BrokerApi implements AutoCloseable {
   /** In this order: foreign pages, the console, tokens, and paths without a row. */
   private static void beforeEveryRoute(
       RoutesConfig routes, ApiConfig config, AccessControl access) {
-    new BrowserGate(config.corsOrigin(), config.browserHosts(), access.enabled()).register(routes);
+    browserGate(config, access).register(routes);
     console(routes, access);
     new AccessGate(access).register(routes);
     Routing.refuseUnlisted(routes);
+  }
+
+  /** The same gates before the routes that take no thread, over HTTP and over links. */
+  private static HttpServer.Async gated(
+      AsyncRoutes<AsyncExchange> routes, ApiConfig config, AccessControl access) {
+    var browsers = browserGate(config, access);
+    var authorized = new AccessGate(access).before(routes);
+    return new HttpServer.Async(browsers.before(authorized), browsers.withCors(authorized), null);
+  }
+
+  private static BrowserGate browserGate(ApiConfig config, AccessControl access) {
+    return new BrowserGate(config.corsOrigin(), config.browserHosts(), access.enabled());
   }
 
   private static void stateAndFetch(
@@ -214,6 +224,10 @@ public final class BrokerApi implements AutoCloseable {
   /** The port that is listened on. */
   public int port() {
     return server.port();
+  }
+
+  long requestsOnThreads() {
+    return server.requestsOnThreads();
   }
 
   /** What is registered. */

@@ -169,6 +169,10 @@ public final class ApiFixture implements AutoCloseable {
     return api.routes();
   }
 
+  long requestsOnThreads() {
+    return api.requestsOnThreads();
+  }
+
   public int port() {
     return api.port();
   }

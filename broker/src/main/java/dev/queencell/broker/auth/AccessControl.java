@@ -5,8 +5,8 @@ import dev.queencell.http.route.AccessLevel;
 import dev.queencell.http.route.RouteTable;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -53,18 +53,40 @@ public final class AccessControl implements AutoCloseable {
    *     broker lacks the key material
    */
   public String admit(String method, String path, String authorization) {
-    if (!config.enabled() || isSkipped(path)) {
-      return null;
-    }
-    var level = levelOf(method, path);
+    var level = requiredLevel(method, path);
     if (level == AccessLevel.PUBLIC) {
       return null;
     }
     var bearer = verifier.verify(token(authorization));
-    if (bearer.roles().stream().noneMatch(role -> role.satisfies(level))) {
+    if (!bearer.may(level)) {
       throw new HttpProblem(403, "Insufficient permissions", null);
     }
     return bearer.subject();
+  }
+
+  /**
+   * Lets a request in if it needs no token, or if {@link #admit} has verified its token before.
+   * Never blocks, and refuses nothing.
+   *
+   * @param onSubject is given the subject of the token
+   * @return false when {@link #admit} has to decide
+   */
+  public boolean admitCached(
+      String method, String path, String authorization, Consumer<String> onSubject) {
+    var level = requiredLevel(method, path);
+    if (level == AccessLevel.PUBLIC) {
+      return true;
+    }
+    var bearer = verifier.cached(withoutScheme(authorization));
+    if (bearer == null || !bearer.may(level)) {
+      return false;
+    }
+    onSubject.accept(bearer.subject());
+    return true;
+  }
+
+  private AccessLevel requiredLevel(String method, String path) {
+    return !config.enabled() || isSkipped(path) ? AccessLevel.PUBLIC : levelOf(method, path);
   }
 
   /**
@@ -80,10 +102,8 @@ public final class AccessControl implements AutoCloseable {
     if (authorization == null) {
       return List.of(AccessLevel.PUBLIC);
     }
-    var roles = verifier.verify(token(authorization)).roles();
-    return Stream.of(AccessLevel.values())
-        .filter(level -> roles.stream().anyMatch(role -> role.satisfies(level)))
-        .toList();
+    var bearer = verifier.verify(token(authorization));
+    return Stream.of(AccessLevel.values()).filter(bearer::may).toList();
   }
 
   /**
@@ -117,14 +137,18 @@ public final class AccessControl implements AutoCloseable {
   }
 
   private static String token(String authorization) {
-    var value = authorization == null ? "" : authorization.strip();
-    if (value.toLowerCase(Locale.ROOT).startsWith(BEARER)) {
-      value = value.substring(BEARER.length()).strip();
-    }
-    if (value.isEmpty()) {
+    var token = withoutScheme(authorization);
+    if (token.isEmpty()) {
       throw new HttpProblem(401, "Authentication required", null);
     }
-    return value;
+    return token;
+  }
+
+  private static String withoutScheme(String authorization) {
+    var value = authorization == null ? "" : authorization.strip();
+    return value.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        ? value.substring(BEARER.length()).strip()
+        : value;
   }
 
   @Override

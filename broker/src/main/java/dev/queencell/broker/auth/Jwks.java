@@ -80,6 +80,17 @@ final class Jwks implements AutoCloseable {
     return key;
   }
 
+  /** The same without blocking; null also when {@link #find} would fetch the keys first. */
+  PublicKey findCached(String keyId, String algorithm) {
+    long now = nanoTime.getAsLong();
+    boolean isFetchDue = now - fetched.atNanos() >= refreshNanos && !wasJustTried(now);
+    return isFetchDue ? null : lookUp(keyId, algorithm);
+  }
+
+  private boolean wasJustTried(long now) {
+    return tried && now - triedAtNanos < REFETCH_INTERVAL_NANOS;
+  }
+
   private PublicKey lookUp(String keyId, String algorithm) {
     for (var key : fetched.keys()) {
       boolean wanted = keyId == null || keyId.isEmpty() || keyId.equals(key.id());
@@ -99,7 +110,7 @@ final class Jwks implements AutoCloseable {
     }
     try {
       long now = nanoTime.getAsLong();
-      if (tried && now - triedAtNanos < REFETCH_INTERVAL_NANOS) {
+      if (wasJustTried(now)) {
         return;
       }
       triedAtNanos = now;

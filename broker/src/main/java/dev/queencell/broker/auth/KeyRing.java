@@ -87,6 +87,16 @@ final class KeyRing implements AutoCloseable {
     return key;
   }
 
+  /**
+   * Whether {@link #find} would return the same key again without a fetch. Only published keys
+   * change. Never blocks.
+   */
+  boolean isCurrent(Key key, String algorithm, String keyId) {
+    return jwks == null
+        || Algorithms.isHmac(algorithm)
+        || key.equals(jwks.findCached(keyId, algorithm));
+  }
+
   @Override
   public void close() {
     if (jwks != null) {

@@ -1,60 +1,123 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.AccessLevel;
+import dev.queencell.http.token.Sha256;
 import dev.queencell.http.token.SignedToken;
+import java.security.Key;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads a JSON Web Token in its compact form (RFC 7515, RFC 7519): the algorithm must be one that
- * the broker takes, then the signature must be good, and only then is a claim believed. Refusals
- * are the contract's texts. Thread-safe.
+ * Verifies a JSON Web Token in its compact form (RFC 7515, RFC 7519): the broker must accept its
+ * algorithm, then the signature must be good, and only then is a claim believed. The texts of the
+ * refusals are part of the API.
+ *
+ * <p>A verified token is cached by its hash, so that its next request needs neither a signature
+ * check nor a fetch of keys, and can be admitted on a selector's thread. Its times, and whether its
+ * key is still published, are checked at every use. Thread-safe.
  */
-record TokenVerifier(AuthConfig config, KeyRing keys, InstantSource clock) {
+final class TokenVerifier {
+  /** A full cache is emptied, which costs each token in use one more verification. */
+  static final int CACHED_TOKENS_MAX = 4_096;
+
+  private final AuthConfig config;
+  private final KeyRing keys;
+  private final InstantSource clock;
+  private final Map<String, Verified> cache = new ConcurrentHashMap<>();
+
   /**
    * Whom a token stands for.
    *
    * @param subject null when it names none
    */
-  record Bearer(String subject, Set<Role> roles) {}
+  record Bearer(String subject, Set<Role> roles) {
+    boolean may(AccessLevel level) {
+      return roles.stream().anyMatch(role -> role.satisfies(level));
+    }
+  }
+
+  /** A token with a good signature, issuer and audience, and what may still invalidate it. */
+  private record Verified(
+      Bearer bearer, Validity validity, Key key, String algorithm, String keyId) {}
+
+  /** The claims {@code exp}, {@code nbf} and {@code iat} in seconds; infinite where absent. */
+  private record Validity(double expires, double notBefore, double issued) {}
+
+  TokenVerifier(AuthConfig config, KeyRing keys, InstantSource clock) {
+    this.config = config;
+    this.keys = keys;
+    this.clock = clock;
+  }
 
   /**
-   * Whom a token stands for.
+   * Whom a token stands for. May block to fetch published keys.
    *
    * @throws HttpProblem 401 when it is not good, 500 when this broker lacks the key material
    */
   Bearer verify(String token) {
+    var cached = cached(token);
+    if (cached != null) {
+      return cached;
+    }
     var signed = SignedToken.read(token).orElseThrow(() -> refused("Bad token header"));
     var algorithm = signed.algorithm();
     if (!Algorithms.accepts(config.algorithm(), algorithm)) {
       throw refused("Unsupported token algorithm");
     }
-    var claims =
-        signed
-            .claims(keys.find(algorithm, signed.keyId()))
-            .orElseThrow(() -> refused("Invalid token signature"));
-    checkTimes(claims);
+    var key = keys.find(algorithm, signed.keyId());
+    var claims = signed.claims(key).orElseThrow(() -> refused("Invalid token signature"));
+    var validity = validity(claims);
+    var problem = problemNow(validity);
+    if (problem != null) {
+      throw refused(problem);
+    }
     checkParties(claims);
-    return new Bearer(claims.path("sub").stringValue(null), roles(claims));
+    var bearer = new Bearer(claims.path("sub").stringValue(null), roles(claims));
+    if (cache.size() >= CACHED_TOKENS_MAX) {
+      cache.clear();
+    }
+    cache.put(Sha256.hex(token), new Verified(bearer, validity, key, algorithm, signed.keyId()));
+    return bearer;
   }
 
-  private void checkTimes(ObjectNode claims) {
+  /**
+   * Whom a token stands for that was verified before and is still good; else null. Never blocks.
+   */
+  Bearer cached(String token) {
+    var known = cache.get(Sha256.hex(token));
+    boolean isGood =
+        known != null
+            && problemNow(known.validity()) == null
+            && keys.isCurrent(known.key(), known.algorithm(), known.keyId());
+    return isGood ? known.bearer() : null;
+  }
+
+  private static Validity validity(ObjectNode claims) {
+    return new Validity(
+        claims.has("exp") ? number(claims.get("exp")) : Double.POSITIVE_INFINITY,
+        claims.has("nbf") ? number(claims.get("nbf")) : Double.NEGATIVE_INFINITY,
+        claims.has("iat") ? number(claims.get("iat")) : Double.NEGATIVE_INFINITY);
+  }
+
+  /** Why a token is not valid at this time; null when it is. */
+  private String problemNow(Validity validity) {
     double now = clock.instant().getEpochSecond();
     double skew = config.clockSkew().toSeconds();
-    if (claims.has("exp") && !(now <= number(claims.get("exp")) + skew)) {
-      throw refused("Token has expired");
+    if (!(now <= validity.expires() + skew)) {
+      return "Token has expired";
     }
-    if (claims.has("nbf") && !(number(claims.get("nbf")) <= now + skew)) {
-      throw refused("Token not yet valid");
+    if (!(validity.notBefore() <= now + skew)) {
+      return "Token not yet valid";
     }
-    if (claims.has("iat") && !(number(claims.get("iat")) <= now + skew)) {
-      throw refused("Token issued in the future");
-    }
+    return validity.issued() <= now + skew ? null : "Token issued in the future";
   }
 
   /** Not a number when it is none, which no comparison lets pass. */

@@ -2,6 +2,8 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 
@@ -13,6 +15,22 @@ public record AccessGate(AccessControl access) {
     if (access.enabled()) {
       routes.before(this::admit);
     }
+  }
+
+  /**
+   * Puts the gate before routes without a thread. A request whose token is new, or has to be
+   * refused, takes a thread and is judged there.
+   */
+  public AsyncRoutes<AsyncExchange> before(AsyncRoutes<AsyncExchange> routes) {
+    return access.enabled() ? routes.onlyIf(this::admitCached) : routes;
+  }
+
+  private boolean admitCached(AsyncExchange exchange) {
+    return access.admitCached(
+        exchange.method(),
+        exchange.path(),
+        exchange.header("Authorization"),
+        exchange::authenticatedAs);
   }
 
   private void admit(Context ctx) {
@@ -28,5 +46,10 @@ public record AccessGate(AccessControl access) {
   /** Whose token the request came with, as UTF-8; null without one. */
   public static Slice subject(Context ctx) {
     return ctx.attribute(SUBJECT);
+  }
+
+  /** The same for a request without a thread. */
+  public static Slice subject(AsyncExchange exchange) {
+    return exchange.subject() == null ? null : Slice.utf8(exchange.subject());
   }
 }

@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
  */
 public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTokens) {
   private static final String ALL = "*";
+  private static final String ALLOW_ORIGIN = "Access-Control-Allow-Origin";
   private static final Pattern PORT = Pattern.compile("\\.?(:\\d*)?$");
 
   /** Addresses, names of one label, and the domains that the public DNS does not resolve. */
@@ -40,10 +41,27 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
   }
 
   /**
-   * The same routes for programs alone: a browser's request takes a thread, and is judged there.
+   * Puts the gate before routes without a thread. Programs and pages of the CORS origin pass; the
+   * request of any other page takes a thread and is judged there.
    */
-  public static AsyncRoutes<AsyncExchange> forPrograms(AsyncRoutes<AsyncExchange> routes) {
-    return exchange -> !new BrowserHeaders(exchange::header).isPresent() && routes.begin(exchange);
+  public AsyncRoutes<AsyncExchange> before(AsyncRoutes<AsyncExchange> routes) {
+    return withCors(routes)
+        .onlyIf(
+            exchange ->
+                !new BrowserHeaders(exchange::header).isPresent()
+                    || isAllowed(exchange.header("Origin")));
+  }
+
+  /** Only adds the CORS header to answers: for links, whose proxy has judged the page. */
+  public AsyncRoutes<AsyncExchange> withCors(AsyncRoutes<AsyncExchange> routes) {
+    if (corsOrigin == null) {
+      return routes;
+    }
+    return routes.onlyIf(
+        exchange -> {
+          exchange.answerHeader(ALLOW_ORIGIN, corsOrigin);
+          return true;
+        });
   }
 
   private void admit(Context ctx) {
@@ -71,7 +89,7 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
 
   private void allow(Context ctx, String method) {
     var response = ctx.res();
-    response.setHeader("Access-Control-Allow-Origin", corsOrigin);
+    response.setHeader(ALLOW_ORIGIN, corsOrigin);
     if (method.equals("OPTIONS")) {
       response.setHeader("Access-Control-Allow-Methods", "GET, POST, PUT, DELETE, OPTIONS");
       response.setHeader("Access-Control-Allow-Headers", "Content-Type, Authorization");

@@ -21,18 +21,22 @@ public final class Callers {
       return new Caller(named, exchange.header(USER_AGENT));
     }
     var peer = exchange.peer();
-    return new Caller(peer == null ? null : peer.getHostAddress(), exchange.header(USER_AGENT));
+    var origin = peer == null ? null : origin(peer.getHostAddress(), exchange.subject());
+    return new Caller(origin, exchange.header(USER_AGENT));
   }
 
   public static Caller of(Context ctx) {
     var origin = ctx.header(Caller.HEADER);
     if (origin == null) {
       var subject = AccessGate.subject(ctx);
-      origin = ctx.req().getRemoteAddr();
-      if (subject != null) {
-        origin += " " + URLEncoder.encode(subject.text(), StandardCharsets.UTF_8);
-      }
+      origin = origin(ctx.req().getRemoteAddr(), subject == null ? null : subject.text());
     }
     return new Caller(origin, ctx.header(USER_AGENT));
+  }
+
+  private static String origin(String address, String subject) {
+    return subject == null
+        ? address
+        : address + " " + URLEncoder.encode(subject, StandardCharsets.UTF_8);
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Names;
@@ -56,7 +57,7 @@ public record AsyncMessages(
                             messages.push(
                                 tenancy.of(exchange),
                                 body,
-                                null,
+                                AccessGate.subject(exchange),
                                 exchange.header(MessageHeaders.TRACEPARENT),
                                 false));
             case "/api/v1/ack" ->

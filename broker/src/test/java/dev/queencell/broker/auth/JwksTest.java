@@ -1,18 +1,24 @@
 package dev.queencell.broker.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.KeyPair;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,6 +146,35 @@ class JwksTest {
   }
 
   @Test
+  void aCachedTokenIsAdmittedWithoutAFetchUntilItsKeyIsDueOrRevoked() {
+    var url = "http://127.0.0.1:" + publisher.getAddress().getPort() + "/keys";
+    var config = Tokens.config("auto", null, null, url);
+    var header = Json.object().put("alg", "EdDSA").put("kid", "e");
+    var token = Tokens.signed(header, Json.object().put("role", "admin"), null, ED.getPrivate());
+    try (var access = new AccessControl(config, InstantSource.system(), nanoTime::get)) {
+      BooleanSupplier cached = () -> access.admitCached("GET", "/api/v1/pop", token, _ -> {});
+      assertFalse(cached.getAsBoolean());
+      assertEquals(0, fetches.get());
+      access.admit("GET", "/api/v1/pop", token);
+      assertTrue(cached.getAsBoolean());
+
+      status = 500;
+      pass(config.jwksRefresh());
+      assertFalse(cached.getAsBoolean(), "a thread has to refresh the keys");
+      assertEquals(1, fetches.get());
+      access.admit("GET", "/api/v1/pop", token);
+      assertTrue(cached.getAsBoolean(), "a failed fetch leaves the keys");
+
+      status = 200;
+      document(Tokens.jwk("r", RSA.getPublic()));
+      pass(Duration.ofSeconds(5));
+      assertThrows(HttpProblem.class, () -> access.admit("GET", "/api/v1/pop", token));
+      assertFalse(cached.getAsBoolean(), "its key is revoked");
+      assertEquals(3, fetches.get());
+    }
+  }
+
+  @Test
   void aTokenOfAnUnknownKeyIsRefusedAsSuch() {
     var config =
         Tokens.config(
@@ -152,9 +187,8 @@ class JwksTest {
       assertEquals("ann", access.admit("GET", "/api/v1/pop", token));
       var unknown = Tokens.signed(header.put("kid", "?"), claims, null, ED.getPrivate());
       var problem =
-          org.junit.jupiter.api.Assertions.assertThrows(
-              dev.queencell.http.HttpProblem.class,
-              () -> access.admit("GET", "/api/v1/pop", "Bearer " + unknown));
+          assertThrows(
+              HttpProblem.class, () -> access.admit("GET", "/api/v1/pop", "Bearer " + unknown));
       assertEquals("401 Unknown key ID", problem.status() + " " + problem.getMessage());
     }
   }

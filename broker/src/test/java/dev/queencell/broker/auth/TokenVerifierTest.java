@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -143,6 +144,27 @@ class TokenVerifierTest {
   @ValueSource(strings = {"", "x", "a.b", "a.b.c.d", "!!.e30.e30", "e30.e30.e30", "W10.e30.e30"})
   void whatIsNoTokenHasABadHeader(String token) {
     assertEquals("Bad token header", refusal(hs(), token));
+  }
+
+  @Test
+  void aCachedTokenStillExpiresAndTheCacheIsBounded() {
+    var config = Tokens.config("HS256", Tokens.SECRET, null, null);
+    var now = new AtomicReference<>(Instant.ofEpochSecond(1_000));
+    var verifier = new TokenVerifier(config, new KeyRing(config, () -> 0), now::get);
+    var brief = Tokens.hs(Json.object().put("exp", 1_000));
+    assertNull(verifier.cached(brief));
+    assertEquals(verifier.verify(brief), verifier.cached(brief));
+    now.set(now.get().plus(config.clockSkew()).plusSeconds(1));
+    assertNull(verifier.cached(brief));
+    var refusal = assertThrows(HttpProblem.class, () -> verifier.verify(brief));
+    assertEquals("Token has expired", refusal.getMessage());
+
+    var first = Tokens.of("admin");
+    verifier.verify(first);
+    for (int i = 0; i < TokenVerifier.CACHED_TOKENS_MAX; i++) {
+      verifier.verify(Tokens.hs(Json.object().put("jti", i)));
+    }
+    assertNull(verifier.cached(first));
   }
 
   @Test

@@ -30,6 +30,7 @@ final class LinkExchange implements AsyncExchange {
   private final String fields;
 
   private byte[] body;
+  private String subject;
   private String answerFields = "";
 
   // The answer, while pieces of it are still to be sent.
@@ -92,6 +93,16 @@ final class LinkExchange implements AsyncExchange {
   @Override
   public void execute(Runnable task) {
     link.selector.later(task);
+  }
+
+  @Override
+  public void authenticatedAs(String subject) {
+    this.subject = subject;
+  }
+
+  @Override
+  public String subject() {
+    return subject;
   }
 
   @Override

@@ -84,6 +84,12 @@ public interface AsyncExchange extends Executor {
    */
   ClientWatch checkDisconnect(Runnable onGone);
 
+  /** Records whose token the request came with, before a route begins it. */
+  void authenticatedAs(String subject);
+
+  /** The subject of the request's token; null without one. */
+  String subject();
+
   /** The address at the other end of the connection; null where the request came over a link. */
   default InetAddress peer() {
     return null;

@@ -1,5 +1,7 @@
 package dev.queencell.http.selector;
 
+import java.util.function.Predicate;
+
 /**
  * The few requests of a service that are so many that a thread for each is what they would cost
  * most. They are begun on the thread that read them from the network, and answered from whatever
@@ -33,5 +35,26 @@ public interface AsyncRoutes<E extends AsyncExchange> {
    */
   default Runnable burst() {
     return () -> {};
+  }
+
+  /** The same routes behind a gate, which must not block: what it turns down takes a thread. */
+  default AsyncRoutes<E> onlyIf(Predicate<? super E> gate) {
+    var routes = this;
+    return new AsyncRoutes<>() {
+      @Override
+      public boolean begin(E exchange) {
+        return gate.test(exchange) && routes.begin(exchange);
+      }
+
+      @Override
+      public boolean serve(E exchange) {
+        return routes.serve(exchange);
+      }
+
+      @Override
+      public Runnable burst() {
+        return routes.burst();
+      }
+    };
   }
 }

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -54,6 +55,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private final Executor virtualThreads;
   private final AtomicInteger underWay = new AtomicInteger();
   private final Set<LinkServer> links = ConcurrentHashMap.newKeySet();
+  final LongAdder requestsOnThreads = new LongAdder();
   private volatile boolean stopping;
 
   Dispatcher(HttpServer.Async async, Executor virtualThreads) {
@@ -93,6 +95,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     }
     try {
       if (overHttp == null || PlainBody.isNeeded(request) || !overHttp.begin(exchange)) {
+        requestsOnThreads.increment();
         virtualThreads.execute(() -> route(request, response, counted));
       }
     } catch (RuntimeException e) {

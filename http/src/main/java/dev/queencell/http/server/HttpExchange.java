@@ -49,6 +49,7 @@ public final class HttpExchange implements AsyncExchange {
   private final Request request;
   private final Response response;
   private final Callback callback;
+  private String subject;
 
   /** The idle timeout before {@link #shortenIdleTimeout}; 0 until then. */
   private volatile long idleTimeoutMs;
@@ -69,6 +70,16 @@ public final class HttpExchange implements AsyncExchange {
   /** The thread that serves its connection. */
   public SelectorThread selector() {
     return WatchedEndPoint.of(request).selector();
+  }
+
+  @Override
+  public void authenticatedAs(String subject) {
+    this.subject = subject;
+  }
+
+  @Override
+  public String subject() {
+    return subject;
   }
 
   @Override

@@ -156,6 +156,11 @@ public final class HttpServer implements AutoCloseable {
     return javalin.port();
   }
 
+  /** How many requests have been given a thread of their own. */
+  public long requestsOnThreads() {
+    return dispatcher.requestsOnThreads.sum();
+  }
+
   /** A method and the path that it was registered with, its parameters in braces. */
   public record Route(String method, String path) {}
 

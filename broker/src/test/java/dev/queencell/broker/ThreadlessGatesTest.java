@@ -1,0 +1,216 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.queencell.broker.auth.AuthConfig;
+import dev.queencell.broker.auth.Tokens;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.http.Tenancy;
+import dev.queencell.http.Json;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** With tokens or CORS, pushes, pops and acknowledgements take no thread and stay on the link. */
+@Timeout(60)
+class ThreadlessGatesTest {
+  private static final String PUSH = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
+  private static final String ACK = "{\"transactionId\":\"t\",\"partitionId\":\"p\"}";
+  private static final String ORIGIN = "https://app.example";
+  private static final String ALLOW_ORIGIN = "Access-Control-Allow-Origin";
+  private static final String HANDED_BACK = "handed back";
+  private static final AuthConfig SECRET = Tokens.config("HS256", Tokens.SECRET, null, null);
+
+  private final FixtureEngine engine = new FixtureEngine();
+
+  @Test
+  void onlyTheFirstRequestOfATokenTakesAThread() {
+    try (var api = withTokens(SECRET)) {
+      var token = Tokens.hs(Json.object().put("sub", "ann").put("role", "read-write"));
+      for (int i = 0; i < 3; i++) {
+        assertEquals(List.of(201, 200, 200), statuses(roundTrip(api, "Authorization", token)));
+      }
+      assertEquals(1, api.requestsOnThreads());
+
+      engine.asked.clear();
+      api.send(api.request("/api/v1/pop/queue/q").header("Authorization", token));
+      var pop = (PopRequest) engine.asked.remove().details();
+      assertEquals("127.0.0.1 ann", pop.caller().origin());
+      push(api, "Authorization", token);
+      var pushed = engine.pushed.get(Tenancy.DEFAULT_TENANT + "q");
+      assertEquals("ann", pushed.getFirst().producer().text());
+      assertEquals(1, api.requestsOnThreads());
+    }
+  }
+
+  @Test
+  void aCachedTokenOpensNoMoreThanItsRolesDo() {
+    try (var api = withTokens(SECRET)) {
+      var token = Tokens.of("write-only");
+      for (int i = 0; i < 2; i++) {
+        assertEquals(List.of(201, 403, 403), statuses(roundTrip(api, "Authorization", token)));
+      }
+      var longer = roundTrip(api, "Authorization", token + "A");
+      assertEquals(List.of(401, 401, 401), statuses(longer));
+      assertEquals(List.of(401, 401, 401), statuses(roundTrip(api, "Accept", "*/*")));
+    }
+  }
+
+  @Test
+  void aLinkCarriesCachedTokensAndHandsAllOthersBack() throws IOException {
+    try (var api = withTokens(SECRET);
+        var link = new Link(api.port())) {
+      var token = Tokens.of("write-only");
+      var header = "Authorization: Bearer " + token + "\r\n";
+      assertEquals(HANDED_BACK, link.push(header));
+      assertEquals(201, push(api, "Authorization", token).status());
+      assertEquals("201 ", link.push(header));
+      assertEquals(HANDED_BACK, link.push(""));
+      assertEquals(2, engine.asked.size());
+    }
+  }
+
+  @Test
+  void aFetchOfKeysThatHangsHoldsUpNoOtherRequest() throws Exception {
+    var asked = new CompletableFuture<Void>();
+    var released = new CompletableFuture<Void>();
+    var pair = Tokens.pair("Ed25519");
+    var keys = Json.object();
+    keys.putArray("keys").add(Tokens.jwk("e", pair.getPublic()));
+    var publisher =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    publisher.createContext(
+        "/",
+        exchange -> {
+          asked.complete(null);
+          released.join();
+          exchange.sendResponseHeaders(200, 0);
+          exchange.getResponseBody().write(Json.bytes(keys));
+          exchange.close();
+        });
+    publisher.start();
+    var url = "http://127.0.0.1:" + publisher.getAddress().getPort();
+    try (var api = withTokens(Tokens.config("auto", Tokens.SECRET, null, url))) {
+      var header = Json.object().put("alg", "EdDSA").put("kid", "e");
+      var token =
+          Tokens.signed(header, Json.object().put("role", "admin"), null, pair.getPrivate());
+      var waiting = CompletableFuture.supplyAsync(() -> push(api, "Authorization", token));
+      asked.get();
+      // A new connection for each selector.
+      for (int i = 0; i < 8; i++) {
+        try (var link = new Link(api.port())) {
+          assertEquals(HANDED_BACK, link.push("Authorization: " + token + "\r\n"));
+        }
+      }
+      assertEquals(201, push(api, "Authorization", Tokens.of("admin")).status());
+      released.complete(null);
+      assertEquals(201, waiting.get().status());
+      assertEquals(201, push(api, "Authorization", token).status());
+      assertEquals(2, api.requestsOnThreads());
+    } finally {
+      released.complete(null);
+      publisher.stop(0);
+    }
+  }
+
+  @Test
+  void corsCostsProgramsAndItsOriginNoThreadAndKeepsTheLink() throws IOException {
+    try (var api = new ApiFixture(engine, false, 1 << 20, 1 << 20, ORIGIN);
+        var link = new Link(api.port())) {
+      for (var answers :
+          List.of(roundTrip(api, "Accept", "*/*"), roundTrip(api, "Origin", ORIGIN))) {
+        assertEquals(List.of(201, 200, 200), statuses(answers));
+        answers.forEach(answer -> assertEquals(ORIGIN, answer.header(ALLOW_ORIGIN)));
+      }
+      assertEquals("201 " + ALLOW_ORIGIN + ": " + ORIGIN + "\r\n", link.push(""));
+      assertEquals(0, api.requestsOnThreads());
+
+      assertEquals(403, push(api, "Origin", "https://other.example").status());
+      var onThread = api.get("/health").response().headers();
+      assertEquals(List.of(ORIGIN), onThread.allValues(ALLOW_ORIGIN));
+    }
+  }
+
+  private ApiFixture withTokens(AuthConfig auth) {
+    var gates = new GatesFixture(engine, null, GatesFixture.switches(), auth, PayloadCipher.NONE);
+    return new ApiFixture(engine, gates);
+  }
+
+  /** A push, a pop and an acknowledgement with one header. */
+  private static List<ApiFixture.Answer> roundTrip(ApiFixture api, String name, String value) {
+    return List.of(
+        push(api, name, value),
+        api.send(api.request("/api/v1/pop/queue/q").header(name, value)),
+        api.send(
+            api.request("/api/v1/ack").header(name, value).POST(BodyPublishers.ofString(ACK))));
+  }
+
+  private static ApiFixture.Answer push(ApiFixture api, String name, String value) {
+    return api.send(
+        api.request("/api/v1/push").header(name, value).POST(BodyPublishers.ofString(PUSH)));
+  }
+
+  private static List<Integer> statuses(List<ApiFixture.Answer> answers) {
+    return answers.stream().map(ApiFixture.Answer::status).toList();
+  }
+
+  /** The proxy's end of a link, by hand, so that a request can't fall back to HTTP unseen. */
+  private static final class Link implements AutoCloseable {
+    private static final byte REQUEST = 1;
+    private static final byte ELSEWHERE = 6;
+    private static final byte ALIVE = 8;
+
+    private final Socket socket;
+    private final DataInputStream in;
+
+    Link(int port) throws IOException {
+      socket = new Socket(InetAddress.getLoopbackAddress(), port);
+      in = new DataInputStream(socket.getInputStream());
+      var upgrade = "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n";
+      socket.getOutputStream().write(ascii("GET /link HTTP/1.1\r\nHost: x\r\n" + upgrade + "\r\n"));
+      var head = new StringBuilder();
+      while (head.indexOf("\r\n\r\n") < 0) {
+        head.append((char) in.readByte());
+      }
+      assertTrue(head.toString().startsWith("HTTP/1.1 101"), head::toString);
+    }
+
+    /** The status and the extra header fields of a push's answer. */
+    String push(String headers) throws IOException {
+      var request = ascii("POST /api/v1/push HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n" + PUSH);
+      var sent = ByteBuffer.allocate(9 + request.length).putInt(5 + request.length);
+      socket.getOutputStream().write(sent.put(REQUEST).putInt(1).put(request).array());
+      ByteBuffer frame;
+      do {
+        frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+      } while (frame.get(0) == ALIVE);
+      if (frame.get(0) == ELSEWHERE) {
+        return HANDED_BACK;
+      }
+      var fields = new byte[frame.getShort(7)];
+      frame.get(14, fields);
+      return frame.getShort(5) + " " + new String(fields, StandardCharsets.US_ASCII);
+    }
+
+    private static byte[] ascii(String text) {
+      return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+}
