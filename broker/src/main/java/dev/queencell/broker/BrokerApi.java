@@ -56,6 +56,7 @@ import dev.queencell.broker.timers.TimerFiring;
 import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
+import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueuePurge;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
@@ -214,7 +215,7 @@ public final class BrokerApi implements AutoCloseable {
     new BrowseRoutes(calls, gates.cipher()).register(api);
     new TraceRoutes(new Traces(calls), api.tenancy()).register(api);
     new GroupRoutes(new Groups(calls), gates.maintenance()).register(api);
-    new InterventionRoutes(calls).register(api);
+    new InterventionRoutes(new GroupCalls(calls)).register(api);
     new TenantBacklogs(calls).register(api);
     new OverviewRoutes(api.engine(), analytics).register(api);
     new AnalyticsRoutes(analytics).register(api);

@@ -2,6 +2,7 @@ package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Interrupts;
@@ -91,7 +92,7 @@ public final class BacklogSeries {
         epoch = term.epoch;
         watchedSince = Instant.now();
       }
-      var measured = WriterCalls.joined(term.ask(null, writer -> Backlog.largest(writer, all)));
+      var measured = Backlog.of(GroupCalls.largestBacklogs(term, all));
       var groups = new Groups(calls);
       measured.stream().map(Backlog::group).filter(Objects::nonNull).forEach(groups::readDueTimes);
       samples = measured;

@@ -1,5 +1,6 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -81,7 +82,8 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     var time = seekTime(request.utf8Json(), partition != null);
     var from = time == null ? null : Times.checked(time, "timestamp");
     int groupsMax = GroupLimit.parse(request.ctx.header(GroupLimit.HEADER));
-    int moved = groups.seek(tenant, group, queue, partition, from, groupsMax);
+    var place = new GroupCommands.Place(tenant, group, queue, partition);
+    int moved = groups.commands().seek(place, from, groupsMax);
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);
     var target = Document.of("seekToEnd", from == null).put("targetTimestamp", time);

@@ -1,14 +1,10 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.writer.Group;
-import dev.queencell.broker.writer.GroupCursor;
-import dev.queencell.broker.writer.Writer;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -17,10 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * A consumer group on one queue, taken on the writer's thread. Counts come from watermarks: their
- * cost follows the number of cursors, never the number of messages.
- */
+/** A consumer group on one queue as answers show it: its lag, and why it stands still. */
 public final class GroupView {
   /** A group that is further behind than this is said to lag. */
   private static final long LAGGING_SECONDS = 300;
@@ -31,7 +24,8 @@ public final class GroupView {
   /** A group whose oldest message has waited so long is in trouble, whatever the reason. */
   private static final long SLOW_SECONDS = 60;
 
-  private static final Set<String> TROUBLES = Set.of("retrying", "no_consumer");
+  private static final Set<CursorView.Reason> TROUBLES =
+      Set.of(CursorView.Reason.RETRYING, CursorView.Reason.NO_CONSUMER);
 
   public final String name;
   public final String queue;
@@ -42,34 +36,16 @@ public final class GroupView {
   /** The writer's time. */
   final Instant now;
 
-  /** How the group subscribed; null, like the next two, when it only popped named partitions. */
-  private final String mode;
+  private final GroupState state;
 
-  private final Instant subscribedFrom;
-  private final Instant subscribedAt;
-
-  /** Pops that wait now. */
-  private final int waiting;
-
-  /** The last pop in this term; null for none, as is the last acknowledgement. */
-  private final Instant lastPopAt;
-
-  private final Instant lastAckAt;
-
-  GroupView(Writer writer, Group group, Collection<GroupCursor> shown) {
-    name = group.name;
-    queue = group.queue.key.name();
-    conflation = group.conflation;
-    options = group.queue.options;
-    now = Times.instant(writer.commit.createdAtMicros());
-    mode = group.registered ? group.mode : null;
-    subscribedFrom = mode == null ? null : Times.instant(group.subscribedFromMicros);
-    subscribedAt = mode == null ? null : Times.instant(group.createdAtMicros);
-    waiting = group.waiting().size() + writer.delivery.discovery.waitingFor(group);
-    lastPopAt = group.lastPopMicros == 0 ? null : Times.instant(group.lastPopMicros);
-    lastAckAt = group.lastAckMicros == 0 ? null : Times.instant(group.lastAckMicros);
-    cursors =
-        shown.stream().map(cursor -> new CursorView(this, cursor, writer.delivery.errors)).toList();
+  GroupView(GroupState state) {
+    this.state = state;
+    name = state.name();
+    queue = state.queue();
+    conflation = state.conflation();
+    options = state.options();
+    now = state.now();
+    cursors = state.cursors().stream().map(cursor -> new CursorView(this, cursor)).toList();
   }
 
   public long lag() {
@@ -90,8 +66,9 @@ public final class GroupView {
    * earliest.
    */
   long idleSeconds(Instant earliest) {
-    var signsOfLife = Stream.of(earliest, lastPopAt, lastAckAt).filter(Objects::nonNull).toList();
-    return waiting > 0 ? 0 : secondsSince(Collections.max(signsOfLife));
+    var signsOfLife =
+        Stream.of(earliest, state.lastPopAt(), state.lastAckAt()).filter(Objects::nonNull).toList();
+    return state.waiting() > 0 ? 0 : secondsSince(Collections.max(signsOfLife));
   }
 
   boolean hasConsumer() {
@@ -115,6 +92,7 @@ public final class GroupView {
         lagging()
             .min(Comparator.comparing(cursor -> cursor.dueAt == null ? Instant.MAX : cursor.dueAt));
     boolean paused = cellPaused || options.paused().pops();
+    var subscription = Optional.ofNullable(state.subscription());
     var pausedBy = cellPaused ? "cell" : "queue";
     return Document.of("name", name)
         .put("topics", List.of(queue))
@@ -126,15 +104,17 @@ public final class GroupView {
         .put("maxTimeLag", lagSeconds())
         .put("state", state())
         .put("storage", "segments")
-        .put("subscriptionMode", mode)
-        .put("subscriptionTimestamp", subscribedFrom)
-        .put("subscriptionCreatedAt", subscribedAt)
+        .put("subscriptionMode", subscription.map(GroupState.Subscription::mode))
+        .put("subscriptionTimestamp", subscription.map(GroupState.Subscription::from))
+        .put("subscriptionCreatedAt", subscription.map(GroupState.Subscription::createdAt))
         .put("conflation", conflation)
-        .put("reason", paused ? "paused" : head.map(CursorView::reason).orElse("caught_up"))
+        .put(
+            "reason",
+            paused ? "paused" : head.map(cursor -> cursor.reason().word()).orElse("caught_up"))
         .put("pausedBy", paused ? pausedBy : null)
-        .put("waitingConsumers", waiting)
-        .put("lastPopAt", lastPopAt)
-        .put("lastAckAt", lastAckAt)
+        .put("waitingConsumers", state.waiting())
+        .put("lastPopAt", state.lastPopAt())
+        .put("lastAckAt", state.lastAckAt())
         .put("leasedPartitions", cursors.stream().filter(CursorView::isLeased).count())
         .put("pauser", options.paused().pops() ? options.pauser() : null)
         .put("lastError", head.flatMap(this::failed).map(CursorView::lastError))

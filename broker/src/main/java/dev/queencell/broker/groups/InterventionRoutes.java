@@ -1,17 +1,16 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.broker.engine.GroupCommands.Outcome;
+import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Uuids;
-import dev.queencell.broker.writer.Intervention;
-import dev.queencell.broker.writer.Intervention.Outcome;
-import dev.queencell.broker.writer.Intervention.Place;
-import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.http.HttpProblem;
 
 /** Gets a group past one message: sends the message to the dead letters, or ends its lease. */
-public record InterventionRoutes(WriterCalls calls) {
+public record InterventionRoutes(GroupCalls groups) {
   private static final String CURSOR =
       "/api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}";
   private static final String CAUSE = "Sent to the dead letters by hand";
@@ -28,7 +27,7 @@ public record InterventionRoutes(WriterCalls calls) {
       throw HttpProblem.badRequest(
           "bad body: offset takes the offset of the first message that the group has not completed");
     }
-    var outcome = Intervention.deadLetter(calls, place, offset.longValue(), CAUSE);
+    var outcome = groups.deadLetter(place, offset.longValue(), CAUSE);
     return answer(place, outcome).put("offset", offset.longValue());
   }
 
@@ -39,7 +38,7 @@ public record InterventionRoutes(WriterCalls calls) {
     if (text != null && leaseId == null) {
       throw HttpProblem.badRequest("bad body: leaseId takes a UUID, the workerId of the partition");
     }
-    return answer(place, Intervention.endLease(calls, place, leaseId));
+    return answer(place, groups.endLease(place, leaseId));
   }
 
   private static Place place(ApiRequest request) {

@@ -113,4 +113,10 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
     }
     return last;
   }
+
+  /** When the message at an offset is due; for an offset below the segment, its first message. */
+  public static long dueMicros(Segment segment, long offset, QueueOptions options) {
+    int index = (int) Math.max(0, offset - segment.base());
+    return dueMicros(segment.createdAtMicros(), segment.frames(), index, delayMicros(options));
+  }
 }

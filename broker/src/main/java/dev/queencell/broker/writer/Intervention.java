@@ -1,55 +1,20 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.GroupCommands.Outcome;
+import dev.queencell.broker.engine.GroupCommands.Place;
 import java.util.UUID;
-import java.util.function.Supplier;
 
 /**
  * A person's action on the first message that a group has yet to complete in one partition: the
  * message becomes a dead letter, or its lease ends. Each action names the offset or lease that the
  * person saw, so a repeated or late request never hits the next message or consumer.
  */
-public abstract class Intervention extends WriterWork<Intervention.Outcome> {
-  /** What became of an intervention; only {@link #DONE} has changed anything. */
-  public enum Outcome {
-    DONE,
-    /** The queue, the group or the group's cursor in the partition does not exist. */
-    NO_CURSOR,
-    /** The message is completed or deleted, or an earlier message is not completed. */
-    NOT_FIRST,
-    /** The partition has no lease, or another one. */
-    NOT_LEASED
-  }
-
-  /** A group's cursor in a partition, by names. */
-  public record Place(UUID tenant, String group, String queue, String partition) {}
-
+abstract class Intervention extends WriterWork<Outcome> {
   private final Place place;
 
   private Intervention(Place place) {
     super(place.tenant());
     this.place = place;
-  }
-
-  /**
-   * Files the first message as a dead letter, also in a queue that keeps none by itself, and ends
-   * the partition's lease. A conflating group delivers its newest message, so there every pending
-   * offset is taken, and completes those below it.
-   */
-  public static Outcome deadLetter(WriterCalls calls, Place place, long offset, String cause) {
-    return run(calls, place, () -> new DeadLetter(place, offset, cause));
-  }
-
-  /**
-   * Ends a lease without counting a failure; its messages are delivered again at once.
-   *
-   * @param leaseId null for whichever lease there is
-   */
-  public static Outcome endLease(WriterCalls calls, Place place, UUID leaseId) {
-    return run(calls, place, () -> new LeaseRelease(place, leaseId));
-  }
-
-  private static Outcome run(WriterCalls calls, Place place, Supplier<Intervention> intervention) {
-    return WriterCalls.joined(calls.start(place.tenant(), term -> term.start(intervention.get())));
   }
 
   /** Finishes the work, or holds it for a read. */
@@ -74,7 +39,7 @@ public abstract class Intervention extends WriterWork<Intervention.Outcome> {
         new IllegalStateException("the database has refused the commit of an intervention"));
   }
 
-  private static final class DeadLetter extends Intervention {
+  static final class DeadLetter extends Intervention {
     private final long offset;
     private final String cause;
     private final DeadLetterFiling filing = new DeadLetterFiling();
@@ -106,7 +71,7 @@ public abstract class Intervention extends WriterWork<Intervention.Outcome> {
     }
   }
 
-  private static final class LeaseRelease extends Intervention {
+  static final class LeaseRelease extends Intervention {
     private final UUID leaseId;
 
     LeaseRelease(Place place, UUID leaseId) {

@@ -9,6 +9,8 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SegmentReading;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
@@ -51,6 +53,11 @@ public final class WriterCalls {
     } catch (SQLException e) {
       throw failure(e);
     }
+  }
+
+  /** Reads segments on the request's thread; throws like {@link #read}. */
+  public <T> T readSegments(SegmentReading<T> reading) {
+    return read(session -> reading.read(new SegmentReader(session)));
   }
 
   /** Reads without waiting behind tenants' reads; for the threads of due timers and keys. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
@@ -110,20 +111,20 @@ class StandstillIT {
 
   @Test
   void theSeriesAreBoundedAndGoWithTheirQueue() {
-    for (int i = 0; i <= Backlog.GROUPS_MAX; i++) {
+    for (int i = 0; i <= GroupCommands.LargestBacklogs.GROUPS_MAX; i++) {
       client.pop("q", "consumerGroup=g" + i);
     }
     client.push("q", "p", "a");
     var page = pageWith(text -> text.contains("group=\"other\""));
     assertEquals(
-        Backlog.GROUPS_MAX + 1,
+        GroupCommands.LargestBacklogs.GROUPS_MAX + 1,
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());
     Await.until(
         "all groups are shown on request",
         () -> {
           var whole = client.get("/metrics/prometheus?tenants=all").body();
           return whole.lines().filter(line -> line.startsWith("queencell_group_paused")).count()
-              > Backlog.GROUPS_MAX;
+              > GroupCommands.LargestBacklogs.GROUPS_MAX;
         });
     client.delete("/api/v1/resources/queues/q");
     pageWith(text -> !text.contains("group=\"g1"));

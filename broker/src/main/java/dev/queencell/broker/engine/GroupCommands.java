@@ -1,0 +1,45 @@
+package dev.queencell.broker.engine;
+
+import java.util.List;
+import java.util.UUID;
+
+/** The arguments and outcomes of the commands on consumer groups. */
+public interface GroupCommands {
+  /** A group's cursor in a partition, by names. */
+  record Place(UUID tenant, String group, String queue, String partition) {}
+
+  /** What became of a person's action on a cursor; only {@link #DONE} has changed anything. */
+  enum Outcome {
+    DONE,
+    /** The queue, the group or the group's cursor in the partition does not exist. */
+    NO_CURSOR,
+    /** The message is completed or deleted, or an earlier message is not completed. */
+    NOT_FIRST,
+    /** The partition has no lease, or another one. */
+    NOT_LEASED
+  }
+
+  /**
+   * The messages that one group has yet to complete in one queue.
+   *
+   * @param group with the cursors that lag most; null for a queue that no group reads
+   */
+  record GroupBacklog(UUID tenant, String queue, long messages, GroupState group) {}
+
+  /**
+   * The largest backlogs of a cell, the largest first.
+   *
+   * @param otherMessages the sum of the backlogs that are not listed
+   */
+  record LargestBacklogs(List<GroupBacklog> listed, long otherMessages) {
+    /** Groups with a backlog that a bounded list has, and whose ages are looked up. */
+    public static final int GROUPS_MAX = 500;
+  }
+
+  /**
+   * The backlog of a queue's slowest groups.
+   *
+   * @param groups each with its most often delivered cursors; empty without a backlog
+   */
+  record QueueBacklog(UUID tenant, long messages, long deadLetters, List<GroupState> groups) {}
+}

@@ -1,0 +1,83 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.QueueOptions;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * A consumer group on one queue, as the writer saw it at one instant. Counts come from watermarks:
+ * their cost follows the number of cursors, never the number of messages.
+ *
+ * @param now the writer's time
+ * @param subscription null for a group that only popped named partitions
+ * @param waiting pops that are parked now
+ * @param lastPopAt the last pop in this term; null for none, as is {@code lastAckAt}
+ */
+public record GroupState(
+    String name,
+    String queue,
+    boolean conflation,
+    QueueOptions options,
+    Instant now,
+    Subscription subscription,
+    int waiting,
+    Instant lastPopAt,
+    Instant lastAckAt,
+    List<Cursor> cursors) {
+
+  /**
+   * How a group subscribed.
+   *
+   * @param mode {@code new}, {@code all} or {@code timestamp}
+   * @param from the group wants the messages since then
+   */
+  public record Subscription(String mode, Instant from, Instant createdAt) {}
+
+  /**
+   * The position of the group in one partition.
+   *
+   * @param lag messages that the group has yet to complete
+   * @param nextOffset the offset of the oldest of those messages
+   * @param dueAt when that message was, or is, due; null unless its segment is in memory
+   * @param completed offsets at or below the cursor, counted from the partition's beginning
+   * @param consumed messages have been delivered and completed
+   */
+  public record Cursor(
+      String partition,
+      PartitionId partitionId,
+      long lag,
+      long nextOffset,
+      Instant dueAt,
+      long completed,
+      boolean consumed,
+      Delivery delivery) {}
+
+  /**
+   * The delivery of a cursor's next message.
+   *
+   * @param leaseId null without a lease, as is {@code leaseExpiresAt}
+   * @param holder who popped; null without a lease, and for a lease of an earlier term
+   * @param attempts deliveries of the message so far
+   * @param failures that count towards {@code retryLimit}
+   * @param retryAt the end of a {@code retryDelay}; null outside of one
+   * @param gathering {@code windowBuffer} holds the message back
+   * @param failure null when no error is known
+   */
+  public record Delivery(
+      UUID leaseId,
+      Instant leaseExpiresAt,
+      Caller holder,
+      int attempts,
+      int failures,
+      Instant retryAt,
+      boolean gathering,
+      Failure failure) {
+    /** No message is leased or pending. */
+    public static final Delivery NONE = new Delivery(null, null, null, 0, 0, null, false, null);
+  }
+
+  /** The error that a consumer last reported for a message. */
+  public record Failure(long offset, String text, long atMicros) {}
+}

@@ -1,0 +1,246 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.GroupCommands.LargestBacklogs;
+import dev.queencell.broker.engine.GroupCommands.Outcome;
+import dev.queencell.broker.engine.GroupCommands.Place;
+import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
+import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.store.SegmentReader;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+
+/**
+ * The commands on consumer groups: list, resubscribe, seek, delete, and getting past one message.
+ * Another tenant's group or queue counts as missing. Thread-safe; throws like {@link Engine}.
+ */
+public record GroupCalls(WriterCalls calls) {
+  /** A seek over more partitions is several commits. */
+  private static final int PARTITIONS_PER_MOVE = 1_000;
+
+  /**
+   * A tenant's groups, once for each queue that they read, with all their cursors.
+   *
+   * @param name null for all
+   */
+  public List<GroupState> list(UUID tenant, String name) {
+    return calls.onWriter(
+        tenant,
+        writer ->
+            named(writer, tenant, name)
+                .map(group -> new GroupStates(writer).of(group, GroupStates.cursors(group)))
+                .toList());
+  }
+
+  private static Stream<Group> named(Writer writer, UUID tenant, String name) {
+    return writer.directory.poppedOf(tenant).stream()
+        .flatMap(queue -> queue.groups.values().stream())
+        .filter(group -> name == null || group.name.equals(name));
+  }
+
+  /**
+   * The largest backlogs of all tenants.
+   *
+   * @param all lists every group
+   */
+  public static LargestBacklogs largestBacklogs(Term term, boolean all) {
+    return WriterCalls.joined(term.ask(null, writer -> new GroupStates(writer).largest(all)));
+  }
+
+  /**
+   * Gives the backlog of every queue to a consumer, on the caller's thread. The writer counts in
+   * short steps, and serves requests between them.
+   */
+  public static void forEachBacklog(Term term, Consumer<QueueBacklog> consumer) {
+    var queues =
+        WriterCalls.joined(term.ask(null, writer -> List.copyOf(writer.directory.queues())));
+    for (int done = 0; done < queues.size(); ) {
+      var rest = queues.subList(done, queues.size());
+      var step = WriterCalls.joined(term.ask(null, writer -> new GroupStates(writer).step(rest)));
+      step.forEach(consumer);
+      done += step.size();
+    }
+  }
+
+  /**
+   * Files a cursor's first message as a dead letter, also in a queue that keeps none by itself, and
+   * ends the partition's lease. A conflating group delivers its newest message, so there every
+   * pending offset is accepted, and completes the offsets below it.
+   */
+  public Outcome deadLetter(Place place, long offset, String cause) {
+    return intervene(place, () -> new Intervention.DeadLetter(place, offset, cause));
+  }
+
+  /**
+   * Ends a lease without counting a failure; its messages are delivered again at once.
+   *
+   * @param leaseId null for whichever lease there is
+   */
+  public Outcome endLease(Place place, UUID leaseId) {
+    return intervene(place, () -> new Intervention.LeaseRelease(place, leaseId));
+  }
+
+  private Outcome intervene(Place place, Supplier<Intervention> intervention) {
+    return WriterCalls.joined(calls.start(place.tenant(), term -> term.start(intervention.get())));
+  }
+
+  /**
+   * Changes since when a group wants messages, on every queue that it subscribed to. Its cursors
+   * stay where they are.
+   *
+   * @return the number of queues
+   */
+  public int resubscribe(UUID tenant, String name, Instant from) {
+    return calls.onWriter(
+        tenant,
+        writer -> {
+          var subscribed = named(writer, tenant, name).filter(group -> group.registered).toList();
+          subscribed.forEach(group -> GroupStart.resubscribe(writer.delivery, group, from));
+          return subscribed.size();
+        });
+  }
+
+  /**
+   * Moves a group's cursors: live leases end, and what follows the new position is delivered again.
+   * The offsets of an instant are read on the caller's thread.
+   *
+   * @param place with a null partition for the whole queue
+   * @param from the first message written since then is the next; null: the partition's end
+   * @param groupsMax refuses a seek that would make a group beyond so many
+   * @return the number of partitions; 0 when the queue or the partition is missing
+   */
+  public int seek(Place place, Instant from, int groupsMax) {
+    var tenant = place.tenant();
+    var group = place.group();
+    var queue = place.queue();
+    var partition = place.partition();
+    var ends =
+        calls.onWriter(tenant, writer -> ends(writer.directory.find(tenant, queue), partition));
+    var starts = new HashMap<Long, Long>();
+    ends.forEach(end -> starts.put(end.partition, end.next));
+    if (from != null && !ends.isEmpty()) {
+      var one = ends.getFirst();
+      long since = GroupStart.micros(from);
+      if (partition == null) {
+        starts.putAll(calls.readSegments(reader -> reader.firstOffsetsSince(one.queue, since)));
+      } else {
+        var source = SegmentReader.Source.of(one.partition);
+        starts.put(
+            one.partition,
+            calls.readSegments(reader -> reader.firstSince(source, one.first, one.next, since)));
+      }
+    }
+    int moved = 0;
+    // Some partitions at a time, so that others are served between.
+    for (var some :
+        starts.entrySet().stream().gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE)).toList()) {
+      moved +=
+          calls
+              .<OptionalInt>onWriter(
+                  tenant,
+                  writer ->
+                      writer.directory.admitsGroup(
+                              tenant, writer.directory.find(tenant, queue), group, groupsMax)
+                          ? OptionalInt.of(move(writer, tenant, queue, group, some))
+                          : OptionalInt.empty())
+              .orElseThrow(() -> GroupLimit.refusal(groupsMax));
+    }
+    return moved;
+  }
+
+  /** The first kept and the next offset of a partition at one moment. */
+  private record Ends(long queue, long partition, long first, long next) {}
+
+  private static List<Ends> ends(Queue queue, String partitionName) {
+    if (queue == null) {
+      return List.of();
+    }
+    return queue.partitions.values().stream()
+        .filter(partition -> partitionName == null || partition.name.equals(partitionName))
+        .map(found -> new Ends(queue.id, found.id, found.firstOffset, found.nextOffset))
+        .toList();
+  }
+
+  /** Sets the next offset to deliver by partition; returns how many of the partitions are there. */
+  private static int move(
+      Writer writer,
+      UUID tenant,
+      String queueName,
+      String name,
+      List<Map.Entry<Long, Long>> starts) {
+    var queue = writer.directory.find(tenant, queueName);
+    int moved = 0;
+    for (var start : starts) {
+      var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
+      if (partition != null) {
+        var group = writer.directory.group(queue, name);
+        var cursor = partition.cursor(group);
+        long committed = start.getValue() - 1;
+        writer.delivery.move(
+            cursor == null ? partition.addCursor(group, committed) : cursor, committed);
+        moved++;
+      }
+    }
+    return moved;
+  }
+
+  /**
+   * Removes a group's cursors, and so ends its leases and waiting pops. Its next pop is a first
+   * one.
+   *
+   * @param queue null: on all queues
+   * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew
+   * @return the number of cursors
+   */
+  public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
+    return calls.onWriter(
+        tenant,
+        writer -> {
+          // What was decided before is committed first: a group's row must be there to go.
+          writer.flush(writer.clock.nanoTime());
+          int cursors = 0;
+          for (var group : named(writer, tenant, name).toList()) {
+            if (queue == null || group.queue.key.name().equals(queue)) {
+              cursors += delete(writer, group, deleteMetadata);
+            }
+          }
+          writer.queues.rowsLeft.set(true);
+          return cursors;
+        });
+  }
+
+  private static int delete(Writer writer, Group group, boolean deleteMetadata) {
+    for (var pop : group.waiting()) {
+      writer.delivery.pops.leave(pop);
+      pop.endEmpty();
+    }
+    var cursors = GroupStates.cursors(group);
+    for (var cursor : cursors) {
+      if (cursor.lease != null) {
+        writer.delivery.leases.release(cursor);
+      }
+      cursor.partition.removeCursor(cursor);
+      // What only this group had not completed is wanted by nobody.
+      writer.retention.completed(cursor.partition);
+    }
+    group.ready.clear();
+    group.seeding = false;
+    writer.directory.remove(group);
+    writer.commit.rows().deletedGroups.add(group.id);
+    if (!deleteMetadata && group.registered) {
+      writer.directory.resubscribe(group);
+    }
+    if (group.queue.awaited && group.queue.groups.isEmpty()) {
+      writer.directory.forget(group.queue);
+    }
+    return cursors.size();
+  }
+}

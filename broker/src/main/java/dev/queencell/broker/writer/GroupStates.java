@@ -1,0 +1,199 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.GroupCommands.GroupBacklog;
+import dev.queencell.broker.engine.GroupCommands.LargestBacklogs;
+import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
+import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.rule.Visibility;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+
+/**
+ * Copies groups and their backlogs out of the writer's memory, as values for other threads. Used by
+ * the writer's thread.
+ */
+record GroupStates(Writer writer) {
+
+  /** Groups without a backlog fill a bounded page up to so many. */
+  private static final int FILLED_TO = 50;
+
+  /**
+   * Partitions whose next message's age is looked up; the groups with a backlog share them evenly.
+   */
+  private static final int AGES_MAX = 2_000;
+
+  private record Count(Queue queue, Group group, long messages) {}
+
+  /** A step ends with the queue that brings it to so many cursors. */
+  private static final int CURSORS_PER_STEP = 2_000;
+
+  /** The cursors by which a group is judged: those with the most deliveries of their message. */
+  private static final int CURSORS_JUDGED_MAX = 8;
+
+  /** A group with some of its cursors. */
+  GroupState of(Group group, Collection<GroupCursor> cursors) {
+    var subscription =
+        group.registered
+            ? new GroupState.Subscription(
+                group.mode, instant(group.subscribedFromMicros), instant(group.createdAtMicros))
+            : null;
+    return new GroupState(
+        group.name,
+        group.queue.key.name(),
+        group.conflation,
+        group.queue.options,
+        instant(writer.commit.createdAtMicros()),
+        subscription,
+        group.waiting().size() + writer.delivery.discovery.waitingFor(group),
+        group.lastPopMicros == 0 ? null : instant(group.lastPopMicros),
+        group.lastAckMicros == 0 ? null : instant(group.lastAckMicros),
+        cursors.stream().map(this::of).toList());
+  }
+
+  private GroupState.Cursor of(GroupCursor cursor) {
+    var partition = cursor.partition;
+    long next = cursor.nextWanted();
+    var cached = cursor.hasPending() ? partition.cachedAt(next) : null;
+    return new GroupState.Cursor(
+        partition.name,
+        new PartitionId(partition.queue.id, partition.id),
+        cursor.pending(),
+        next,
+        cached == null
+            ? null
+            : instant(Visibility.dueMicros(cached, next, partition.queue.options)),
+        cursor.committed + 1,
+        cursor.wasDelivered() && cursor.committed >= 0,
+        cursor.lease != null || cursor.hasPending() ? delivery(cursor) : GroupState.Delivery.NONE);
+  }
+
+  private GroupState.Delivery delivery(GroupCursor cursor) {
+    var lease = cursor.lease;
+    var now = writer.clock.instant();
+    long nanoTime = writer.clock.nanoTime();
+    long untilRetry = cursor.untilRetryNanos(nanoTime);
+    int attempts = lease != null || cursor.attemptBase == cursor.nextWanted() ? cursor.attempts : 0;
+    var failure = attempts > 0 || cursor.retries > 0 ? writer.delivery.errors.of(cursor) : null;
+    return new GroupState.Delivery(
+        lease == null ? null : lease.id,
+        lease == null ? null : now.plusNanos(lease.deadlineNanos - nanoTime),
+        lease == null ? null : lease.holder,
+        attempts,
+        cursor.retries,
+        untilRetry == 0 ? null : now.plusNanos(untilRetry),
+        cursor.isGathering(),
+        failure == null
+            ? null
+            : new GroupState.Failure(failure.offset(), failure.text(), failure.atMicros()));
+  }
+
+  /** The cursors of a group, one for each partition that it reads. */
+  static List<GroupCursor> cursors(Group group) {
+    return group.queue.partitions.values().stream()
+        .map(partition -> partition.cursor(group))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /**
+   * The largest backlogs of all tenants.
+   *
+   * @param all lists every group
+   */
+  LargestBacklogs largest(boolean all) {
+    var counts = new ArrayList<Count>();
+    writer.directory.queues().forEach(queue -> count(queue, counts));
+    counts.sort(Comparator.comparingLong(Count::messages).reversed());
+    long lagging =
+        counts.stream()
+            .limit(LargestBacklogs.GROUPS_MAX)
+            .filter(count -> count.messages > 0)
+            .count();
+    long shown = all ? counts.size() : Math.max(lagging, FILLED_TO);
+    var listed = new ArrayList<GroupBacklog>();
+    for (var count : counts.stream().limit(shown).toList()) {
+      var key = count.queue.key;
+      long cursorsMax = listed.size() < lagging ? AGES_MAX / lagging : 0;
+      var group = count.group == null ? null : of(count.group, longest(count.group, cursorsMax));
+      listed.add(new GroupBacklog(key.tenant(), key.name(), count.messages, group));
+    }
+    return new LargestBacklogs(
+        listed, counts.stream().skip(shown).mapToLong(Count::messages).sum());
+  }
+
+  private static void count(Queue queue, List<Count> into) {
+    var pending = new HashMap<Group, Long>();
+    long kept = 0;
+    for (var partition : queue.partitions.values()) {
+      kept += partition.nextOffset - partition.firstOffset;
+      for (var cursor : partition.cursors()) {
+        if (cursor.hasPending()) {
+          pending.merge(cursor.group, cursor.pending(), Long::sum);
+        }
+      }
+    }
+    for (var group : queue.groups.values()) {
+      into.add(new Count(queue, group, pending.getOrDefault(group, 0L)));
+    }
+    if (queue.groups.isEmpty() && kept > 0) {
+      into.add(new Count(queue, null, kept));
+    }
+  }
+
+  private static Collection<GroupCursor> longest(Group group, long cursorsMax) {
+    var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
+    if (cursorsMax > 0) {
+      for (var cursor : cursors(group)) {
+        if (cursor.hasPending()) {
+          longest.add(cursor);
+        }
+        if (longest.size() > cursorsMax) {
+          longest.remove();
+        }
+      }
+    }
+    return longest;
+  }
+
+  /** The backlogs of the first queues of a list, one for each; a deleted queue has none. */
+  List<QueueBacklog> step(List<Queue> queues) {
+    var backlogs = new ArrayList<QueueBacklog>();
+    for (long cursors = 0; cursors < CURSORS_PER_STEP && backlogs.size() < queues.size(); ) {
+      var queue = queues.get(backlogs.size());
+      boolean deleted = writer.queues.find(queue.id) == null;
+      backlogs.add(
+          deleted ? new QueueBacklog(queue.key.tenant(), 0, 0, List.of()) : backlog(queue));
+      cursors += 1 + (long) queue.partitions.size() * Math.max(1, queue.groups.size());
+    }
+    return backlogs;
+  }
+
+  private QueueBacklog backlog(Queue queue) {
+    var view = QueueTasks.view(queue, null, false);
+    List<GroupState> groups =
+        view.pending() == 0
+            ? List.of()
+            : queue.groups.values().stream().map(group -> of(group, judged(group))).toList();
+    return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
+  }
+
+  private static List<GroupCursor> judged(Group group) {
+    return cursors(group).stream()
+        .filter(GroupCursor::hasPending)
+        .sorted(Comparator.comparingInt(cursor -> -cursor.attempts))
+        .limit(CURSORS_JUDGED_MAX)
+        .toList();
+  }
+
+  private static Instant instant(long micros) {
+    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+  }
+}
