@@ -8,6 +8,7 @@ import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.Optional;
 
@@ -34,8 +35,8 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
     var key = TransactionKey.of(Slice.utf8(request.path("transactionId")));
     long lastOffset = lastOffset(request.query().text("offset"));
     return Optional.ofNullable(PartitionId.parse(request.path("partitionId")))
-        .flatMap(
-            id -> calls.onWriter(tenant, writer -> MessageLookup.in(writer, tenant, id, cipher)))
+        .flatMap(id -> new LogCalls(calls).partition(tenant, id))
+        .map(found -> new MessageLookup(found.partition(), found.readers(), cipher))
         .flatMap(lookup -> lookup.find(calls, key, lastOffset))
         .orElseThrow(() -> Refusals.notFound("Message"))
         .withPayloads();

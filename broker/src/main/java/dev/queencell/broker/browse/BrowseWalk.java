@@ -1,5 +1,6 @@
 package dev.queencell.broker.browse;
 
+import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.WriterCalls;
@@ -35,13 +36,13 @@ final class BrowseWalk {
 
   private final WriterCalls calls;
   private final long fromMicros;
-  private final Map<Long, BrowsedPartition> partitions = new HashMap<>();
+  private final Map<Long, PartitionState> partitions = new HashMap<>();
 
   /** For each partition, the known part of the way back in it. */
   private final PriorityQueue<Deque<SegmentHead>> strands =
       new PriorityQueue<>(Comparator.comparing(Deque::getFirst, NEWEST_FIRST));
 
-  BrowseWalk(WriterCalls calls, List<BrowsedPartition> walked, Window window) {
+  BrowseWalk(WriterCalls calls, List<PartitionState> walked, Window window) {
     this.calls = calls;
     this.fromMicros = Times.micros(window.from());
     walked.forEach(partition -> partitions.put(partition.id(), partition));
@@ -102,7 +103,7 @@ final class BrowseWalk {
     private long probe;
     private SegmentHead found;
 
-    Search(BrowsedPartition partition) {
+    Search(PartitionState partition) {
       partitionId = partition.id();
       low = partition.firstOffset();
       high = partition.nextOffset() - 1;

@@ -1,7 +1,9 @@
 package dev.queencell.broker.browse;
 
-import dev.queencell.broker.browse.Readers.Position;
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PartitionState;
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
@@ -16,7 +18,7 @@ import java.util.UUID;
  * A message and its fate, which follows from its offset alone. Its documents carry the payload,
  * opened where it is sealed.
  */
-record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, boolean dead) {
+record BrowsedMessage(PartitionState partition, Readers readers, long offset, boolean dead) {
   static final List<String> STATUSES = List.of("pending", "processing", "completed", "dead_letter");
 
   /** The status for any reader. */
@@ -39,18 +41,18 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
   }
 
   /** Only the queue mode completes a message; a lease of any of the groups holds it. */
-  private String statusAmong(List<Position> groups) {
-    if (groups.stream().filter(Position::isQueueMode).anyMatch(this::isConsumedBy)) {
+  private String statusAmong(List<ReadPosition> groups) {
+    if (groups.stream().filter(ReadPosition::isQueueMode).anyMatch(this::isConsumedBy)) {
       return "completed";
     }
     return groups.stream().anyMatch(this::isLeasedBy) ? "processing" : "pending";
   }
 
-  private boolean isConsumedBy(Position group) {
+  private boolean isConsumedBy(ReadPosition group) {
     return offset <= group.committed();
   }
 
-  private boolean isLeasedBy(Position group) {
+  private boolean isLeasedBy(ReadPosition group) {
     return !isConsumedBy(group) && offset <= group.leaseEnd();
   }
 
@@ -59,7 +61,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
     var lease =
         readers.positions().stream()
             .filter(this::isLeasedBy)
-            .max(Comparator.comparing(Position::isQueueMode));
+            .max(Comparator.comparing(ReadPosition::isQueueMode));
     var opened = cipher.open(frame.array(), frame.payloadOffset(), frame.payloadLength());
     var payload = opened == null ? frame.payload() : Slice.of(opened);
     return Document.of("id", frame.id())
@@ -76,7 +78,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
         .put("producerSub", frame.producer() == null ? null : frame.producer().text())
         .put("offset", offset)
         .put("createdAt", Times.instant(segment.createdAtMicros()))
-        .put("leaseExpiresAt", lease.map(Position::leaseExpiresAt))
+        .put("leaseExpiresAt", lease.map(ReadPosition::leaseExpiresAt))
         .put("isEncrypted", opened != null)
         .putUnlessNull("headers", cipher.opened(frame.headers()))
         .put("data", payload)
@@ -89,7 +91,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
   Document listRow(Segment segment, long base, PayloadCipher cipher) {
     var frame = segment.frameAt(offset);
     var key = TransactionKey.of(frame);
-    var queueMode = readers.positions().stream().filter(Position::isQueueMode).toList();
+    var queueMode = readers.positions().stream().filter(ReadPosition::isQueueMode).toList();
     var groups = readers.positions().stream().filter(position -> !position.isQueueMode());
     var busStatus =
         Document.of("consumedBy", groups.filter(this::isConsumedBy).count())
@@ -103,7 +105,7 @@ record BrowsedMessage(BrowsedPartition partition, Readers readers, long offset, 
         .put("queuePriority", partition.options().priority());
   }
 
-  Document seenBy(Position group) {
+  Document seenBy(ReadPosition group) {
     return Document.of("name", group.group())
         .put("group", group.group())
         .put("consumed", isConsumedBy(group))

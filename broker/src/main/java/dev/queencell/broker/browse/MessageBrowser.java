@@ -1,26 +1,24 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PartitionState;
+import dev.queencell.broker.engine.Readers;
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
-import dev.queencell.broker.writer.Partition;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * One request to list messages without taking them, newest first. What it tells of their fate is
@@ -35,9 +33,6 @@ final class MessageBrowser {
   private static final Statements SQL = Statements.beside(MessageBrowser.class);
   private static final int LIMIT_DEFAULT = 200;
 
-  /** Partitions that one question walks over. */
-  private static final int VISITED_MAX = 100_000;
-
   /** Partitions that one page is drawn from; of more, those written last. */
   static final int PARTITIONS_MAX = 1_000;
 
@@ -49,11 +44,6 @@ final class MessageBrowser {
 
   /** Segments whose readers and dead letters are asked for at once. */
   private static final int CHUNK_SEGMENTS = 64;
-
-  private static final Comparator<Partition> WRITTEN_LAST_FIRST =
-      Comparator.<Partition>comparingLong(partition -> partition.newestAtMicros)
-          .thenComparingLong(partition -> partition.id)
-          .reversed();
 
   private final WriterCalls calls;
   private final PayloadCipher cipher;
@@ -73,9 +63,6 @@ final class MessageBrowser {
 
   /** No limit has left anything out. */
   private boolean complete;
-
-  /** The partitions that were written last, and the readers of the scope's queues. */
-  private record Candidates(List<BrowsedPartition> partitions, Readers.Mode mode) {}
 
   private record Address(long partitionId, long offset) {}
 
@@ -110,13 +97,14 @@ final class MessageBrowser {
   }
 
   Document list() {
-    var candidates = calls.onWriter(scope.tenant(), this::candidates);
+    var candidates = new LogCalls(calls).partitions(scope, partitionName, PARTITIONS_MAX);
+    complete = candidates.complete();
     List<Document> messages =
-        candidates.partitions.isEmpty() || page.limit() == 0
+        candidates.partitions().isEmpty() || page.limit() == 0
             ? List.of()
-            : new Selection().fill(candidates.partitions);
+            : new Selection().fill(candidates.partitions());
     return Document.of("messages", messages)
-        .put("mode", candidates.mode)
+        .put("mode", candidates.mode())
         .put("total", messages.size())
         .put("complete", complete);
   }
@@ -124,42 +112,6 @@ final class MessageBrowser {
   /** The bytes that {@link #list} has searched for a text. */
   long scannedBytes() {
     return search.readBytes();
-  }
-
-  private Candidates candidates(Writer writer) {
-    var found = new ArrayList<Partition>();
-    var groups = new HashSet<String>();
-    int visited = 0;
-    for (var queue : writer.directory.queuesOf(scope.tenant())) {
-      if (scope.holds(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task)) {
-        groups.addAll(queue.groups.keySet());
-        var partitions =
-            partitionName == null
-                ? queue.partitions.values()
-                : Stream.ofNullable(queue.partitions.get(partitionName)).toList();
-        partitions.stream()
-            .limit(Math.max(0, VISITED_MAX - visited))
-            .filter(partition -> partition.firstOffset < partition.nextOffset)
-            .forEach(found::add);
-        visited += partitions.size();
-      }
-    }
-    complete = visited <= VISITED_MAX && found.size() <= PARTITIONS_MAX;
-    var newest = found.stream().sorted(WRITTEN_LAST_FIRST).limit(PARTITIONS_MAX);
-    return new Candidates(newest.map(BrowsedPartition::of).toList(), Readers.Mode.of(groups));
-  }
-
-  /** The readers of some segments' partitions; a partition that is gone is left out. */
-  private Map<Long, Readers> readers(Writer writer, List<SegmentHead> heads) {
-    var readers = new HashMap<Long, Readers>();
-    for (var head : heads) {
-      var queue = writer.directory.find(scope.tenant(), head.partition().queue());
-      var partition = queue == null ? null : queue.partitionsById.get(head.partition().id());
-      if (partition != null) {
-        readers.computeIfAbsent(partition.id, _ -> Readers.of(partition));
-      }
-    }
-    return readers;
   }
 
   /** Picks the messages of the page by their fate and their payload, then reads them. */
@@ -171,7 +123,7 @@ final class MessageBrowser {
     /** Messages that fit, those before the page included. */
     private int fitting;
 
-    List<Document> fill(List<BrowsedPartition> partitions) {
+    List<Document> fill(List<PartitionState> partitions) {
       var walk = new BrowseWalk(calls, partitions, window);
       int segments = 0;
       while (!isFull()) {
@@ -194,7 +146,8 @@ final class MessageBrowser {
     }
 
     private void pick(List<SegmentHead> chunk) {
-      var readers = calls.onWriter(scope.tenant(), writer -> readers(writer, chunk));
+      var ids = chunk.stream().map(head -> PartitionId.of(head.partition().uuid())).toList();
+      var readers = new LogCalls(calls).readers(scope.tenant(), ids);
       var dead =
           Set.copyOf(
               calls.read(

@@ -1,24 +1,23 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PartitionState;
+import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import java.util.UUID;
 
 /** Finds one message of a partition by its transaction id without taking it, beside the writer. */
-record MessageLookup(BrowsedPartition partition, Readers readers, PayloadCipher cipher) {
+record MessageLookup(PartitionState partition, Readers readers, PayloadCipher cipher) {
   private static final Statements SQL = Statements.beside(MessageLookup.class);
 
   /** One message is looked for in no more segments than this, newest first. */
@@ -29,15 +28,6 @@ record MessageLookup(BrowsedPartition partition, Readers readers, PayloadCipher 
 
   /** Why a message is a dead letter. */
   record Failure(String error, int retryCount) {}
-
-  /** Begins a lookup on the writer's thread; empty when the partition is gone or foreign. */
-  static Optional<MessageLookup> in(
-      Writer writer, UUID tenant, PartitionId id, PayloadCipher cipher) {
-    return Optional.ofNullable(writer.queues.find(id.queue()))
-        .filter(queue -> queue.key.tenant().equals(tenant))
-        .map(queue -> queue.partitionsById.get(id.partition()))
-        .map(found -> new MessageLookup(BrowsedPartition.of(found), Readers.of(found), cipher));
-  }
 
   /** The newest message with a key, at or below an offset; other reads come between the steps. */
   Optional<Document> find(WriterCalls calls, TransactionKey key, long lastOffset) {

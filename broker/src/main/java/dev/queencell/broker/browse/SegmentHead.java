@@ -1,5 +1,6 @@
 package dev.queencell.broker.browse;
 
+import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import java.sql.Connection;
@@ -7,7 +8,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /** A segment without its frames. */
-record SegmentHead(BrowsedPartition partition, long base, int count, long createdAtMicros) {
+record SegmentHead(PartitionState partition, long base, int count, long createdAtMicros) {
   long end() {
     return base + count;
   }

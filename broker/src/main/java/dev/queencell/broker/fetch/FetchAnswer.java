@@ -3,11 +3,13 @@ package dev.queencell.broker.fetch;
 import static dev.queencell.broker.json.JsonOut.ascii;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.List;
 import java.util.UUID;
@@ -88,10 +90,8 @@ final class FetchAnswer {
       return view;
     }
     // Retention or a deletion took the rows after the writer had looked.
-    var boundsOnly = new FetchRequest(List.of(view.entry().of(view.partitionId())), 0, 0, 0);
-    return calls
-        .onWriter(tenant, writer -> LogView.of(writer, tenant, boundsOnly, null))
-        .getFirst();
+    var again = List.of(view.entry().of(view.partitionId()));
+    return new LogCalls(calls).views(tenant, again, 0, null).getFirst();
   }
 
   private void writeSegment(Segment segment) {

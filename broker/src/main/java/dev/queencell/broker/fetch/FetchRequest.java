@@ -1,10 +1,10 @@
 package dev.queencell.broker.fetch;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.LogView.Entry;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Names;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * The body of a fetch.
@@ -18,26 +18,14 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes
   private static final int ENTRY_BYTES_DEFAULT = 1024 * 1024;
   private static final int BYTES_MAX = 8 * 1024 * 1024;
 
-  /**
-   * One partition to read.
-   *
-   * @param partitionId of the partition that the offset is from; null for any
-   */
-  record Entry(String queue, String partition, String partitionId, long offset, int bytesMax) {
-    /** The same entry, for the partition with this id alone. */
-    Entry of(UUID id) {
-      return new Entry(queue, partition, id.toString(), offset, bytesMax);
-    }
-
-    static Entry read(Fields entry) {
-      var partitionId = entry.textOr("", "partitionId", Limits.NAME_BYTES_MAX);
-      return new Entry(
-          entry.text("queue", Limits.NAME_BYTES_MAX),
-          partitionOf(entry),
-          partitionId.isEmpty() ? null : partitionId,
-          entry.require("offset").countOr(0, "offset", 0, Long.MAX_VALUE),
-          (int) entry.countOr(ENTRY_BYTES_DEFAULT, "maxBytes", 1, BYTES_MAX));
-    }
+  private static Entry entry(Fields entry) {
+    var partitionId = entry.textOr("", "partitionId", Limits.NAME_BYTES_MAX);
+    return new Entry(
+        entry.text("queue", Limits.NAME_BYTES_MAX),
+        partitionOf(entry),
+        partitionId.isEmpty() ? null : partitionId,
+        entry.require("offset").countOr(0, "offset", 0, Long.MAX_VALUE),
+        (int) entry.countOr(ENTRY_BYTES_DEFAULT, "maxBytes", 1, BYTES_MAX));
   }
 
   /** The number 3 names the partition "3". */
@@ -52,7 +40,9 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes
   static FetchRequest read(byte[] bytes) {
     var body = Fields.of(bytes);
     var entries =
-        body.require("entries").objects("entries", ENTRIES_MAX).stream().map(Entry::read).toList();
+        body.require("entries").objects("entries", ENTRIES_MAX).stream()
+            .map(FetchRequest::entry)
+            .toList();
     int waitMs = (int) body.countOr(0, "maxWaitMs", 0, WAIT_MS_MAX);
     boolean waits = body.countOr(1, "minBytes", 0, 1) > 0 && !entries.isEmpty();
     int bytesMax = (int) body.countOr(BYTES_MAX, "maxBytes", 1, BYTES_MAX);

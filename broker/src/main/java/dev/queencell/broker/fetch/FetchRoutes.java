@@ -1,6 +1,7 @@
 package dev.queencell.broker.fetch;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Fields;
@@ -9,6 +10,7 @@ import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.ClientWatch;
@@ -52,7 +54,7 @@ public final class FetchRoutes {
     this.calls = calls;
     this.maintenance = maintenance;
     this.cipher = cipher;
-    this.changed = new ChangedPartitions(calls);
+    this.changed = new ChangedPartitions(new LogCalls(calls));
     requests = meters.adder("queencell.fetch.requests", "Fetches answered");
     records = meters.adder("queencell.fetch.records", "Records fetched");
     meters.gauge("queencell.fetch.waiting", "Fetches that wait now", waiting::sum);
@@ -98,8 +100,8 @@ public final class FetchRoutes {
       var woken = new CompletableFuture<Void>();
       try {
         var views =
-            calls.onWriter(
-                tenant, writer -> LogView.of(writer, tenant, fetch, mayWait ? woken : null));
+            new LogCalls(calls)
+                .views(tenant, fetch.entries(), fetch.bytesMax(), mayWait ? woken : null);
         if (!mayWait || !views.stream().allMatch(LogView::isAtEnd)) {
           return views;
         }

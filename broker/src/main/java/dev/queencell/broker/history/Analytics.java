@@ -1,8 +1,8 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.ProcessUse;
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.QueueMinutes;

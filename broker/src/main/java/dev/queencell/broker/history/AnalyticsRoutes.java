@@ -1,11 +1,11 @@
 package dev.queencell.broker.history;
 
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
-import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.http.HttpProblem;
@@ -42,7 +42,7 @@ public record AnalyticsRoutes(Analytics analytics) {
   private static Function<ApiRequest, ?> report(Report report) {
     return request -> {
       var query = request.query();
-      return report.of(Scope.of(request.tenant(), query), Window.of(query), query);
+      return report.of(query.scope(request.tenant()), Window.of(query), query);
     };
   }
 

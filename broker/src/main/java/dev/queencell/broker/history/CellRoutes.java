@@ -1,10 +1,10 @@
 package dev.queencell.broker.history;
 
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.PostgresReader;

@@ -3,10 +3,10 @@ package dev.queencell.broker.history;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.QueueCount;
 import java.time.Duration;
@@ -78,7 +78,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
 
   private Document status(ApiRequest request) {
     var query = request.query();
-    var scope = Scope.of(request.cellWide(), query);
+    var scope = query.scope(request.cellWide());
     var window = Window.of(query);
     var intervals = analytics.intervals(scope, window, GroupBy.ALL);
     var counts = Interval.total(intervals).counts();
@@ -105,7 +105,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
 
   private Document pushes(ApiRequest request) {
     var query = request.query();
-    var scope = Scope.of(request.tenant(), query);
+    var scope = query.scope(request.tenant());
     var asked = Window.of(query, Duration.ofDays(1));
     var word = query.text("interval");
     var unit = word != null && UNIT_MINUTES.containsKey(word) ? word : "hour";

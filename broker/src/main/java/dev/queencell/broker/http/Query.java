@@ -1,5 +1,6 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.http.HttpProblem;
 import io.javalin.http.Context;
@@ -7,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.UUID;
 
 /**
  * The query string of a request, typed: a value that can't be read refuses the request. An empty
@@ -129,5 +131,10 @@ public final class Query {
       throw HttpProblem.badRequest("bad query: '%s' has a bad escape".formatted(encoded));
     }
     return high * 16 + low;
+  }
+
+  /** The queues that the parameters {@code queue}, {@code namespace} and {@code task} select. */
+  public Scope scope(UUID tenant) {
+    return new Scope(tenant, text("queue"), text("namespace"), text("task"));
   }
 }

@@ -6,7 +6,6 @@ import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Scope;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.TenantSums;
 import java.util.UUID;
@@ -48,7 +47,7 @@ public record QueueRoutes(
     var page = Page.of(query, LIMIT_DEFAULT);
     // The contract names a window; queues are listed as they are now, whatever it is.
     Window.of(query);
-    var scope = Scope.of(tenant, query);
+    var scope = query.scope(tenant);
     var found =
         engine.queues(tenant).stream()
             .filter(queue -> scope.holds(tenant, queue.name(), queue.namespace(), queue.task()))

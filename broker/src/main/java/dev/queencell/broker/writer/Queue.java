@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCounts;
@@ -119,6 +120,10 @@ public final class Queue {
     var all = new ArrayList<PopWork>();
     groups.values().forEach(group -> all.addAll(group.waiting()));
     return all;
+  }
+
+  boolean isIn(Scope scope) {
+    return scope.holds(key.tenant(), key.name(), namespace, task);
   }
 
   boolean matches(PopRequest discovery) {

@@ -1,4 +1,4 @@
-package dev.queencell.broker.http;
+package dev.queencell.broker.engine;
 
 import java.util.UUID;
 
@@ -6,10 +6,6 @@ import java.util.UUID;
 public record Scope(UUID tenant, String queue, String namespace, String task) {
   public static Scope of(UUID tenant) {
     return new Scope(tenant, null, null, null);
-  }
-
-  public static Scope of(UUID tenant, Query query) {
-    return new Scope(tenant, query.text("queue"), query.text("namespace"), query.text("task"));
   }
 
   public boolean holds(UUID itsTenant, String itsName, String itsNamespace, String itsTask) {

@@ -1,0 +1,19 @@
+package dev.queencell.broker.engine;
+
+import java.util.List;
+import java.util.Set;
+
+/** The groups that read a partition's queue, and how far they are in the partition. */
+public record Readers(Mode mode, List<ReadPosition> positions) {
+
+  /** Who reads some queues; the queue mode is not counted among the groups. */
+  public record Mode(boolean hasQueueMode, int busGroupsCount, String type) {
+    /** The mode of the groups with these names. */
+    public static Mode of(Set<String> groups) {
+      if (groups.contains(PopRequest.QUEUE_MODE)) {
+        return new Mode(true, groups.size() - 1, groups.size() > 1 ? "hybrid" : "queue");
+      }
+      return new Mode(false, groups.size(), groups.isEmpty() ? "none" : "bus");
+    }
+  }
+}
