@@ -6,7 +6,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.Host;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -112,7 +112,7 @@ class BrokerArchitectureTest {
   private static final Pattern SYSTEM_TIME =
       Pattern.compile(
           "System\\.(nanoTime|currentTimeMillis)|^java\\.time\\.\\w+\\.(now|system|tick)"
-              + "|Clock\\.system|\\.Waits\\.<init>");
+              + "|(Clock|Host)\\.system|\\.Waits\\.<init>");
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -150,7 +150,7 @@ class BrokerArchitectureTest {
             .forEach(source -> readers.add(type.getSimpleName() + " uses " + source));
       }
     }
-    assertEquals(Set.of("EngineConfig uses " + Clock.class.getName() + ".system()"), readers);
+    assertEquals(Set.of("EngineConfig uses " + Host.class.getName() + ".system()"), readers);
   }
 
   private static Set<JavaClass> used(JavaClass type) {

@@ -1,6 +1,5 @@
 package dev.queencell.broker.engine;
 
-import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
@@ -15,8 +14,16 @@ public final class IdMint {
   private static final long VARIANT = 0x8000_0000_0000_0000L;
   private static final long MARK_MASK = 0xffff;
 
-  private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
+  private final SplittableRandom random;
   private int counter;
+
+  public IdMint() {
+    this(Host.system().randomSeed());
+  }
+
+  public IdMint(long seed) {
+    random = new SplittableRandom(seed);
+  }
 
   /** An id for something that happened at this instant, in microseconds since the epoch. */
   public UUID next(long micros) {

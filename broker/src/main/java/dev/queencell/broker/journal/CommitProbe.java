@@ -1,10 +1,6 @@
 package dev.queencell.broker.journal;
 
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Arrays;
 
 /**
  * Finds out whether a commit happened whose session was lost before it answered. A transaction is
@@ -12,40 +8,23 @@ import java.util.Arrays;
  * be there, is there by the time the next epoch asks.
  */
 public final class CommitProbe {
-  private static final Statements SQL = Statements.beside(CommitProbe.class);
-
   private CommitProbe() {}
 
   /**
    * True when the commit is in the database. One that wrote neither entry, message, cursor nor
    * trace counts as not: what it may have written can be written again.
    */
-  public static boolean happened(Connection connection, Commit commit) throws SQLException {
-    var tx = new Tx(connection, SQL);
+  public static boolean happened(Snapshot snapshot, Commit commit) throws SQLException {
     if (!commit.entries.isEmpty()) {
-      return commit.entries.happened(tx);
+      return snapshot.hasEntryMark(commit.entries.epoch, commit.entries.version);
     }
     if (!commit.segments.isEmpty()) {
-      var segment = commit.segments.getFirst();
-      Tx.Row<Boolean> same =
-          row ->
-              row.getShort(1) == segment.codec()
-                  && Arrays.equals(row.getBytes(2), segment.frames());
-      return tx.one("probe_segment", same, segment.partitionId(), segment.base(), segment.slot())
-          .orElse(false);
+      return snapshot.hasSegment(commit.segments.getFirst());
     }
     var cursors = commit.changedCursors.isEmpty() ? commit.newCursors : commit.changedCursors;
     if (!cursors.isEmpty()) {
-      var cursor = cursors.getFirst();
-      Tx.Row<Boolean> same =
-          row ->
-              row.getInt(1) == cursor.revision()
-                  && row.getLong(2) == cursor.committed()
-                  && row.getLong(3) == cursor.leaseHigh()
-                  && row.getLong(4) == cursor.leaseLow();
-      return tx.one("probe_cursor", same, cursor.partitionId(), cursor.groupId()).orElse(false);
+      return snapshot.hasCursor(cursors.getFirst());
     }
-    return !commit.traces.isEmpty()
-        && tx.one("probe_trace", row -> true, commit.traces.getFirst().id()).isPresent();
+    return !commit.traces.isEmpty() && snapshot.hasTrace(commit.traces.getFirst().id());
   }
 }

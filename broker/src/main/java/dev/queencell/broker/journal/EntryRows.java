@@ -2,8 +2,6 @@ package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.http.sql.Tx;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,15 +11,15 @@ import java.util.Set;
 /** The entries that a commit writes and removes, with the change of their spaces' sums. */
 public final class EntryRows {
   /** The last state of each key; an entry without a value is removed. */
-  private final Map<EntryKey, Entry> entries = new LinkedHashMap<>();
+  final Map<EntryKey, Entry> entries = new LinkedHashMap<>();
 
   /** By an address without a key. */
-  private final Map<EntryKey, Growth> spaces = new LinkedHashMap<>();
+  final Map<EntryKey, Growth> spaces = new LinkedHashMap<>();
 
-  private long epoch;
-  private long version;
+  long epoch;
+  long version;
 
-  private record Growth(long entries, long bytes) {
+  record Growth(long entries, long bytes) {
     Growth plus(Growth other) {
       return new Growth(entries + other.entries, bytes + other.bytes);
     }
@@ -47,10 +45,6 @@ public final class EntryRows {
 
   boolean isEmpty() {
     return entries.isEmpty();
-  }
-
-  boolean happened(Tx tx) throws SQLException {
-    return tx.one("probe_entries", row -> true, epoch, version).isPresent();
   }
 
   Part part() {

@@ -58,9 +58,10 @@ public final class OwnerEngine implements Engine {
   private final AckCalls acks;
   private final Metering metering;
 
-  private OwnerEngine(EngineConfig config) {
+  /** An engine that serves whichever term {@code terms} is given; its loop has not started. */
+  OwnerEngine(EngineConfig config, Terms terms) {
     database = config.database();
-    terms = new Terms(config.clock());
+    this.terms = terms;
     reads = new ReadSessions(database, config.shares());
     calls = new WriterCalls(terms, reads);
     pops = new PopCalls(terms, calls, counters);
@@ -73,7 +74,7 @@ public final class OwnerEngine implements Engine {
 
   /** Starts to contend for the database; returns at once, see {@link #role()}. */
   public static OwnerEngine open(EngineConfig config) {
-    var engine = new OwnerEngine(config);
+    var engine = new OwnerEngine(config, new Terms(config.clock()));
     engine.loopThread.start();
     return engine;
   }
@@ -82,7 +83,7 @@ public final class OwnerEngine implements Engine {
    * An engine that serves a {@link Term#scratch} and never contends. The caller runs its writer.
    */
   public static OwnerEngine serving(Term scratch, EngineConfig config) {
-    var engine = new OwnerEngine(config);
+    var engine = new OwnerEngine(config, new Terms(config.clock()));
     engine.terms.become(Role.OWNER, scratch, config.ownUrl());
     return engine;
   }

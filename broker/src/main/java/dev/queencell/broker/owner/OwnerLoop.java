@@ -1,23 +1,17 @@
 package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.Engine.Role;
-import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.journal.CommitProbe;
-import dev.queencell.broker.owner.Ownership.Doubt;
+import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnerRow;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.PushWork;
 import dev.queencell.broker.writer.Terms;
-import dev.queencell.broker.writer.Work;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.NewerSchemaException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -52,16 +46,13 @@ final class OwnerLoop implements Runnable {
 
   private static final long RETRY_MS = 250;
 
-  /** Who waits for a commit in doubt is told so after this: before their clients give up. */
-  private static final long DOUBT_MAX_NANOS = 26_000_000_000L;
-
   private final Terms terms;
   private final EngineCounters counters;
   private final Database database;
   private final EngineConfig config;
   private final UUID holder = UUID.randomUUID();
   private final CountDownLatch closing = new CountDownLatch(1);
-  private final List<Doubt> doubts = new ArrayList<>();
+  private final Doubts doubts;
   private final RepeatedWorks repeated = new RepeatedWorks();
   private boolean migrated;
   private volatile NewerSchemaException newerSchema;
@@ -77,6 +68,7 @@ final class OwnerLoop implements Runnable {
     this.counters = counters;
     this.database = config.database();
     this.config = config;
+    this.doubts = new Doubts(config.clock());
   }
 
   @Override
@@ -94,7 +86,7 @@ final class OwnerLoop implements Runnable {
           LOG.warn("can't own the database now: {}", e.getMessage());
           LOG.debug("cause", e);
           database.primary().cutSessions();
-          refuseOldDoubts();
+          doubts.refuseOld();
           repeated.refuse();
           isClosing(RETRY_MS);
         }
@@ -102,7 +94,7 @@ final class OwnerLoop implements Runnable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      forgetDoubts();
+      doubts.forget();
       repeated.refuse();
     }
   }
@@ -150,7 +142,7 @@ final class OwnerLoop implements Runnable {
         }
         // Another broker is the owner, and its writes hide the outcome of a commit in doubt.
         database.primary().forgetFailedCommit();
-        forgetDoubts();
+        doubts.forget();
         repeated.refuse();
         var owner = OwnerRow.read(control).url();
         roundTripEnded(true);
@@ -177,13 +169,12 @@ final class OwnerLoop implements Runnable {
       try (var fence = database.open("fence")) {
         FencedSession.clear(fence);
         awaitConfirmedCommit(epoch);
-        ownership = new TermLoader(config, repeated).load(epoch, counters);
+        var storage = new PostgresStorage(database, config.watch());
+        ownership = Ownership.load(epoch, counters, config, storage, doubts, repeated);
         var _ = lost.thenRun(ownership.term::end);
-        settleDoubts(fence);
       }
       var term = ownership.term;
-      repeated.handOver(term);
-      ownership.start();
+      ownership.start(config);
       serving = ownership;
       counters.takeovers.increment();
       terms.become(Role.OWNER, term, config.ownUrl());
@@ -219,8 +210,8 @@ final class OwnerLoop implements Runnable {
           throw e;
         }
         LOG.warn("pushes go to the spool: {}", e.getMessage());
-        refusePushesInDoubt();
-        refuseOldDoubts();
+        doubts.refusePushes();
+        doubts.refuseOld();
         repeated.refuse();
       }
     }
@@ -241,7 +232,7 @@ final class OwnerLoop implements Runnable {
     terms.become(Role.LOADING, null, null);
     ownership.end().ifPresent(doubts::add);
     if (standbyAway) {
-      refusePushesInDoubt();
+      doubts.refusePushes();
     }
   }
 
@@ -266,45 +257,6 @@ final class OwnerLoop implements Runnable {
     } catch (InterruptedException e) {
       onLoss.run();
     }
-  }
-
-  /** Answers those whose commit was in doubt, by what the database says now. */
-  private void settleDoubts(Connection connection) throws SQLException {
-    for (var doubt : List.copyOf(doubts)) {
-      boolean happened = CommitProbe.happened(connection, doubt.commit());
-      LOG.info(
-          "a commit in doubt {} ({} requests)",
-          happened ? "had happened" : "had not happened",
-          doubt.answers().size());
-      doubts.remove(doubt);
-      for (var work : doubt.answers()) {
-        if (happened) {
-          work.answer();
-        } else {
-          work.refuse(EngineUnavailableException.termOver());
-        }
-      }
-    }
-  }
-
-  /** The doubts stay: what turns out to be leased to somebody who has gone is given back. */
-  private void refuseOldDoubts() {
-    for (var doubt : doubts) {
-      if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
-        doubt.refuse(Work.class);
-      }
-    }
-  }
-
-  /** A standby may stay away for long, and the spool takes the pushes that have transaction ids. */
-  private void refusePushesInDoubt() {
-    doubts.forEach(doubt -> doubt.refuse(PushWork.class));
-  }
-
-  /** Gives up the commits in doubt, whose outcome this broker will not learn. */
-  private void forgetDoubts() {
-    doubts.forEach(doubt -> doubt.refuse(Work.class));
-    doubts.clear();
   }
 
   private boolean isClosing(long waitMs) throws InterruptedException {

@@ -2,8 +2,12 @@ package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.retention.Retention;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.EngineCounters;
+import dev.queencell.broker.writer.MessageClock;
 import dev.queencell.broker.writer.PopWork;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Work;
@@ -29,10 +33,11 @@ final class Ownership {
 
   final Term term;
 
-  private final Retention retention;
+  private final long newestMicros;
   private final RepeatedWorks repeated;
   private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopWork> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
+  private Retention retention;
   private volatile boolean refusal;
   private volatile Doubt doubt;
 
@@ -57,22 +62,64 @@ final class Ownership {
     }
   }
 
-  Ownership(Term term, Retention retention, RepeatedWorks repeated) {
+  private Ownership(Term term, long newestMicros, RepeatedWorks repeated) {
     this.term = term;
-    this.retention = retention;
+    this.newestMicros = newestMicros;
     this.repeated = repeated;
   }
 
-  void start() {
+  /**
+   * Loads a term and settles the commits in doubt, once no earlier epoch can write any more. The
+   * writer has not started.
+   */
+  static Ownership load(
+      long epoch,
+      EngineCounters counters,
+      EngineConfig config,
+      Storage storage,
+      Doubts doubts,
+      RepeatedWorks repeated)
+      throws SQLException {
+    try (var snapshot = storage.snapshot()) {
+      var ids = snapshot.ids();
+      var term = new Term(epoch, counters, ids, config, storage);
+      try {
+        TermLoader.load(term, snapshot);
+        doubts.settle(snapshot);
+      } catch (SQLException | RuntimeException e) {
+        term.writer.journal().close();
+        throw e;
+      }
+      return new Ownership(term, ids.createdAtMicros(), repeated);
+    }
+  }
+
+  /** Hands the writer the works of earlier terms, and starts its thread and retention's. */
+  void start(EngineConfig config) throws SQLException {
+    try {
+      retention = Retention.open(term, config, new MessageClock(term.clock, newestMicros));
+    } catch (SQLException | RuntimeException e) {
+      term.writer.journal().close();
+      throw e;
+    }
+    repeated.handOver(term);
     retention.start();
     thread.start();
   }
 
   private void run() {
+    while (step(true)) {
+      // Until the writer has stopped or failed.
+    }
+  }
+
+  /** Runs one pass of the writer on the caller's thread; false once it has stopped or failed. */
+  boolean step(boolean waits) {
     try {
-      term.writer.run();
+      return term.writer.step(waits);
     } catch (SQLException | RuntimeException | InterruptedException e) {
       failed(e);
+      return false;
     }
   }
 
@@ -163,8 +210,10 @@ final class Ownership {
       }
     }
     List.copyOf(leftPops).forEach(PopWork::waitForTerm);
-    // Last, because its thread may wait for one of the works above.
-    retention.close();
+    if (retention != null) {
+      // Last, because its thread may wait for one of the works above.
+      retention.close();
+    }
     return Optional.ofNullable(doubt);
   }
 }

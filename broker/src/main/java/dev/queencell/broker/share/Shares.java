@@ -2,6 +2,7 @@ package dev.queencell.broker.share;
 
 import dev.queencell.http.HttpProblem;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /** What the tenants of one broker share. Outlives terms, as answers under way do. Thread-safe. */
 public final class Shares {
@@ -19,16 +20,23 @@ public final class Shares {
   /** Answers from their first read until their client has taken them. */
   public final TenantShares answers;
 
-  public final WorkPace pace =
-      new WorkPace(Runtime.getRuntime().availableProcessors(), System::nanoTime);
+  public final WorkPace pace;
 
   /** The sessions for reads on the threads of requests. */
-  public final Turns sessions = new Turns(READ_SESSIONS, READ_SESSIONS - 1, pace);
+  public final Turns sessions;
 
   /** Lists and searches while their answers are put together. */
-  public final Turns listings = new Turns(LISTINGS, LISTINGS_OF_ONE, pace);
+  public final Turns listings;
 
   public Shares(long answerBytes) {
+    this(answerBytes, System::nanoTime);
+  }
+
+  /** Shares that measure long work by another clock. */
+  public Shares(long answerBytes, LongSupplier nanoTime) {
+    pace = new WorkPace(Runtime.getRuntime().availableProcessors(), nanoTime);
+    sessions = new Turns(READ_SESSIONS, READ_SESSIONS - 1, pace);
+    listings = new Turns(LISTINGS, LISTINGS_OF_ONE, pace);
     answers = new TenantShares(answerBytes, "too many large answers are under way");
   }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
  * Reads stored segments and what belongs to them, always by primary key range and never more than
  * was asked for. Not thread-safe: one per session.
  */
-public final class SegmentReader {
+public final class SegmentReader implements StoredSegments {
   private static final Statements SQL = Statements.beside(SegmentReader.class);
 
   private final Tx tx;
@@ -35,10 +35,7 @@ public final class SegmentReader {
     }
   }
 
-  /**
-   * The segments that hold offsets of {@code [from, to)}, in order: no more than given, and none
-   * behind the one whose unpacked frames reach {@code bytesMax} in all.
-   */
+  @Override
   public List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax)
       throws SQLException {
     long id = source.partitionId();
@@ -62,7 +59,7 @@ public final class SegmentReader {
     return found.segments;
   }
 
-  /** The same for segments in {@code [first, before)}, newest first, none older than given. */
+  @Override
   public List<Segment> backward(
       Source source, long first, long before, long notBeforeMicros, int segmentsMax, long bytesMax)
       throws SQLException {
@@ -132,7 +129,7 @@ public final class SegmentReader {
     }
   }
 
-  /** The newest segment that begins below {@code before} and is not younger than given. */
+  @Override
   public Optional<Segment> newest(long partitionId, long before, long notAfterMicros)
       throws SQLException {
     return tx.one(
@@ -143,16 +140,12 @@ public final class SegmentReader {
         notAfterMicros);
   }
 
-  /** For each partition of a queue that got messages since an instant: the first such offset. */
+  @Override
   public Map<Long, Long> firstOffsetsSince(long queueId, long sinceMicros) throws SQLException {
     return tx.byId("seed_offsets", row -> row.getLong(2), queueId, sinceMicros);
   }
 
-  /**
-   * The first offset of {@code [from, to)} whose segment was written at {@code sinceMicros} or
-   * later; {@code to} when there is none. Times never go back in a partition, so that a few probes
-   * by primary key find it.
-   */
+  @Override
   public long firstSince(Source source, long from, long to, long sinceMicros) throws SQLException {
     return firstSince(tx, "segment_at", source, from, to, sinceMicros);
   }

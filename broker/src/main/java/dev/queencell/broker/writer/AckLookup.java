@@ -4,8 +4,8 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +52,7 @@ final class AckLookup {
   }
 
   /** Reads some more segments; true when the search is over. */
-  boolean step(SegmentReader reader, long sinceMicros) throws SQLException {
+  boolean step(StoredSegments reader, long sinceMicros) throws SQLException {
     var step = reader.backward(source, firstOffset, below, sinceMicros, STEP_SEGMENTS, STEP_BYTES);
     if (step.isEmpty()) {
       return true;

@@ -2,18 +2,17 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.share.Turns;
-import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
-import java.sql.Connection;
+import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,9 +23,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -46,7 +42,7 @@ public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
 
-  private final Callable<Connection> opener;
+  private final Callable<Storage.Reader> opener;
   private final Consumer<Exception> failed;
   private final Executor later;
   private final TailCache cache;
@@ -57,32 +53,26 @@ public final class ColdReader {
   private final Map<GroupCursor, Share> fetchedShares = new ConcurrentHashMap<>();
 
   private final List<Runnable> afterCommit = new ArrayList<>();
-  private final Map<Partition, List<WantedId>> wantedIds = new HashMap<>();
+  private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
   private final Set<WantedId> unansweredIds = ConcurrentHashMap.newKeySet();
   private final Turns turns;
 
   /** Reads whose turn comes after the term's end are dropped. */
-  private final ExecutorService executor =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          0,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          Thread.ofPlatform().daemon().name("reader").factory(),
-          new ThreadPoolExecutor.DiscardPolicy());
+  private final ExecutorService executor;
 
-  private volatile Connection connection;
+  private volatile Storage.Reader session;
 
   /**
    * Makes the reader; its thread and session start with the first read.
    *
    * @param opener opens its session when it is first needed
+   * @param executor runs the reads
    * @param failed ends the term
    * @param later runs something on the writer's thread
    */
   ColdReader(
-      Callable<Connection> opener,
+      Callable<Storage.Reader> opener,
+      ExecutorService executor,
       Consumer<Exception> failed,
       Executor later,
       TailCache cache,
@@ -91,6 +81,7 @@ public final class ColdReader {
     this.shares = shares;
     this.turns = new Turns(1, 1, shares.pace);
     this.opener = opener;
+    this.executor = executor;
     this.failed = failed;
     this.later = later;
     this.cache = cache;
@@ -99,8 +90,12 @@ public final class ColdReader {
 
   private record WantedId(long offset, Consumer<UUID> then) {}
 
+  interface Question<T> {
+    T read(Storage.Reader stored) throws SQLException;
+  }
+
   interface Reading<T> {
-    T read(SegmentReader reader) throws SQLException;
+    T read(StoredSegments reader) throws SQLException;
   }
 
   /**
@@ -156,7 +151,7 @@ public final class ColdReader {
   }
 
   private interface BoundedReading {
-    List<Segment> read(SegmentReader reader, long bytesMax) throws SQLException;
+    List<Segment> read(StoredSegments reader, long bytesMax) throws SQLException;
   }
 
   /**
@@ -205,7 +200,7 @@ public final class ColdReader {
   }
 
   /** Reads whatever a part of the writer wants to know, on this reader's session. */
-  <T> void ask(UUID tenant, ReadSessions.Reading<T> question, Consumer<T> then) {
+  <T> void ask(UUID tenant, Question<T> question, Consumer<T> then) {
     afterCommit.add(() -> turns.ask(tenant, turn -> begin(turn, () -> run(question, then))));
   }
 
@@ -246,7 +241,7 @@ public final class ColdReader {
 
   /** Holds one segment at a time. */
   private static Map<Long, UUID> ids(
-      SegmentReader reader, SegmentReader.Source source, List<WantedId> wanted)
+      StoredSegments reader, SegmentReader.Source source, List<WantedId> wanted)
       throws SQLException {
     var ids = new TreeMap<Long, UUID>();
     wanted.forEach(each -> ids.put(each.offset(), PushOutcome.UNKNOWN_ID));
@@ -298,7 +293,7 @@ public final class ColdReader {
   }
 
   <T> void read(UUID tenant, Reading<T> reading, Consumer<T> then) {
-    ask(tenant, connection -> reading.read(new SegmentReader(connection)), then);
+    ask(tenant, stored -> reading.read(stored.segments()), then);
   }
 
   /** Starts what was asked for during the pass; its commit is durable. */
@@ -311,13 +306,13 @@ public final class ColdReader {
     afterCommit.clear();
   }
 
-  private <T> void run(ReadSessions.Reading<T> question, Consumer<T> then) {
+  private <T> void run(Question<T> question, Consumer<T> then) {
     try {
-      if (connection == null) {
-        connection = opener.call();
+      if (session == null) {
+        session = opener.call();
       }
       counters.coldReads.increment();
-      var value = question.read(connection);
+      var value = question.read(session);
       later.execute(() -> then.accept(value));
     } catch (Exception e) {
       failed.accept(e);
@@ -331,14 +326,19 @@ public final class ColdReader {
 
   /** Whether it has opened its session, which it does when it is first needed. */
   boolean isOpen() {
-    return connection != null;
+    return session != null;
   }
 
   /** Closes the session, after the writer's thread has ended. */
   public void close() {
     unansweredIds.forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
     fetchedShares.values().forEach(Share::close);
-    executor.execute(() -> Database.close(connection));
+    executor.execute(
+        () -> {
+          if (session != null) {
+            session.close();
+          }
+        });
     executor.shutdown();
   }
 }

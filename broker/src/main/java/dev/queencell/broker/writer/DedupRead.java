@@ -2,16 +2,16 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.rule.DedupWindow.Seen;
 import dev.queencell.broker.rule.KeyRanges;
 import dev.queencell.broker.rule.KeySummary;
 import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.KeyReader;
-import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredKeys;
+import dev.queencell.broker.store.StoredSegments;
 import java.nio.ByteBuffer;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -63,8 +63,8 @@ final class DedupRead {
   private final Map<TransactionKey, Seen> found = new HashMap<>();
   private DedupWindow window;
   private long deferredKeys;
-  private KeyReader keys;
-  private SegmentReader segments;
+  private StoredKeys keys;
+  private StoredSegments segments;
 
   DedupRead(Partition partition, long sinceMicros) {
     this.tenant = partition.queue.key.tenant();
@@ -112,9 +112,9 @@ final class DedupRead {
   }
 
   /** Takes a few steps; true when none is left. */
-  boolean takeTurn(Connection connection) throws SQLException {
-    keys = new KeyReader(connection, keySource);
-    segments = new SegmentReader(connection);
+  boolean takeTurn(Storage.Reader stored) throws SQLException {
+    keys = stored.keys(keySource);
+    segments = stored.segments();
     for (int i = 0; i < STEPS_PER_TURN && !steps.isEmpty(); i++) {
       steps.remove().take();
     }
@@ -150,7 +150,7 @@ final class DedupRead {
 
   private void readWhole(long first) {
     window = new DedupWindow(sinceMicros);
-    KeyReader.Visitor add =
+    StoredKeys.Visitor add =
         (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
     planPages(first, nextOffset, (from, to) -> keys.each(from, to, add));
   }
@@ -176,7 +176,7 @@ final class DedupRead {
 
   private void search(Set<TransactionKey> asked, long below, boolean indexes) throws SQLException {
     var mark = indexes ? indexStep(below) : keys.mark(sinceMicros);
-    KeyReader.Visitor match =
+    StoredKeys.Visitor match =
         (high, low, offset, at) -> {
           var key = new TransactionKey(high, low);
           if (asked.contains(key)) {
@@ -208,7 +208,7 @@ final class DedupRead {
   }
 
   /** Puts some more keys into the index, unless it has all below an offset; returns its mark. */
-  private KeyReader.Mark indexStep(long below) throws SQLException {
+  private StoredKeys.Mark indexStep(long below) throws SQLException {
     var mark = keys.mark(sinceMicros);
     long from = keys.firstSince(mark.nextOffset(), below, sinceMicros);
     if (from >= below) {

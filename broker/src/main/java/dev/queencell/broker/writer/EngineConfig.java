@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
@@ -19,7 +20,7 @@ import java.util.function.Consumer;
  * @param answering runs what gives all answers of a commit, so that they can be sent together
  * @param pace how much of the CPU commits may take
  * @param shares what tenants share of heap and turns
- * @param clock the time of all decisions
+ * @param host supplies time, threads and chance
  */
 public record EngineConfig(
     Database database,
@@ -32,7 +33,7 @@ public record EngineConfig(
     Consumer<Runnable> answering,
     CommitPace.Budget pace,
     Shares shares,
-    Clock clock) {
+    Host host) {
 
   /** Without a key, and with retention as it is by default. */
   public EngineConfig(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
@@ -47,7 +48,12 @@ public record EngineConfig(
         Runnable::run,
         CommitPace.Budget.DEFAULT,
         new Shares(Shares.ANSWER_BYTES),
-        Clock.system());
+        Host.system());
+  }
+
+  /** The time of all decisions. */
+  public Clock clock() {
+    return host.clock();
   }
 
   /** Entries kept in memory: a quarter as much as of recent segments. */
@@ -68,7 +74,7 @@ public record EngineConfig(
         answering,
         pace,
         shares,
-        clock);
+        host);
   }
 
   /** The same, watched. */
@@ -84,7 +90,7 @@ public record EngineConfig(
         answering,
         pace,
         shares,
-        clock);
+        host);
   }
 
   /** The same with a retention of its own. */
@@ -100,7 +106,7 @@ public record EngineConfig(
         answering,
         pace,
         shares,
-        clock);
+        host);
   }
 
   /** The same with answers that are given together in some way. */
@@ -116,7 +122,7 @@ public record EngineConfig(
         other,
         pace,
         shares,
-        clock);
+        host);
   }
 
   /** The same at another pace. */
@@ -132,7 +138,7 @@ public record EngineConfig(
         answering,
         other,
         shares,
-        clock);
+        host);
   }
 
   /** The same with other shares. */
@@ -148,11 +154,11 @@ public record EngineConfig(
         answering,
         pace,
         other,
-        clock);
+        host);
   }
 
-  /** The same on another clock. */
-  public EngineConfig with(Clock other) {
+  /** The same on another host. */
+  public EngineConfig with(Host other) {
     return new EngineConfig(
         database,
         ownUrl,

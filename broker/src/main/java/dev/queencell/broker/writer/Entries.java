@@ -1,11 +1,9 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -18,8 +16,6 @@ import java.util.UUID;
  * Used by the writer's thread, but for what says otherwise.
  */
 public final class Entries {
-  private static final Statements SQL = Statements.beside(Entries.class);
-
   /** Read from anywhere. */
   public final EntrySums sums = new EntrySums();
 
@@ -33,8 +29,6 @@ public final class Entries {
 
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
-  record StoredSum(UUID tenant, String kind, long entries, long bytes) {}
-
   Entries(long epoch, OpenCommit commit, MessageClock clock, EntryCache cache) {
     this.epoch = epoch;
     this.commit = commit;
@@ -46,10 +40,9 @@ public final class Entries {
   }
 
   /** Reads the sums and the last version, before the writer starts. Reads no entry. */
-  public void load(Connection session) throws SQLException {
-    var tx = new Tx(session, SQL);
-    version = tx.number("entries/last_version");
-    for (var row : tx.list("entries/sums", StoredSum.class)) {
+  public void load(Snapshot snapshot) throws SQLException {
+    version = snapshot.lastEntryVersion();
+    for (var row : snapshot.entrySums()) {
       var kind = EntryKey.Kind.of(row.kind());
       sums.add(row.tenant(), kind, new EntrySums.Sum(row.entries(), row.bytes()));
       if (isWorkedOff(kind)) {

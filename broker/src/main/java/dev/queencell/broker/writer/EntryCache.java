@@ -3,9 +3,6 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
-import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,7 +20,6 @@ import java.util.Set;
  * outdated row. Keys leave only between commits. Used by the writer's thread.
  */
 final class EntryCache {
-  private static final Statements SQL = Statements.beside(EntryCache.class);
 
   /** Keys of a read that serves several works. */
   private static final int READ_KEYS = 256;
@@ -123,23 +119,13 @@ final class EntryCache {
     var unknown = pinned.stream().filter(key -> !known.containsKey(key)).toList();
     reader.ask(
         Payer.HOUSE,
-        session -> read(new Tx(session, SQL), unknown),
+        stored -> stored.entries(unknown),
         found -> {
           unknown.forEach(key -> put(key, null));
           found.forEach(entry -> put(entry.key(), entry));
           served.forEach(waiter -> waiter.then().run());
           pinned.clear();
         });
-  }
-
-  private static List<Entry> read(Tx tx, List<EntryKey> keys) throws SQLException {
-    return tx.list(
-        "entries/read",
-        Entry::of,
-        keys.stream().map(EntryKey::tenant).toList(),
-        keys.stream().map(key -> key.kind().word()).toList(),
-        keys.stream().map(EntryKey::space).toList(),
-        keys.stream().map(EntryKey::key).toList());
   }
 
   /** As of the last commit; read from anywhere. */

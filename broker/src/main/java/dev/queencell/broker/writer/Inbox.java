@@ -265,6 +265,15 @@ public final class Inbox {
     }
   }
 
+  boolean isEmpty() {
+    lock.lock();
+    try {
+      return works == 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   long bytes() {
     lock.lock();
     try {

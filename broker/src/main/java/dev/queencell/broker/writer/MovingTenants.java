@@ -2,10 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
-import java.sql.Connection;
-import java.sql.ResultSet;
+import dev.queencell.broker.journal.Snapshot;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.UUID;
@@ -16,8 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * partitions of arrived tenants had in their former cells. Thread-safe.
  */
 public final class MovingTenants {
-  private static final Statements SQL = Statements.beside(MovingTenants.class);
-
   private record Former(UUID tenant, PartitionId id) {}
 
   /** True for a tenant that is gone for good. */
@@ -26,16 +21,12 @@ public final class MovingTenants {
   private final Map<Former, PartitionId> partitions = new ConcurrentHashMap<>();
 
   /** Reads both, before the term serves. */
-  public void load(Connection connection) throws SQLException {
-    var tx = new Tx(connection, SQL);
-    tx.visit("moving/shut", row -> shut(row.getObject(1, UUID.class), row.getBoolean(2)));
-    tx.visit("moving/former_partitions", this::addFormer);
-  }
-
-  private void addFormer(ResultSet row) throws SQLException {
-    partitions.put(
-        new Former(row.getObject(1, UUID.class), PartitionId.of(row.getObject(2, UUID.class))),
-        PartitionId.of(row.getObject(3, UUID.class)));
+  public void load(Snapshot snapshot) throws SQLException {
+    snapshot.movingTenants().forEach(row -> shut(row.tenant(), row.gone()));
+    for (var row : snapshot.formerPartitions()) {
+      var former = new Former(row.tenant(), PartitionId.of(row.formerId()));
+      partitions.put(former, PartitionId.of(row.partitionId()));
+    }
   }
 
   void shut(UUID tenant, boolean gone) {

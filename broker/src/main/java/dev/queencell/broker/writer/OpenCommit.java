@@ -29,7 +29,7 @@ public final class OpenCommit {
   final Executor later;
 
   final List<Work> answers = new ArrayList<>();
-  private final IdMint mint = new IdMint();
+  private final IdMint mint;
 
   private final List<GroupCursor> dirtyCursors = new ArrayList<>();
   private final List<Partition> checkpointDue = new ArrayList<>();
@@ -37,7 +37,8 @@ public final class OpenCommit {
   private Commit rows = new Commit();
   private long createdAtMicros;
 
-  OpenCommit(Sealing sealing, Executor later) {
+  OpenCommit(Sealing sealing, Executor later, IdMint mint) {
+    this.mint = mint;
     this.sealing = sealing;
     this.later = later;
   }

@@ -3,7 +3,11 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.Host;
+import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.journal.PostgresStorage;
+import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
@@ -40,21 +44,24 @@ public final class Term {
   public final ProcessSampler sampler;
 
   private final Database database;
+  private final Host host;
   private final CountDownLatch ended = new CountDownLatch(1);
   private final Map<UUID, Semaphore> deadLetterTurns = new ConcurrentHashMap<>();
 
   /** Opens the writer's session; its memory is empty and its thread is not started. */
-  public Term(long epoch, EngineCounters counters, HighestIds ids, EngineConfig config)
+  public Term(
+      long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Storage storage)
       throws SQLException {
-    this(epoch, counters, ids, config, Journal.open(config.database(), epoch, config.watch()));
+    this(epoch, counters, ids, config, storage, storage.journal(epoch));
   }
 
   /**
    * An empty term on temporary tables. No owner has its epoch, so the fence keeps its reads out.
    */
   public static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
-    var journal = Journal.openScratch(config.database());
-    var term = new Term(-1, counters, new HighestIds(0, 0, 0, 0), config, journal);
+    var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
+    var journal = storage.scratchJournal();
+    var term = new Term(-1, counters, new HighestIds(0, 0, 0, 0), config, storage, journal);
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, Ring.KEPT);
     }
@@ -62,20 +69,29 @@ public final class Term {
   }
 
   private Term(
-      long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Journal journal) {
+      long epoch,
+      EngineCounters counters,
+      HighestIds ids,
+      EngineConfig config,
+      Storage storage,
+      Journal journal) {
     this.epoch = epoch;
     this.clock = config.clock();
     this.sampler = new ProcessSampler(clock, this::sessions);
     this.database = config.database();
+    this.host = config.host();
     this.counters = counters;
     this.queues = new TermQueues(ids);
 
-    this.writer = new Writer(this, journal, new MessageClock(clock, ids.createdAtMicros()), config);
+    this.writer =
+        new Writer(this, storage, journal, new MessageClock(clock, ids.createdAtMicros()), config);
   }
 
   /** Gives the writer work; refused at once when the term is over. */
   public void post(Work work) {
-    if (!writer.inbox.put(work)) {
+    if (writer.inbox.put(work)) {
+      host.workArrived();
+    } else {
       work.refuse(EngineUnavailableException.termOver());
     }
   }

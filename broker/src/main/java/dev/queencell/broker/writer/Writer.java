@@ -1,10 +1,12 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
@@ -14,8 +16,8 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -73,14 +75,15 @@ public final class Writer {
   /** Which of the gathered works is being processed; their number when all have been. */
   private int turn;
 
-  private final Set<Work> held = new HashSet<>();
+  private final Set<Work> held = new LinkedHashSet<>();
   private final List<Partition> opened = new ArrayList<>();
   private long nextCheckpointNanos;
   private volatile boolean stopping;
   volatile long cacheBytes;
   volatile long partitionCount;
 
-  Writer(Term term, Journal journal, MessageClock messageClock, EngineConfig config) {
+  Writer(
+      Term term, Storage storage, Journal journal, MessageClock messageClock, EngineConfig config) {
     this.clock = config.clock();
     this.journal = journal;
     this.pace = new CommitPace(config.pace(), clock.nanoTime());
@@ -94,13 +97,15 @@ public final class Writer {
         task -> {
           var _ = term.tell(null, writer -> task.run());
         };
-    this.commit = new OpenCommit(new Sealing(config.cipher()), later);
+    this.commit =
+        new OpenCommit(new Sealing(config.cipher()), later, new IdMint(config.host().randomSeed()));
     this.history = new QueueMinutes(clock, commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
     this.reader =
         new ColdReader(
-            () -> term.openFenced("reader"),
+            () -> storage.reader(term.epoch),
+            config.host().newReadExecutor(),
             term::readFailed,
             later,
             cache,
@@ -115,23 +120,55 @@ public final class Writer {
 
   /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
   public void run() throws SQLException, InterruptedException {
-    try {
-      while (!stopping && !repeated.isEmpty()) {
-        gathered.add(repeated.remove());
-        pass();
-      }
-      while (!stopping) {
-        inbox.pause(pace);
-        long now = clock.nanoTime();
-        long wait = alarms.untilNext(now, untilCheckpointNanos(now));
-        inbox.gather(gathered, wait, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
-        pass();
-      }
-      stopInOrder();
-    } finally {
-      appends.wakeAll();
-      packer.close();
+    while (step(true)) {
+      // Until the writer has stopped.
     }
+  }
+
+  /**
+   * Runs one pass on the caller's thread, or after {@link #stop} the last commit.
+   *
+   * @param waits for the pace, and for work or an alarm
+   * @return false once the writer has stopped
+   */
+  public boolean step(boolean waits) throws SQLException, InterruptedException {
+    boolean goesOn = false;
+    try {
+      if (stopping) {
+        stopInOrder();
+      } else {
+        gather(waits);
+        pass();
+        goesOn = true;
+      }
+      return goesOn;
+    } finally {
+      if (!goesOn) {
+        appends.wakeAll();
+        packer.close();
+      }
+    }
+  }
+
+  private void gather(boolean waits) throws InterruptedException {
+    if (!repeated.isEmpty()) {
+      gathered.add(repeated.remove());
+    } else if (waits) {
+      inbox.pause(pace);
+      inbox.gather(gathered, untilAlarmNanos(), COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
+    } else {
+      inbox.gather(gathered, 0, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
+    }
+  }
+
+  /** How long the writer has nothing to do, unless work arrives; between two steps. */
+  public long idleNanos() {
+    return repeated.isEmpty() && inbox.isEmpty() ? untilAlarmNanos() : 0;
+  }
+
+  private long untilAlarmNanos() {
+    long now = clock.nanoTime();
+    return alarms.untilNext(now, untilCheckpointNanos(now));
   }
 
   /**
@@ -350,7 +387,7 @@ public final class Writer {
    */
   long[] originals(WriterWork<?> work, List<PushItem> items, TransactionKey[] keys) {
     var offsets = new long[keys.length];
-    Map<Partition, List<TransactionKey>> unread = new HashMap<>(0);
+    Map<Partition, List<TransactionKey>> unread = new LinkedHashMap<>(0);
     for (int i = 0; i < keys.length; i++) {
       var partition = keys[i] == null ? null : directory.deduplicating(work.tenant, items.get(i));
       offsets[i] = partition == null ? DedupWindow.ABSENT : dedup.find(partition, keys[i]);

@@ -12,6 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitProbe;
+import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.journal.PostgresStorage;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.traces.TraceBody;
@@ -137,13 +140,14 @@ class OwnerEngineIT {
     var message = UUID.randomUUID();
     var trace = new TraceBody(Slice.utf8("t"), message.toString(), "g", "info", "{}", List.of());
     var id = new Traces(cell.engine.calls()).record(TENANT, trace, false).orElseThrow();
-    try (var connection = DATABASE.connect()) {
+    var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+    try (var snapshot = new PostgresStorage(database, CommitWatch.NONE).snapshot()) {
       for (var probed : List.of(id, message)) {
         var commit = new Commit();
         commit.traces.add(
             new TraceRow(
                 probed, TENANT, 0, message, message, new byte[0], "g", "info", "{}", List.of(), 1));
-        assertEquals(probed.equals(id), CommitProbe.happened(connection, commit));
+        assertEquals(probed.equals(id), CommitProbe.happened(snapshot, commit));
       }
     }
   }

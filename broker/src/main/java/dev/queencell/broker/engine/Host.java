@@ -1,0 +1,28 @@
+package dev.queencell.broker.engine;
+
+import java.util.concurrent.ExecutorService;
+
+/**
+ * What makes two runs of a writer differ: time, threads and chance. A simulation supplies all three
+ * from a seed, and so repeats a run exactly.
+ */
+public interface Host {
+  /** The process that the broker runs in. */
+  static Host system() {
+    return new SystemHost();
+  }
+
+  Clock clock();
+
+  /** A seed for the random part of ids; another one with each call. */
+  long randomSeed();
+
+  /** Runs a term's cold reads one at a time, and drops those that come after its shutdown. */
+  ExecutorService newReadExecutor();
+
+  /**
+   * Work was put into the writer's inbox. A writer with a thread of its own wakes by itself; one
+   * that is stepped may be run here, before the caller blocks for its answer.
+   */
+  default void workArrived() {}
+}

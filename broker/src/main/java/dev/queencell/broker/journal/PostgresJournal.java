@@ -1,0 +1,219 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.FencedSession;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.http.sql.Commits;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Writes commits through one fenced session, one at a time.
+ *
+ * <p>The hot path is a single round trip: segments, entries, transaction keys and cursors go as one
+ * compound statement, which PostgreSQL runs as one implicit transaction and commits at its end.
+ * Every part is prepared once per number of rows. Large gatherings go by binary COPY in an explicit
+ * transaction, as does everything rare.
+ */
+final class PostgresJournal implements Journal {
+  private static final Statements SQL = Statements.beside(PostgresJournal.class);
+
+  /** Up to here rows go as VALUES, above by COPY. */
+  private static final int VALUES_ROWS_MAX = 64;
+
+  private static final long VALUES_BYTES_MAX = 1024 * 1024;
+
+  /**
+   * Cursors are locked in the order of the sorted arrays, which only a nested loop over the primary
+   * key does; a plan made once for any number of rows is the plan wanted.
+   */
+  private static final String SESSION_SETTINGS =
+      "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
+          + " SET plan_cache_mode = force_generic_plan; SET jit = off;"
+          + " SET statement_timeout = '30s'";
+
+  private static final String SEGMENT_ROW = "(?, ?, ?, ?, ?, ?, ?)";
+
+  private static final Comparator<CursorRow> KEY_ORDER =
+      Comparator.comparingLong(CursorRow::partitionId).thenComparingLong(CursorRow::groupId);
+
+  private final Connection connection;
+  private final Statements statements;
+  private final CommitWatch watch;
+  private final Map<Shape, String> compounds = new HashMap<>();
+  private long commits;
+  private volatile long commitUnderWay;
+
+  /** The key of a compound statement's text. */
+  private record Shape(int segments, List<String> statements) {}
+
+  private PostgresJournal(Connection connection, Statements statements, CommitWatch watch) {
+    this.connection = connection;
+    this.statements = statements;
+    this.watch = watch;
+  }
+
+  /** Opens the session of the writer in the given epoch. */
+  static Journal open(Database database, long epoch, CommitWatch watch) throws SQLException {
+    return open(FencedSession.enter(database, "journal", epoch), SESSION_SETTINGS, SQL, watch);
+  }
+
+  /** Opens a session that can write only temporary copies of the tables, which end with it. */
+  static Journal openScratch(Database database) throws SQLException {
+    var setUp = SQL.named("scratch_tables") + ";" + SESSION_SETTINGS;
+    return open(database.open("warm-up"), setUp, SQL.moved("queen", "pg_temp"), CommitWatch.NONE);
+  }
+
+  private static Journal open(
+      Connection connection, String setUp, Statements statements, CommitWatch watch)
+      throws SQLException {
+    try (var statement = connection.createStatement()) {
+      statement.execute(setUp);
+      return new PostgresJournal(connection, statements, watch);
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public void write(Commit commit) throws SQLException {
+    commit.newCursors.sort(KEY_ORDER);
+    commit.changedCursors.sort(KEY_ORDER);
+    watch.beforeSend(commit);
+    commitUnderWay = ++commits;
+    if (commit.isPlain()
+        && commit.segments.size() <= VALUES_ROWS_MAX
+        && commit.segmentBytes <= VALUES_BYTES_MAX) {
+      writeCompound(commit);
+    } else {
+      writeTransaction(commit);
+    }
+    commitUnderWay = 0;
+    watch.afterCommit(commit);
+  }
+
+  @Override
+  public long commitUnderWay() {
+    return commitUnderWay;
+  }
+
+  /** The statements of the hot path that follow the segments. */
+  private static List<Part> hotParts(Commit commit) {
+    var parts = new ArrayList<Part>();
+    if (!commit.entries.isEmpty()) {
+      parts.add(commit.entries.part());
+    }
+    if (!commit.hashes.isEmpty()) {
+      parts.add(Part.hashes(commit.hashes));
+    }
+    if (!commit.newCursors.isEmpty()) {
+      parts.add(Part.newCursors(commit.newCursors));
+    }
+    if (!commit.changedCursors.isEmpty()) {
+      parts.add(Part.changedCursors(commit.changedCursors));
+    }
+    return parts;
+  }
+
+  private void writeCompound(Commit commit) throws SQLException {
+    var parts = hotParts(commit);
+    var names = new ArrayList<String>(parts.size());
+    parts.forEach(part -> names.add(part.statement()));
+    var sql = compounds.computeIfAbsent(new Shape(commit.segments.size(), names), this::compound);
+    try (var statement = connection.prepareStatement(sql)) {
+      int at = 1;
+      for (var row : commit.segments) {
+        statement.setLong(at++, row.partitionId());
+        statement.setLong(at++, row.base());
+        statement.setInt(at++, row.count());
+        statement.setShort(at++, row.codec());
+        statement.setShort(at++, row.slot());
+        statement.setLong(at++, row.createdAtMicros());
+        statement.setBytes(at++, row.frames());
+      }
+      for (var part : parts) {
+        for (var parameter : part.parameters()) {
+          statement.setObject(at++, parameter);
+        }
+      }
+      statement.execute();
+      Commits.requireConfirmed(statement.getWarnings());
+    }
+  }
+
+  private String compound(Shape shape) {
+    var sql = new StringBuilder();
+    if (shape.segments > 0) {
+      sql.append(statements.named("insert_segments")).append('\n').append(SEGMENT_ROW);
+      sql.repeat(", " + SEGMENT_ROW, shape.segments - 1).append(";\n");
+    }
+    shape.statements.forEach(name -> sql.append(statements.named(name)).append(";\n"));
+    return sql.toString();
+  }
+
+  private void writeTransaction(Commit commit) throws SQLException {
+    connection.setAutoCommit(false);
+    try {
+      writeParts(commit);
+      connection.clearWarnings();
+      connection.commit();
+      Commits.requireConfirmed(connection.getWarnings());
+    } catch (SQLException e) {
+      if (!Database.sessionLost(e)) {
+        connection.rollback();
+      }
+      throw e;
+    } finally {
+      if (!connection.isClosed()) {
+        connection.setAutoCommit(true);
+      }
+    }
+  }
+
+  private void writeParts(Commit commit) throws SQLException {
+    for (var change : commit.changes) {
+      change.write(connection);
+    }
+    var tx = new Tx(connection, statements);
+    // A name may pass to a new row in the same commit, so the old row goes first.
+    delete(tx, "delete_queues", commit.deletedQueues);
+    delete(tx, "delete_groups", commit.deletedGroups);
+    RareRows.write(tx, commit);
+    if (!commit.partitions.isEmpty()) {
+      Part.partitions(commit.partitions).write(tx);
+    }
+    if (!commit.segments.isEmpty()) {
+      SegmentCopy.write(connection, statements.named("copy_segments"), commit.segments);
+    }
+    for (var part : hotParts(commit)) {
+      part.write(tx);
+    }
+    if (!commit.contents.isEmpty()) {
+      Part.contents(commit.contents).write(tx);
+    }
+    delete(tx, "delete_partitions", commit.deletedPartitions);
+  }
+
+  private static void delete(Tx tx, String statement, List<Long> ids) throws SQLException {
+    if (!ids.isEmpty()) {
+      tx.change(statement, Part.longs(ids, Long::longValue));
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      connection.abort(Runnable::run);
+    } catch (SQLException e) {
+      // The session is gone, which is what was wanted.
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.FencedSession;
+import dev.queencell.broker.store.KeyReader;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.StoredKeys;
+import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * The writer's storage in PostgreSQL. Journal and reader are sessions inside the fence.
+ *
+ * @param watch sees every commit
+ */
+public record PostgresStorage(Database database, CommitWatch watch) implements Storage {
+  private static final Statements SQL = Statements.beside(PostgresStorage.class);
+
+  @Override
+  public Journal journal(long epoch) throws SQLException {
+    return PostgresJournal.open(database, epoch, watch);
+  }
+
+  /** Opens a journal that can write only temporary copies of the tables, which end with it. */
+  public Journal scratchJournal() throws SQLException {
+    return PostgresJournal.openScratch(database);
+  }
+
+  @Override
+  public Reader reader(long epoch) throws SQLException {
+    return new SessionReader(FencedSession.enter(database, "reader", epoch));
+  }
+
+  @Override
+  public Snapshot snapshot() throws SQLException {
+    return PostgresSnapshot.open(database);
+  }
+
+  private record SessionReader(Connection session) implements Reader {
+    @Override
+    public StoredSegments segments() {
+      return new SegmentReader(session);
+    }
+
+    @Override
+    public StoredKeys keys(SegmentReader.Source partition) {
+      return new KeyReader(session, partition);
+    }
+
+    @Override
+    public List<Entry> entries(List<EntryKey> keys) throws SQLException {
+      return new Tx(session, SQL)
+          .list(
+              "entries/read",
+              Entry::of,
+              keys.stream().map(EntryKey::tenant).toList(),
+              keys.stream().map(key -> key.kind().word()).toList(),
+              keys.stream().map(EntryKey::space).toList(),
+              keys.stream().map(EntryKey::key).toList());
+    }
+
+    @Override
+    public void close() {
+      Database.close(session);
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredKeys;
+import dev.queencell.broker.store.StoredSegments;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * All that a term's writer needs of its database: a journal to write, a reader for what is not in
+ * memory, and a snapshot to start from. A broker uses {@link PostgresStorage}; the simulation uses
+ * a twin in memory, and one test suite holds both to the same behaviour.
+ */
+public interface Storage {
+  /** Opens the writer's journal, which fails once the epoch is over. */
+  Journal journal(long epoch) throws SQLException;
+
+  /** Opens a session for cold reads, which fails once the epoch is over. */
+  Reader reader(long epoch) throws SQLException;
+
+  /** Opens a consistent view of all that is durable now. */
+  Snapshot snapshot() throws SQLException;
+
+  /** A session that reads what is durable at the time of each call. Not thread-safe. */
+  interface Reader extends AutoCloseable {
+    StoredSegments segments() throws SQLException;
+
+    /** The transaction keys of one partition. */
+    StoredKeys keys(Source partition) throws SQLException;
+
+    /** Those of the entries that exist. Only entries whose value decides something carry it. */
+    List<Entry> entries(List<EntryKey> keys) throws SQLException;
+
+    @Override
+    void close();
+  }
+}
