@@ -1,6 +1,5 @@
 package dev.queencell.broker.owner;
 
-import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.CursorRow;
@@ -8,6 +7,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.writer.Group;
 import dev.queencell.broker.writer.Lease;
 import dev.queencell.broker.writer.Partition;
+import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Term;
 import java.sql.SQLException;
 import java.util.HashMap;

@@ -1,0 +1,93 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredSegments;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Reads the segments of tables in memory. */
+record MemorySegments(MemoryTables tables) implements StoredSegments {
+  @Override
+  public List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax) {
+    if (from >= to) {
+      return List.of();
+    }
+    var rows = tables.segmentsOf(source.partitionId());
+    long first = Objects.requireNonNullElse(rows.floorKey(from), 0L);
+    return bounded(source, rows.subMap(first, to).values().stream(), segmentsMax, bytesMax);
+  }
+
+  @Override
+  public List<Segment> backward(
+      Source source,
+      long first,
+      long before,
+      long notBeforeMicros,
+      int segmentsMax,
+      long bytesMax) {
+    var rows =
+        newestFirst(source.partitionId(), before)
+            .filter(row -> row.base() >= first && row.createdAtMicros() >= notBeforeMicros);
+    return bounded(source, rows, segmentsMax, bytesMax);
+  }
+
+  @Override
+  public Optional<Segment> newest(long partitionId, long before, long notAfterMicros) {
+    return newestFirst(partitionId, before)
+        .filter(row -> row.createdAtMicros() <= notAfterMicros)
+        .findFirst()
+        .map(MemorySegments::unpacked);
+  }
+
+  @Override
+  public Map<Long, Long> firstOffsetsSince(long queueId, long sinceMicros) {
+    var offsets = new TreeMap<Long, Long>();
+    for (var partition : tables.partitions.values()) {
+      long id = partition.id();
+      long first = tables.checkpoints.get(id).firstOffset();
+      long offset = firstSince(Source.of(id), first, Long.MAX_VALUE, sinceMicros);
+      if (partition.queueId() == queueId && offset != Long.MAX_VALUE) {
+        offsets.put(id, offset);
+      }
+    }
+    return offsets;
+  }
+
+  @Override
+  public long firstSince(Source source, long from, long to, long sinceMicros) {
+    return tables.segmentsOf(source.partitionId()).tailMap(from).values().stream()
+        .filter(row -> row.slot() <= source.slotMax() && row.createdAtMicros() >= sinceMicros)
+        .findFirst()
+        .map(row -> Math.min(row.base(), to))
+        .orElse(to);
+  }
+
+  private Stream<SegmentRow> newestFirst(long partitionId, long before) {
+    return tables.segmentsOf(partitionId).headMap(before, false).descendingMap().values().stream();
+  }
+
+  private static List<Segment> bounded(
+      Source source, Stream<SegmentRow> rows, int segmentsMax, long bytesMax) {
+    var found = new ArrayList<Segment>();
+    long bytes = 0;
+    var next = rows.filter(row -> row.slot() <= source.slotMax()).iterator();
+    while (found.size() < segmentsMax && bytes < bytesMax && next.hasNext()) {
+      found.add(unpacked(next.next()));
+      bytes += found.getLast().frames().length;
+    }
+    return found;
+  }
+
+  private static Segment unpacked(SegmentRow row) {
+    var frames = SegmentCodec.unpack(row.codec(), row.frames());
+    return new Segment(row.base(), row.count(), row.createdAtMicros(), frames);
+  }
+}

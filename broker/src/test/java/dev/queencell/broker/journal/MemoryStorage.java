@@ -1,0 +1,128 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredKeys;
+import dev.queencell.broker.store.StoredSegments;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+
+/**
+ * The twin of {@link PostgresStorage} in memory; {@link StorageContract} holds both to the same
+ * behaviour. Used by one thread at a time.
+ */
+public final class MemoryStorage implements Storage {
+  private static final String SESSION_TERMINATED = "57P01";
+
+  private final MemoryTables tables = new MemoryTables();
+  private final Map<Long, MemoryKeys.Index> indexes = new HashMap<>();
+  private final LongSupplier wallMicros;
+  private long currentEpoch;
+
+  /**
+   * @param wallMicros the database's wall clock, by which stored leases run out
+   */
+  public MemoryStorage(LongSupplier wallMicros) {
+    this.wallMicros = wallMicros;
+  }
+
+  /** Begins the next epoch, and ends the sessions of all before. */
+  public long takeOver() {
+    return ++currentEpoch;
+  }
+
+  @Override
+  public Journal journal(long epoch) {
+    return new Session(epoch);
+  }
+
+  @Override
+  public Reader reader(long epoch) {
+    return new Session(epoch);
+  }
+
+  @Override
+  public Snapshot snapshot() {
+    return new MemorySnapshot(tables.copy(), wallMicros.getAsLong());
+  }
+
+  /** A view that follows later commits, and so costs no copy. */
+  public Snapshot view() {
+    return new MemorySnapshot(tables, wallMicros.getAsLong());
+  }
+
+  /** A partition's rows by first offset; retention removes from them. */
+  public NavigableMap<Long, SegmentRow> segmentsOf(long partitionId) {
+    return tables.segmentsOf(partitionId);
+  }
+
+  public List<DeadLetterRow> deadLetters() {
+    return List.copyOf(tables.deadLetters.values());
+  }
+
+  private final class Session implements Journal, Reader {
+    private final long epoch;
+    private boolean closed;
+
+    Session(long epoch) {
+      if (epoch != currentEpoch) {
+        throw new OwnershipLostException(epoch, currentEpoch);
+      }
+      this.epoch = epoch;
+    }
+
+    private void requireAlive() throws SQLException {
+      if (closed || epoch != currentEpoch) {
+        throw new SQLException("the session has ended", SESSION_TERMINATED);
+      }
+    }
+
+    @Override
+    public void write(Commit commit) throws SQLException {
+      requireAlive();
+      tables.write(commit, wallMicros.getAsLong());
+    }
+
+    @Override
+    public long commitUnderWay() {
+      return 0;
+    }
+
+    @Override
+    public StoredSegments segments() throws SQLException {
+      requireAlive();
+      return new MemorySegments(tables);
+    }
+
+    @Override
+    public StoredKeys keys(Source partition) throws SQLException {
+      requireAlive();
+      var index = indexes.computeIfAbsent(partition.partitionId(), _ -> new MemoryKeys.Index());
+      return new MemoryKeys(tables, partition, index);
+    }
+
+    @Override
+    public List<Entry> entries(List<EntryKey> keys) throws SQLException {
+      requireAlive();
+      return keys.stream()
+          .map(tables.entries::get)
+          .filter(Objects::nonNull)
+          .map(entry -> entry.key().kind() == EntryKey.Kind.KV ? entry : entry.withoutValue())
+          .toList();
+    }
+
+    @Override
+    public void close() {
+      closed = true;
+    }
+  }
+}

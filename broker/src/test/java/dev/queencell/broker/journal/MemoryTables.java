@@ -1,0 +1,203 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.Rows.TraceRow;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * The tables that the writer reads back, as maps, with the constraints of the schema. Rows that
+ * only people read (minutes, replay jobs) are dropped, and rows under a deleted queue, group or
+ * partition are never reclaimed.
+ */
+final class MemoryTables {
+  private static final String UNIQUE_VIOLATION = "23505";
+  private static final String CURSOR_CHANGED = "22012";
+
+  final Map<Long, QueueRow> queues = new TreeMap<>();
+  final Map<Long, GroupRow> groups = new TreeMap<>();
+  final Map<Long, PartitionRow> partitions = new TreeMap<>();
+  final Map<Long, Contents> checkpoints = new HashMap<>();
+  final Map<CursorKey, StoredCursor> cursors = new LinkedHashMap<>();
+  final Map<UUID, DeadLetterRow> deadLetters = new LinkedHashMap<>();
+  final Map<UUID, TraceRow> traces = new LinkedHashMap<>();
+  final Map<EntryKey, Entry> entries = new TreeMap<>();
+  final Map<EntryKey, EntryRows.Growth> entrySpaces = new TreeMap<>();
+  final Map<Long, Long> entryMarks = new HashMap<>();
+
+  /** By partition, then by first offset. */
+  final Map<Long, NavigableMap<Long, SegmentRow>> segments = new TreeMap<>();
+
+  final Map<Long, NavigableMap<Long, HashRow>> hashes = new HashMap<>();
+
+  long checkpointMicros;
+  long queueIdMax;
+  long partitionIdMax;
+  long groupIdMax;
+
+  record CursorKey(long partitionId, long groupId) {
+    static CursorKey of(CursorRow row) {
+      return new CursorKey(row.partitionId(), row.groupId());
+    }
+  }
+
+  /** A cursor, and when it was written by the database's wall clock. */
+  record StoredCursor(CursorRow row, long writtenAtMicros) {}
+
+  NavigableMap<Long, SegmentRow> segmentsOf(long partitionId) {
+    return segments.computeIfAbsent(partitionId, _ -> new TreeMap<>());
+  }
+
+  NavigableMap<Long, HashRow> hashesOf(long partitionId) {
+    return hashes.computeIfAbsent(partitionId, _ -> new TreeMap<>());
+  }
+
+  /** Applies all of a commit, or throws and applies nothing. */
+  void write(Commit commit, long wallMicros) throws SQLException {
+    if (!commit.changes.isEmpty()) {
+      throw new AssertionError("a commit with SQL of its own needs PostgreSQL");
+    }
+    checkNames(commit);
+    checkRows(commit);
+    commit.deletedQueues.forEach(queues::remove);
+    commit.deletedGroups.forEach(groups::remove);
+    writeRareRows(commit);
+    commit.segments.forEach(row -> segmentsOf(row.partitionId()).put(row.base(), row));
+    commit.hashes.forEach(row -> hashesOf(row.partitionId()).put(row.base(), row));
+    for (var rows : List.of(commit.newCursors, commit.changedCursors)) {
+      rows.forEach(row -> cursors.put(CursorKey.of(row), new StoredCursor(row, wallMicros)));
+    }
+    writeEntries(commit.entries);
+    commit.contents.forEach(row -> checkpoints.replace(row.partitionId(), row.contents()));
+    commit.deletedPartitions.forEach(partitions::remove);
+  }
+
+  private void writeRareRows(Commit commit) {
+    for (var row : commit.queues) {
+      queues.put(row.id(), row);
+      queueIdMax = Math.max(queueIdMax, row.id());
+    }
+    for (var row : commit.groups) {
+      groups.put(row.id(), row);
+      groupIdMax = Math.max(groupIdMax, row.id());
+    }
+    for (var row : commit.partitions) {
+      partitions.put(row.id(), row);
+      checkpoints.put(row.id(), Contents.NONE);
+      partitionIdMax = Math.max(partitionIdMax, row.id());
+    }
+    commit.deadLetters.forEach(row -> deadLetters.put(row.id(), row));
+    commit.deadLettersGone.forEach(deadLetters::remove);
+    commit.traces.forEach(row -> traces.put(row.id(), row));
+    if (commit.checkpointMicros != 0) {
+      checkpointMicros = commit.checkpointMicros;
+    }
+  }
+
+  private void writeEntries(EntryRows rows) {
+    if (rows.isEmpty()) {
+      return;
+    }
+    rows.entries.forEach(
+        (key, row) -> entries.compute(key, (_, _) -> row.value() == null ? null : row));
+    rows.spaces.forEach((space, more) -> entrySpaces.merge(space, more, EntryRows.Growth::plus));
+    entrySpaces.values().removeIf(sum -> sum.entries() <= 0);
+    entryMarks.put(rows.epoch, rows.version);
+  }
+
+  /** A name belongs to one queue of a tenant, and to one group and one partition of a queue. */
+  private void checkNames(Commit commit) throws SQLException {
+    if (!commit.queues.isEmpty()) {
+      var after = new HashMap<>(queues);
+      commit.deletedQueues.forEach(after::remove);
+      commit.queues.forEach(row -> after.put(row.id(), row));
+      requireUnique(after.values(), row -> List.of(row.tenant(), row.name()));
+    }
+    if (!commit.groups.isEmpty()) {
+      var after = new HashMap<>(groups);
+      commit.deletedGroups.forEach(after::remove);
+      commit.groups.forEach(row -> after.put(row.id(), row));
+      requireUnique(after.values(), row -> List.of(row.queueId(), row.name()));
+    }
+    if (!commit.partitions.isEmpty()) {
+      var after = new ArrayList<>(partitions.values());
+      after.addAll(commit.partitions);
+      requireUnique(after, PartitionRow::id);
+      requireUnique(after, row -> List.of(row.queueId(), row.name()));
+    }
+  }
+
+  private void checkRows(Commit commit) throws SQLException {
+    requireUnique(commit.segments, row -> List.of(row.partitionId(), row.base()));
+    for (var row : commit.segments) {
+      require(!segmentsOf(row.partitionId()).containsKey(row.base()), UNIQUE_VIOLATION, row);
+    }
+    for (var row : commit.hashes) {
+      require(!hashesOf(row.partitionId()).containsKey(row.base()), UNIQUE_VIOLATION, row);
+    }
+    requireUnique(commit.newCursors, CursorKey::of);
+    for (var row : commit.newCursors) {
+      require(!cursors.containsKey(CursorKey.of(row)), UNIQUE_VIOLATION, row);
+    }
+    requireUnique(commit.changedCursors, CursorKey::of);
+    for (var row : commit.changedCursors) {
+      var stored = cursors.get(CursorKey.of(row));
+      int before = stored == null ? -1 : stored.row().revision();
+      require(
+          row.revision() == (before == Integer.MAX_VALUE ? 2 : before + 1), CURSOR_CHANGED, row);
+    }
+  }
+
+  private static <T> void requireUnique(Collection<T> rows, Function<T, Object> key)
+      throws SQLException {
+    var seen = new HashSet<>();
+    for (var row : rows) {
+      require(seen.add(key.apply(row)), UNIQUE_VIOLATION, row);
+    }
+  }
+
+  private static void require(boolean holds, String sqlState, Object row) throws SQLException {
+    if (!holds) {
+      throw new SQLException("refused: " + row, sqlState);
+    }
+  }
+
+  /** A copy that later commits leave alone; without transaction keys, which no snapshot shows. */
+  MemoryTables copy() {
+    var copy = new MemoryTables();
+    copy.queues.putAll(queues);
+    copy.groups.putAll(groups);
+    copy.partitions.putAll(partitions);
+    copy.checkpoints.putAll(checkpoints);
+    copy.cursors.putAll(cursors);
+    copy.deadLetters.putAll(deadLetters);
+    copy.traces.putAll(traces);
+    copy.entrySpaces.putAll(entrySpaces);
+    copy.entryMarks.putAll(entryMarks);
+    segments.forEach((id, rows) -> copy.segments.put(id, new TreeMap<>(rows)));
+    copy.checkpointMicros = checkpointMicros;
+    copy.queueIdMax = queueIdMax;
+    copy.partitionIdMax = partitionIdMax;
+    copy.groupIdMax = groupIdMax;
+    return copy;
+  }
+}

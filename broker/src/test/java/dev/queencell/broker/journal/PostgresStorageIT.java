@@ -1,0 +1,51 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.FencedSession;
+import dev.queencell.broker.store.OwnerRow;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The storage in PostgreSQL keeps the contract. */
+class PostgresStorageIT extends StorageContract {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final UUID HOLDER = UUID.randomUUID();
+
+  private static Database database;
+
+  @BeforeAll
+  static void migrate() {
+    database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+    database.migrate();
+  }
+
+  @Override
+  Storage storage() {
+    return new PostgresStorage(database, CommitWatch.NONE);
+  }
+
+  @Override
+  long takeOver() throws SQLException, InterruptedException {
+    try (var control = database.open("owner")) {
+      database.beginTakeOver();
+      long epoch = OwnerRow.take(control, HOLDER, "http://127.0.0.1:1", 1).orElseThrow();
+      FencedSession.clear(control);
+      return epoch;
+    }
+  }
+
+  /** A test can't set the server's clock, so it moves the stored deadlines the other way. */
+  @Override
+  void setClockForward(long seconds) throws SQLException {
+    var sql = "UPDATE queen.cursors SET lease_until = lease_until - ? * interval '1 second'";
+    try (var connection = DATABASE.connect();
+        var update = connection.prepareStatement(sql)) {
+      update.setLong(1, seconds);
+      update.execute();
+    }
+  }
+}

@@ -1,0 +1,327 @@
+package dev.queencell.broker.journal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.journal.Snapshot.DeadLetterSum;
+import dev.queencell.broker.journal.Snapshot.EntrySum;
+import dev.queencell.broker.journal.Snapshot.StoredPartition;
+import dev.queencell.broker.journal.Snapshot.TraceSum;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.Rows.TraceRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredKeys.Mark;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What the writer may expect of a {@link Storage}. The simulation is worth as much as its storage
+ * is like PostgreSQL, so a new kind of row or read gets a test here.
+ */
+abstract class StorageContract extends StorageFixture {
+  @Test
+  void queuesAndGroupsComeBackAsTheyWereLastWritten() throws SQLException {
+    var changed =
+        new QueueRow(id, tenant, "q", "space", "task", "{\"ttl\": 5}", start, SLOT, SLOT, false);
+    var subscribed = new GroupRow(id, id, "g", true, "timestamp", start - 7, true, true, start);
+    write(commit -> commit.queues.add(changed), commit -> commit.groups.add(subscribed));
+    try (var snapshot = storage().snapshot()) {
+      assertTrue(snapshot.queues().containsAll(List.of(changed, queue(neighbour))));
+      assertTrue(snapshot.groups().containsAll(List.of(subscribed, group(neighbour))));
+    }
+  }
+
+  @Test
+  void theIdsOfDeletedRowsStayInUseAndTheirNamesAreFree() throws SQLException {
+    write(
+        commit -> commit.deletedQueues.addAll(List.of(id, neighbour)),
+        commit -> commit.deletedGroups.addAll(List.of(id, neighbour)),
+        commit -> commit.deletedPartitions.addAll(List.of(id, neighbour)),
+        commit -> commit.segment(segment(0, 1, 9)));
+    try (var snapshot = storage().snapshot()) {
+      assertEquals(new HighestIds(neighbour, neighbour, neighbour, start + 9), snapshot.ids());
+      assertFalse(snapshot.queues().contains(queue(id)));
+      assertFalse(snapshot.groups().contains(group(id)));
+    }
+    assertNull(partition());
+    write(commit -> commit.queues.add(namesake()));
+  }
+
+  @Test
+  void aPartitionIsItsCheckpointRolledForwardByLaterSegments() throws SQLException {
+    assertEquals(new StoredPartition(partition(id), Contents.NONE, false), partition());
+    writeThreeSegments();
+    var all = new Contents(0, 6, 3, 3 * FRAME_BYTES, start + 10, start + 30, false);
+    assertEquals(new StoredPartition(partition(id), all, true), partition());
+    var kept = new Contents(2, 6, 2, 2 * FRAME_BYTES, start + 20, start + 30, true);
+    write(commit -> commit.contents(id, kept), commit -> commit.checkpointMicros = start + 31);
+    assertEquals(new StoredPartition(partition(id), kept, false), partition());
+    write(commit -> commit.segment(segment(6, 4, 40)));
+    var grown = new Contents(2, 10, 3, 3 * FRAME_BYTES, start + 20, start + 40, true);
+    assertEquals(new StoredPartition(partition(id), grown, true), partition());
+  }
+
+  @Test
+  void aSnapshotDoesNotSeeLaterCommits() throws SQLException {
+    try (var snapshot = storage().snapshot()) {
+      var before = snapshot.ids();
+      write(commit -> commit.segment(segment(0, 1, 50)));
+      assertEquals(before, snapshot.ids());
+      assertFalse(snapshot.hasSegment(segment(0, 1, 50)));
+    }
+  }
+
+  @Test
+  void aStoredLeaseRunsOutByTheDatabasesClockAndIsBoundedWhenThatJumpsBack() throws SQLException {
+    write(commit -> commit.cursor(cursor(1, 4, 3_600_000)));
+    setClockForward(1_800);
+    var left = storedCursor();
+    assertEquals(cursor(1, 4, left.leaseMs()), left);
+    assertTrue(left.leaseMs() > 1_200_000 && left.leaseMs() <= 1_800_000, left.toString());
+    setClockForward(1_801);
+    assertEquals(cursor(1, 4, 0), storedCursor());
+    setClockForward(-100_000);
+    assertEquals(cursor(1, 4, LEASE_MS_MAX), storedCursor());
+    write(commit -> commit.cursor(cursor(2, 5, 0)));
+    setClockForward(-100_000);
+    assertEquals(cursor(2, 5, 0), storedCursor());
+  }
+
+  @Test
+  void aCommitWithOneRefusedRowWritesNothing() throws SQLException {
+    write(commit -> commit.cursor(cursor(1, 4, 0)), commit -> commit.segment(segment(0, 1, 1)));
+    var before = partition();
+    List<Consumer<Commit>> faults =
+        List.of(
+            commit -> commit.cursor(cursor(1, 5, 0)),
+            commit -> commit.cursor(cursor(3, 5, 0)),
+            commit -> commit.segment(segment(0, 1, 2)),
+            commit -> commit.queues.add(namesake()),
+            commit ->
+                commit.groups.add(
+                    new GroupRow(neighbour + 1, id, "g", false, "all", 0, false, false, 1)),
+            commit -> commit.partitions.add(new PartitionRow(neighbour + 1, id, "p", 1)));
+    for (var fault : faults) {
+      var refusal =
+          assertThrows(
+              SQLException.class, () -> write(commit -> commit.segment(segment(1, 1, 2)), fault));
+      assertTrue(Database.rowsRefused(refusal), refusal.toString());
+      assertEquals(before, partition());
+      assertEquals(cursor(1, 4, 0), storedCursor());
+    }
+  }
+
+  @Test
+  void theNextEpochEndsTheSessionsOfTheOneBefore() throws Exception {
+    takeOver();
+    var write =
+        assertThrows(SQLException.class, () -> write(commit -> commit.segment(segment(0, 1, 1))));
+    var read = assertThrows(SQLException.class, () -> reader.segments().newest(id, 1, start));
+    assertTrue(Database.sessionLost(write) && Database.sessionLost(read));
+    assertEquals(Contents.NONE, partition().contents());
+    assertThrows(OwnershipLostException.class, () -> storage().journal(epoch));
+    assertThrows(OwnershipLostException.class, () -> storage().reader(epoch));
+  }
+
+  @Test
+  void oneRowTellsWhetherACommitInDoubtHappened() throws SQLException {
+    var entry = entry(EntryKey.Kind.KV, "k", "1");
+    List<Consumer<Commit>> kinds =
+        List.of(
+            commit -> commit.segment(segment(0, 1, 1)),
+            commit -> commit.cursor(cursor(1, 4, 0)),
+            commit -> commit.cursor(cursor(2, 4, 0)),
+            commit -> commit.traces.add(trace()),
+            commit -> {
+              commit.entries.add(entry, 1, entry.bytes());
+              commit.entries.mark(epoch, entry.version());
+            });
+    for (var kind : kinds) {
+      var commit = new Commit();
+      kind.accept(commit);
+      assertFalse(happened(commit));
+      journal.write(commit);
+      assertTrue(happened(commit));
+    }
+    try (var snapshot = storage().snapshot()) {
+      assertFalse(snapshot.hasSegment(segment(0, 1, 2)), "other bytes at the same place");
+      assertFalse(snapshot.hasCursor(cursor(2, 5, 0)), "another offset under the same revision");
+    }
+  }
+
+  private boolean happened(Commit commit) throws SQLException {
+    try (var snapshot = storage().snapshot()) {
+      return CommitProbe.happened(snapshot, commit);
+    }
+  }
+
+  @Test
+  void segmentsAreReadByOffsetWithinTheirBounds() throws SQLException {
+    writeThreeSegments();
+    var segments = reader.segments();
+    var source = new Source(id, SLOT);
+    assertEquals(List.of(0L, 2L, 4L), bases(segments.forward(source, 1, 5, 9, 1_000)));
+    assertEquals(List.of(2L), bases(segments.forward(source, 2, 4, 9, 1_000)));
+    assertEquals(List.of(0L, 2L), bases(segments.forward(source, 0, 6, 2, 1_000)));
+    assertEquals(List.of(0L, 2L), bases(segments.forward(source, 0, 6, 9, FRAME_BYTES + 1)));
+    assertEquals(List.of(), bases(segments.forward(source, 3, 3, 9, 1_000)));
+    assertEquals(List.of(), bases(segments.forward(new Source(id, (short) 0), 0, 6, 9, 1_000)));
+    assertEquals(List.of(), bases(segments.forward(Source.of(neighbour), 0, 6, 9, 1_000)));
+    assertEquals(List.of(4L, 2L, 0L), bases(segments.backward(source, 0, 6, 0, 9, 1_000)));
+    assertEquals(List.of(2L), bases(segments.backward(source, 2, 4, 0, 9, 1_000)));
+    assertEquals(List.of(4L, 2L), bases(segments.backward(source, 0, 6, start + 20, 9, 1_000)));
+    assertEquals(List.of(4L), bases(segments.backward(source, 0, 6, 0, 9, 1)));
+  }
+
+  @Test
+  void segmentsAreFoundByTime() throws SQLException {
+    writeThreeSegments();
+    var segments = reader.segments();
+    var source = new Source(id, SLOT);
+    assertEquals(2, segments.firstSince(source, 0, 6, start + 11));
+    assertEquals(2, segments.firstSince(source, 0, 6, start + 20));
+    assertEquals(4, segments.firstSince(source, 3, 6, 0));
+    assertEquals(4, segments.firstSince(source, 0, 4, start + 31));
+    assertEquals(Optional.of(2L), segments.newest(id, 6, start + 29).map(Segment::base));
+    assertEquals(Optional.of(0L), segments.newest(id, 2, start + 30).map(Segment::base));
+    assertEquals(Optional.empty(), segments.newest(id, 6, start + 9));
+    assertEquals(Map.of(id, 2L), segments.firstOffsetsSince(id, start + 20));
+    assertEquals(Map.of(), segments.firstOffsetsSince(neighbour, 0));
+    write(commit -> commit.contents(id, new Contents(4, 6, 1, 1, 1, 1, true)));
+    assertEquals(Map.of(id, 4L), segments.firstOffsetsSince(id, 0));
+  }
+
+  @Test
+  void aPackedSegmentIsReadUnpacked() throws SQLException {
+    var frames = "frames ".repeat(1_000).getBytes(UTF_8);
+    try (var codec = new SegmentCodec()) {
+      var packed = codec.pack(frames);
+      assertEquals(SegmentCodec.ZSTD, packed.codec());
+      write(
+          commit ->
+              commit.segment(
+                  new SegmentRow(id, 0, 3, packed.codec(), SLOT, start, packed.bytes())));
+    }
+    var read = reader.segments().forward(Source.of(id), 0, 3, 1, 1).getFirst();
+    assertEquals(List.of(3L, start), List.of(read.end(), read.createdAtMicros()));
+    assertArrayEquals(frames, read.frames());
+  }
+
+  @Test
+  void transactionKeysAreReadInOrderAndThroughTheirIndex() throws SQLException {
+    write(commit -> commit.hashes.add(new HashRow(id, 0, SLOT, start + 10, keys(7, 0, 8))));
+    write(commit -> commit.hashes.add(new HashRow(id, 3, SLOT, start + 20, keys(9, 7))));
+    var keys = reader.keys(new Source(id, SLOT));
+    var seen = new ArrayList<String>();
+    keys.each(0, 5, (_, low, offset, at) -> seen.add(low + "@" + offset + "+" + (at - start)));
+    assertEquals(List.of("7@0+10", "8@2+10", "9@3+20", "7@4+20"), seen);
+    assertEquals(3, keys.firstSince(0, 5, start + 11));
+    assertEquals(new Mark(0, Long.MIN_VALUE), keys.mark(start));
+    keys.index(0, start);
+    assertEquals(new Mark(5, start + 20), keys.mark(start));
+    assertEquals(0, keys.mark(start - 1).nextOffset(), "an older window is not covered");
+    seen.clear();
+    keys.probe(
+        start + 11,
+        List.of(keys(7), keys(8), keys(6)),
+        (_, low, offset, _) -> seen.add(low + "@" + offset));
+    assertEquals(List.of("7@4"), seen);
+    assertEquals(0, keys.ranges().length);
+    keys.writeRanges(keys(1));
+    assertArrayEquals(keys(1), reader.keys(new Source(id, SLOT)).ranges());
+    assertEquals(0, reader.keys(Source.of(neighbour)).mark(start).nextOffset());
+  }
+
+  private static byte[] keys(long... lows) {
+    var bytes = ByteBuffer.allocate(16 * lows.length);
+    for (long low : lows) {
+      bytes.putLong(0).putLong(low);
+    }
+    return bytes.array();
+  }
+
+  @Test
+  void entriesAreWrittenRemovedAndSummed() throws SQLException {
+    var key = entry(EntryKey.Kind.KV, "k", "1");
+    var timer = entry(EntryKey.Kind.TIMER, "t", "2");
+    write(
+        commit -> commit.entries.add(key, 1, key.bytes()),
+        commit -> commit.entries.add(timer, 1, timer.bytes()),
+        commit -> commit.entries.mark(epoch, start));
+    var found =
+        reader.entries(List.of(key.key(), entry(EntryKey.Kind.KV, "no", "").key(), timer.key()));
+    assertEquals(
+        List.of(key.withoutValue(), timer.withoutValue()),
+        List.of(found.get(0).withoutValue(), found.get(1)));
+    assertArrayEquals(key.value(), found.getFirst().value());
+    write(
+        commit -> commit.entries.add(timer.withoutValue(), -1, -timer.bytes()),
+        commit -> commit.entries.mark(epoch, start + 1));
+    assertEquals(List.of(), reader.entries(List.of(timer.key())));
+    try (var snapshot = storage().snapshot()) {
+      assertEquals(start + 1, snapshot.lastEntryVersion());
+      assertEquals(
+          List.of(new EntrySum(tenant, "kv", 1, key.bytes())),
+          snapshot.entrySums().stream().filter(sum -> sum.tenant().equals(tenant)).toList());
+    }
+  }
+
+  private Entry entry(EntryKey.Kind kind, String key, String value) {
+    var address = new EntryKey(tenant, kind, "space", key);
+    return new Entry(address, start, 1, 2, Entry.NEVER, 30, "{}", value.getBytes(UTF_8));
+  }
+
+  @Test
+  void deadLettersAndTracesAreSummed() throws SQLException {
+    var letters = List.of(deadLetter(), deadLetter(), deadLetter());
+    write(commit -> commit.deadLetters.addAll(letters), commit -> commit.traces.add(trace()));
+    write(commit -> commit.deadLettersGone.add(letters.getFirst().id()));
+    try (var snapshot = storage().snapshot()) {
+      var sum = new DeadLetterSum(id, id, 2, 2 * letters.getFirst().storedBytes());
+      assertTrue(snapshot.deadLetterSums().contains(sum));
+      assertTrue(snapshot.traceSums().contains(new TraceSum(tenant, trace().storedBytes())));
+    }
+  }
+
+  private DeadLetterRow deadLetter() {
+    var text = "\"text\"".getBytes(UTF_8);
+    var letter = UUID.randomUUID();
+    return new DeadLetterRow(
+        letter, id, id, "g", 0, letter, text, text, "why", 1, 1, null, null, text);
+  }
+
+  private TraceRow trace() {
+    var text = "t".getBytes(UTF_8);
+    return new TraceRow(
+        tenant, tenant, id, tenant, tenant, text, "g", "info", "{}", List.of("n"), 1);
+  }
+
+  private static List<Long> bases(List<Segment> segments) {
+    return segments.stream().map(Segment::base).toList();
+  }
+}

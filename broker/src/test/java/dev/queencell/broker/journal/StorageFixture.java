@@ -1,0 +1,134 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.journal.Snapshot.StoredPartition;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.SegmentCodec;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/**
+ * Gives each test of a storage a new epoch, and a queue with one partition and one group, beside
+ * another tenant's of the same names. Ids and times rise from test to test, so that tests can share
+ * a database.
+ */
+abstract class StorageFixture {
+  static final short SLOT = 1;
+  static final int FRAME_BYTES = Long.BYTES;
+  static final long LEASE_MS_MAX = 7_200_000;
+
+  private static final AtomicLong IDS = new AtomicLong();
+
+  /** The id of the test's queue, partition and group. */
+  final long id = IDS.addAndGet(10);
+
+  /** The same of the other tenant. */
+  final long neighbour = id + 1;
+
+  final UUID tenant = new UUID(0, id);
+
+  /** An instant after all of earlier tests. */
+  final long start = 1_800_000_000_000_000L + id * 1_000;
+
+  long epoch;
+  Journal journal;
+  Storage.Reader reader;
+
+  abstract Storage storage();
+
+  /** Begins the next epoch and clears the fence. */
+  abstract long takeOver() throws Exception;
+
+  /** Moves the database's wall clock, also back. */
+  abstract void setClockForward(long seconds) throws SQLException;
+
+  @BeforeEach
+  void begin() throws Exception {
+    epoch = takeOver();
+    journal = storage().journal(epoch);
+    reader = storage().reader(epoch);
+    for (long each : List.of(id, neighbour)) {
+      write(
+          commit -> commit.queues.add(queue(each)),
+          commit -> commit.groups.add(group(each)),
+          commit -> commit.partitions.add(partition(each)));
+    }
+  }
+
+  @AfterEach
+  void end() {
+    journal.close();
+    reader.close();
+  }
+
+  /** Writes one commit of these parts. */
+  @SafeVarargs
+  final void write(Consumer<Commit>... parts) throws SQLException {
+    var commit = new Commit();
+    for (var part : parts) {
+      part.accept(commit);
+    }
+    journal.write(commit);
+  }
+
+  /** Offsets 0 and 1, 2 and 3, 4 and 5, written 10, 20 and 30 µs after the start. */
+  void writeThreeSegments() throws SQLException {
+    for (int i = 0; i < 3; i++) {
+      var row = segment(2L * i, 2, 10L * (i + 1));
+      write(commit -> commit.segment(row));
+    }
+  }
+
+  QueueRow queue(long queueId) {
+    return new QueueRow(queueId, new UUID(0, queueId), "q", "", "", "{}", start, SLOT, SLOT, false);
+  }
+
+  /** Another queue with the name of the test's queue. */
+  QueueRow namesake() {
+    return new QueueRow(neighbour + 1, tenant, "q", "", "", "{}", start, SLOT, SLOT, false);
+  }
+
+  GroupRow group(long groupId) {
+    return new GroupRow(groupId, groupId, "g", false, "all", 0, false, false, start);
+  }
+
+  PartitionRow partition(long partitionId) {
+    return new PartitionRow(partitionId, partitionId, "p", start);
+  }
+
+  /** The test's partition as a new term would load it; null when it is gone. */
+  StoredPartition partition() throws SQLException {
+    var all = new HashMap<Long, StoredPartition>();
+    try (var snapshot = storage().snapshot()) {
+      snapshot.partitions(stored -> all.put(stored.row().id(), stored));
+    }
+    return all.get(id);
+  }
+
+  SegmentRow segment(long base, int count, long afterMicros) {
+    var frames = ByteBuffer.allocate(FRAME_BYTES).putLong(afterMicros).array();
+    return new SegmentRow(id, base, count, SegmentCodec.RAW, SLOT, start + afterMicros, frames);
+  }
+
+  CursorRow cursor(int revision, long committed, long leaseMs) {
+    return new CursorRow(id, id, revision, committed, 11, 12, 13, leaseMs, 2, 3, 1);
+  }
+
+  CursorRow storedCursor() throws SQLException {
+    var all = new HashMap<Long, CursorRow>();
+    try (var snapshot = storage().snapshot()) {
+      snapshot.cursors(LEASE_MS_MAX, row -> all.put(row.partitionId(), row));
+    }
+    return all.get(id);
+  }
+}
