@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.CrashClient.Request;
+import dev.queencell.broker.CrashOperation.Commit;
 import dev.queencell.broker.journal.CommitHold;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -30,8 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Gatherers;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,9 +47,11 @@ import org.junit.jupiter.params.provider.EnumSource;
  * way at each, and started again. What was answered must be there; what was not must be there whole
  * or not at all; and asking again must lead to what asking once would have.
  *
- * <p>Every operation has a broker and a database to itself, whose writer is stopped at the point;
- * when all stand there, the process of these brokers gets its SIGKILL. A second tenant has queues
- * of the same names, which must not change.
+ * <p>The operations of one {@link Commit} share a broker, a database and one commit: they gather
+ * behind a gate, and go on together to the point. When all writers stand there, the process of
+ * these brokers gets its SIGKILL. That the operations do share the commit shows at {@link
+ * Point#DURABLE}, where each must have happened. A second tenant has queues of the same names,
+ * which must not change.
  */
 @Timeout(600)
 class CrashMatrixIT {
@@ -57,13 +59,8 @@ class CrashMatrixIT {
 
   private static final UUID TENANT = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");
   private static final UUID NEIGHBOUR = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");
-  private static final CrashOperation[] OPERATIONS = CrashOperation.values();
-
-  /** Operations that one kill hits; the sessions of so many brokers fit into a default server. */
-  private static final int BROKERS = 6;
-
   private static final HttpClient HTTP = HttpClient.newHttpClient();
-  private static final List<Cell> CELLS = IntStream.range(0, BROKERS).mapToObj(Cell::new).toList();
+  private static final List<Cell> CELLS = Stream.of(Commit.values()).map(Cell::new).toList();
 
   /** Each operation writes to one of these; checkpoints, which the clock writes, to none. */
   private static final String WRITTEN_TABLES =
@@ -106,15 +103,32 @@ class CrashMatrixIT {
 
   /** An operation that the broker is killed at. */
   private record Crashed(
-      Cell cell, CrashOperation operation, String queue, String other, Request request) {}
+      Cell cell, CrashOperation operation, String queue, String other, Request request) {
+    CompletableFuture<HttpResponse<String>> ask() {
+      return cell.client(TENANT).sendAsync(request);
+    }
+  }
 
   /** A database, and the broker that serves it now. */
   private static final class Cell {
+    final Commit commit;
     final String database;
     URI url;
+    Connection observer;
 
-    Cell(int number) {
-      database = "crash_" + number;
+    Cell(Commit commit) {
+      this.commit = commit;
+      database = "crash_" + commit.name().toLowerCase(Locale.ROOT);
+    }
+
+    long waitingForTheWriter() {
+      return client(TENANT)
+          .send(Request.get("/metrics/prometheus"))
+          .body()
+          .lines()
+          .filter(line -> line.startsWith("queen_admission_waiting{"))
+          .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+          .sum();
     }
 
     CrashClient client(UUID tenant) {
@@ -131,6 +145,9 @@ class CrashMatrixIT {
   @BeforeAll
   static void createDatabases() throws SQLException {
     onEveryDatabase("CREATE DATABASE %s");
+    for (var cell : CELLS) {
+      cell.observer = cell.connect();
+    }
   }
 
   private static void onEveryDatabase(String sql) throws SQLException {
@@ -143,7 +160,8 @@ class CrashMatrixIT {
   }
 
   @BeforeEach
-  void start() {
+  void start() throws IOException {
+    Files.deleteIfExists(holds.resolve(CommitHold.GATE));
     if (broker == null || !broker.isAlive()) {
       launch();
       awaitOwner();
@@ -153,6 +171,9 @@ class CrashMatrixIT {
   @AfterAll
   static void stop() throws SQLException {
     broker.close();
+    for (var cell : CELLS) {
+      cell.observer.close();
+    }
     onEveryDatabase("DROP DATABASE %s WITH (FORCE)");
   }
 
@@ -176,7 +197,7 @@ class CrashMatrixIT {
   private void awaitOwner() {
     var line = broker.awaitLine(Pattern.compile("^" + HeldBrokers.PORTS), Duration.ofMinutes(2));
     var ports = line.substring(HeldBrokers.PORTS.length()).split(",", -1);
-    for (int i = 0; i < BROKERS; i++) {
+    for (int i = 0; i < CELLS.size(); i++) {
       CELLS.get(i).url = URI.create("http://127.0.0.1:" + ports[i]);
       var client = CELLS.get(i).client(TENANT);
       Await.until(
@@ -188,21 +209,7 @@ class CrashMatrixIT {
   @ParameterizedTest
   @EnumSource
   void everyOperationIsWholeOrNotAtAllAndNeverTwice(Point point) throws Exception {
-    var operations = new ArrayList<>(List.of(OPERATIONS));
-    if (point == Point.SENT_IN_PART) {
-      // They write to one table.
-      operations.remove(CrashOperation.CONFIGURE);
-      operations.remove(CrashOperation.CONFIGURE_A_NEW_QUEUE);
-    }
-    for (var some : operations.stream().gather(Gatherers.windowFixed(BROKERS)).toList()) {
-      crashAndCheck(point, prepare(point, some));
-    }
-    for (var cell : CELLS) {
-      assertOffsetsWithoutGapOrRepeat(cell);
-    }
-  }
-
-  private void crashAndCheck(Point point, List<Crashed> crashed) throws Exception {
+    var crashed = CELLS.stream().flatMap(cell -> prepare(point, cell).stream()).toList();
     crash(point, crashed);
     var checks = new ArrayList<Executable>();
     for (var one : crashed) {
@@ -211,6 +218,7 @@ class CrashMatrixIT {
       checks.add(() -> check(point, one, seen));
     }
     assertAll(checks);
+    CELLS.forEach(CrashMatrixIT::assertOffsetsWithoutGapOrRepeat);
   }
 
   private static void assertOffsetsWithoutGapOrRepeat(Cell cell) {
@@ -226,10 +234,9 @@ class CrashMatrixIT {
             """));
   }
 
-  private List<Crashed> prepare(Point point, List<CrashOperation> operations) {
+  private List<Crashed> prepare(Point point, Cell cell) {
     var crashed = new ArrayList<Crashed>();
-    for (var operation : operations) {
-      var cell = CELLS.get(crashed.size());
+    for (var operation : cell.commit.operations()) {
       var queue = (operation + "-" + point).toLowerCase(Locale.ROOT).replace('_', '-');
       var other = operation.after.contains("other=") ? queue + "-other" : "";
       cell.client(NEIGHBOUR).pushNew(queue, "n");
@@ -255,14 +262,15 @@ class CrashMatrixIT {
         launch();
       }
       case SENT_AND_FENCED -> {
+        var answers = gather(crashed);
         try (var _ = lock(WRITTEN_TABLES)) {
-          killWaiting(crashed);
+          killWaiting(answers);
           launch();
           Await.until("the former sessions have ended", () -> waitingCommits() == 0);
         }
       }
       case ANSWERED -> {
-        for (var answer : ask(crashed)) {
+        for (var answer : crashed.stream().map(Crashed::ask).toList()) {
           int status = answer.get(30, TimeUnit.SECONDS).statusCode();
           assertTrue(status == 200 || status == 201, () -> answer.join().body());
         }
@@ -274,13 +282,11 @@ class CrashMatrixIT {
   }
 
   private void killHeld(String point, List<Crashed> crashed) throws Exception {
+    var answers = gather(crashed);
     var hold = Files.createFile(holds.resolve(point));
     try {
-      var answers = ask(crashed);
-      Await.value(
-          "all writers are held",
-          () -> broker.output().stream().filter(CommitHold.line(point)::equals).count(),
-          held -> held == answers.size());
+      openGate();
+      awaitAllWritersAt(point);
       killUnanswered(answers);
     } finally {
       Files.delete(hold);
@@ -290,8 +296,9 @@ class CrashMatrixIT {
 
   /** PostgreSQL goes on with the commits as soon as the broker is dead. */
   private void killWaiting(String tables, List<Crashed> crashed) throws Exception {
+    var answers = gather(crashed);
     try (var _ = lock(tables)) {
-      killWaiting(crashed);
+      killWaiting(answers);
     }
   }
 
@@ -318,10 +325,40 @@ class CrashMatrixIT {
     }
   }
 
-  private void killWaiting(List<Crashed> crashed) throws Exception {
-    var answers = ask(crashed);
-    Await.value("all commits are sent", this::waitingCommits, waiting -> waiting == answers.size());
+  private void killWaiting(List<CompletableFuture<HttpResponse<String>>> answers)
+      throws IOException {
+    openGate();
+    Await.value("all commits are sent", this::waitingCommits, waiting -> waiting == CELLS.size());
     killUnanswered(answers);
+  }
+
+  /** Stops every writer at the gate, and returns when all operations wait for their writers. */
+  private List<CompletableFuture<HttpResponse<String>>> gather(List<Crashed> crashed)
+      throws IOException {
+    Files.createFile(holds.resolve(CommitHold.GATE));
+    for (var cell : CELLS) {
+      var _ = cell.client(NEIGHBOUR).sendAsync(CrashClient.push("gate", "at " + broker.pid()));
+    }
+    awaitAllWritersAt(CommitHold.GATE);
+    var answers = new ArrayList<CompletableFuture<HttpResponse<String>>>();
+    // One by one, since the broker's own periodic tasks wait for the writer too.
+    for (var one : crashed) {
+      long before = one.cell().waitingForTheWriter();
+      answers.add(one.ask());
+      Await.value(one.operation() + " waits", one.cell()::waitingForTheWriter, n -> n > before);
+    }
+    return answers;
+  }
+
+  private static void openGate() throws IOException {
+    Files.delete(holds.resolve(CommitHold.GATE));
+  }
+
+  private static void awaitAllWritersAt(String point) {
+    Await.value(
+        "all writers are " + CommitHold.line(point),
+        () -> broker.output().stream().filter(CommitHold.line(point)::equals).count(),
+        held -> held == CELLS.size());
   }
 
   private int waitingCommits() {
@@ -330,10 +367,6 @@ class CrashMatrixIT {
             CELLS.getFirst(),
             "count(*) FROM pg_stat_activity WHERE datname LIKE 'crash%'"
                 + " AND application_name = 'queencell-journal' AND wait_event_type = 'Lock'"));
-  }
-
-  private List<CompletableFuture<HttpResponse<String>>> ask(List<Crashed> crashed) {
-    return crashed.stream().map(one -> one.cell().client(TENANT).sendAsync(one.request())).toList();
   }
 
   private static void killUnanswered(List<CompletableFuture<HttpResponse<String>>> answers) {
@@ -388,8 +421,8 @@ class CrashMatrixIT {
   }
 
   private CrashView view(Crashed one) {
-    try (var connection = one.cell().connect()) {
-      return CrashView.of(connection, one.cell().client(TENANT), one.queue(), one.other());
+    try {
+      return CrashView.of(one.cell().observer, one.cell().client(TENANT), one.queue(), one.other());
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -402,8 +435,7 @@ class CrashMatrixIT {
   }
 
   private static String value(Cell cell, String expression) {
-    try (var connection = cell.connect();
-        var statement = connection.createStatement();
+    try (var statement = cell.observer.createStatement();
         var row = statement.executeQuery("SELECT " + expression)) {
       row.next();
       return row.getString(1);

@@ -5,6 +5,8 @@ import static dev.queencell.broker.CrashClient.push;
 
 import dev.queencell.broker.CrashClient.Request;
 import dev.queencell.http.Json;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What a broker is killed at, each with what a queue shows before and after it (see {@link
@@ -98,6 +100,7 @@ enum CrashOperation {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
       client.pushNew(queue, "a", "b");
+      loadEntries(client, queue);
       return post("/api/v1/kv", incr(queue, 1));
     }
   },
@@ -105,6 +108,7 @@ enum CrashOperation {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
       client.pushNew(queue, "a", "b");
+      loadEntries(client, queue);
       return post("/api/v1/timers", timer(queue));
     }
   },
@@ -119,6 +123,7 @@ enum CrashOperation {
   TRANSACTION_WITH_RIDERS("[a, b] @-1 leased", "[a, b] @0 other=[o] [kv=1, timer=7]") {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
+      loadEntries(client, queue);
       var plain = transaction(client, queue, other, 1);
       return post(
           plain.path(),
@@ -140,6 +145,12 @@ enum CrashOperation {
           client.json(
               post("/streams/v1/queries", "{'name':'n','source_queue':'q','config_hash':'1'}"));
       var ack = Json.mapper().readTree(client.leasedAck(queue, "completed"));
+      // Has the writer read the key, as loadEntries does.
+      client.json(
+          post(
+              "/streams/v1/cycle",
+              "{'query_id':%s,'partition_id':%s,'state_ops':[{'type':'delete','key':'of/%s'}]}"
+                  .formatted(query.get("query_id"), ack.get("partitionId"), queue)));
       return post(
           "/streams/v1/cycle",
           """
@@ -198,6 +209,23 @@ enum CrashOperation {
     }
   };
 
+  /** The kinds of commit that the broker writes; operations of one kind are killed in one. */
+  enum Commit {
+    /** One compound statement. */
+    HOT,
+    /** An explicit transaction. */
+    RARE,
+    /** A deletion commits what was decided before it, and then itself alone. */
+    OF_QUEUE_DELETION,
+    OF_GROUP_DELETION,
+    /** A seek comes to the writer twice, and commits the second time. */
+    OF_SEEK;
+
+    List<CrashOperation> operations() {
+      return Stream.of(CrashOperation.values()).filter(each -> each.commit() == this).toList();
+    }
+  }
+
   final String before;
   final String after;
 
@@ -208,6 +236,18 @@ enum CrashOperation {
 
   /** Brings a queue to where the operation begins; the operation's request. */
   abstract Request prepare(CrashClient client, String queue, String other);
+
+  private Commit commit() {
+    return switch (this) {
+      case DELETE_QUEUE -> Commit.OF_QUEUE_DELETION;
+      case DELETE_GROUP -> Commit.OF_GROUP_DELETION;
+      case PUSH, POP, AUTO_ACK_POP, ACK_COMPLETED, ACK_FAILED, ACK_RETRY, LEASE_EXTEND ->
+          Commit.HOT;
+      case KV_INCR, TIMER_SCHEDULE, TIMER_CANCEL -> Commit.HOT;
+      case SEEK -> Commit.OF_SEEK;
+      default -> Commit.RARE;
+    };
+  }
 
   /** Whom the operation is about. */
   String group() {
@@ -234,6 +274,12 @@ enum CrashOperation {
         "/api/v1/transaction",
         "{\"operations\":[{\"type\":\"ack\",%s,{\"type\":\"push\",\"queue\":\"%s\",\"payload\":\"o\"}]}"
             .formatted(client.leasedAck(queue, "completed", batch).substring(1), other));
+  }
+
+  /** Has the writer read the queue's key and timer: an operation that reads misses the commit. */
+  private static void loadEntries(CrashClient client, String queue) {
+    client.json(post("/api/v1/kv", "[{'op':'delete','ns':'n','key':'of/%s'}]".formatted(queue)));
+    client.send(Request.delete("/api/v1/timers/q/of/" + queue));
   }
 
   private static Request configure(String queue) {

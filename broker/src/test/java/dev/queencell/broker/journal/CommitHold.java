@@ -1,16 +1,20 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.testsupport.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
 /**
  * Stops a writer for ever at a point of its commit's way, once a file of the point's name is there,
- * and says so. Whoever made the file kills the process then.
+ * and says so. Whoever made the file kills the process then. At the {@link #GATE} a writer stands
+ * only while the file is there, so that the requests of its next commit can gather.
  */
 public final class CommitHold implements CommitWatch {
   public static final String BEFORE_SEND = "before-send";
   public static final String DURABLE = "durable";
+  public static final String GATE = "gate";
 
   private final Path directory;
 
@@ -32,6 +36,16 @@ public final class CommitHold implements CommitWatch {
   @Override
   public void afterCommit(Commit commit) {
     holdAt(DURABLE, commit);
+    waitAtGate(commit);
+  }
+
+  @SuppressWarnings("SystemOut")
+  private void waitAtGate(Commit commit) {
+    var gate = directory.resolve(GATE);
+    if (carriesARequest(commit) && Files.exists(gate)) {
+      System.out.println(line(GATE));
+      Await.until("the gate opens", Duration.ofMinutes(5), () -> !Files.exists(gate));
+    }
   }
 
   @SuppressWarnings("SystemOut")
