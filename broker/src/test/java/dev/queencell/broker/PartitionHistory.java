@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.broker.engine.PushOutcome;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -23,6 +24,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 final class PartitionHistory {
   /** What a lease may live longer than asked for, when its owner reloads: it is read back late. */
   static final long LEASE_SLACK_NANOS = 3_000_000_000L;
+
+  static final String UNKNOWN_ID = PushOutcome.UNKNOWN_ID.toString();
 
   /**
    * A push of one message.
@@ -180,6 +183,10 @@ final class PartitionHistory {
       var key = push.partition() + "/" + push.transactionId();
       if (push.status().equals("queued") && stored.merge(key, 1, Integer::sum) > 1) {
         found.add(key + " was queued twice");
+      }
+      // The id of a duplicate's original can't be read while the database is away.
+      if (push.status().equals("duplicate") && push.messageId().equals(UNKNOWN_ID)) {
+        continue;
       }
       var original = originals.putIfAbsent(key, push.messageId());
       if (original != null && !original.equals(push.messageId())) {

@@ -42,6 +42,7 @@ class PartitionHistoryTest {
     push("t0", "queued", "m0", 0, 1);
     push("t1", "queued", "m1", 2, 3);
     push("t1", "duplicate", "m1", 4, 5);
+    push("t1", "duplicate", PartitionHistory.UNKNOWN_ID, 6, 7);
     pop("a", 0, 0, 10, 11);
     ack("a", 0, true, 12, 13);
     pop("b", 1, 1, 14, 15);
