@@ -129,7 +129,7 @@ class BrokerApiTest {
   }
 
   @Test
-  void popParametersHaveTheDefaultsOfTheContract() throws Exception {
+  void popParametersHaveTheirDocumentedDefaults() throws Exception {
     var plain = popped("/api/v1/pop/queue/q");
     assertEquals(
         new PopRequest(
@@ -180,7 +180,7 @@ class BrokerApiTest {
   }
 
   @Test
-  void popParametersOutsideTheirRangeAreReadAsTheContractSays() throws Exception {
+  void popParametersOutsideTheirRangeAreReadAsDocumented() throws Exception {
     var discovery = popped("/api/v1/pop?namespace=n&task=t&consumerGroup=g&batch=99999999999");
     assertEquals(
         new PopRequest(

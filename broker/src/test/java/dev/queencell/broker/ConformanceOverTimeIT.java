@@ -27,9 +27,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Those conformance checks of the contract's section 25 that need retention, transactions and a
- * spool; the others are in {@link BrokerConformanceIT}. And what ages count from. Here too a second
- * tenant has the same names and must not notice anything.
+ * Those checks of conformance with Queen MQ's API that need retention, transactions and a spool;
+ * the others are in {@link BrokerConformanceIT}. And what ages count from. Here too a second tenant
+ * has the same names and must not notice anything.
  */
 @Timeout(120)
 class ConformanceOverTimeIT {

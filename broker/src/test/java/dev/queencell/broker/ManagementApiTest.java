@@ -58,7 +58,7 @@ class ManagementApiTest {
   }
 
   @Test
-  void configureRefusesWhatTheContractRefuses() {
+  void configureRefusesMalformedBodies() {
     assertEquals(400, configure("").status());
     assertEquals(400, configure("[]").status());
     assertEquals("{\"error\":\"bad body: queue is missing\"}", configure("{}").body());

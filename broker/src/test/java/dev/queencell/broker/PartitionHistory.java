@@ -115,7 +115,7 @@ final class PartitionHistory {
         .formatted(pushes.size(), pops.size(), acks.size(), renewals.size(), rolledBack.size());
   }
 
-  /** Every broken rule in words; empty for a history that the contract allows. */
+  /** Every broken rule in words; empty for a history that breaks no rule. */
   List<String> violations() {
     var found = new ArrayList<String>();
     var offsets = offsets(found);

@@ -10,7 +10,7 @@ import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** One tenant's client, in the words of the contract. */
+/** One tenant's client, in the words of the HTTP API. */
 public record WireClient(ApiFixture api, UUID tenant) {
   /** One delivered message. */
   public record Message(JsonNode json) {

@@ -1,6 +1,6 @@
 package dev.queencell.client;
 
-/** Makes the exception for an answer that breaks the contract. */
+/** Makes the exception for an answer that does not have the documented form. */
 final class BadAnswer {
   private BadAnswer() {}
 

@@ -184,7 +184,7 @@ final class Connection {
     try {
       return header == null ? -1 : Math.max(0, Integer.parseInt(header.getValue().strip()));
     } catch (NumberFormatException e) {
-      // The HTTP-date form is not part of the contract.
+      // Neither broker nor proxy sends the HTTP-date form.
       return -1;
     }
   }

@@ -20,7 +20,7 @@ public final class QueenTransportException extends QueenException {
     POOL_EXHAUSTED("pool_exhausted", false),
     /** The calling thread was interrupted. */
     INTERRUPTED("interrupted", true),
-    /** The answer is not what the contract promises. */
+    /** The answer does not have the documented form. */
     BAD_ANSWER("bad_answer", true);
 
     private final String kind;

@@ -86,7 +86,7 @@ class QueenClientTest {
   }
 
   @Test
-  void theThreePopShapesAskForWhatTheContractNames() {
+  void theThreePopShapesAskForTheirDocumentedPaths() {
     try (var server = new ScriptedServer(_ -> new Reply(204, null, Map.of()));
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS);

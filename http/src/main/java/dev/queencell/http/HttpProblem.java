@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.function.BiConsumer;
 
 /**
- * A refusal that a client is told about: the status, a text for people and, where the contract has
+ * A refusal that a client is told about: the status, a text for people and, where the API defines
  * one, a code for programs. Rendered as {@code {"error": text, "code": code}} by {@link
  * HttpServer}.
  */

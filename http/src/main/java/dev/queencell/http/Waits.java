@@ -6,9 +6,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Waits that one thread looks at four times a second. A timer for each would wake a thread at
+ * Deadlines that one thread checks four times a second. A timer for each would wake a thread at
  * nearly every request, to be cancelled a millisecond later. So a deadline may be noticed late by
- * one look, and a wait that has ended is remembered until the next. Thread-safe.
+ * one interval, and a wait that has ended is remembered until the next check. Thread-safe.
  */
 public final class Waits implements AutoCloseable {
   private static final long CHECK_INTERVAL_MS = 250;
@@ -23,7 +23,7 @@ public final class Waits implements AutoCloseable {
   private final Queue<Wait> fresh = new ConcurrentLinkedQueue<>();
   private final Thread checker;
 
-  /** Seen by the looking thread alone. */
+  /** Confined to the checking thread. */
   private final List<Wait> waiting = new ArrayList<>();
 
   /** Starts a daemon thread. */

@@ -21,14 +21,13 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * AES-256-GCM over payloads, in the contract's envelope: {@code
- * {"encrypted":…,"iv":…,"authTag":…}}, each in base64, the initialisation vector 16 bytes long of
- * which the first 12 are used.
+ * AES-256-GCM over payloads, in Queen MQ's envelope: {@code {"encrypted":…,"iv":…,"authTag":…}},
+ * each in base64, the initialisation vector 16 bytes long of which the first 12 are used.
  *
  * <p>New envelopes are sealed with the first key; an envelope is opened with whichever key fits, so
  * that a key can be replaced while what it has sealed is still there. What has the shape of an
- * envelope but does not open is passed on as it is, by contract. Without a key nothing is sealed
- * and nothing opened. Thread-safe.
+ * envelope but does not open is passed on as it is, as Queen MQ does. Without a key nothing is
+ * sealed and nothing opened. Thread-safe.
  */
 public final class PayloadCipher {
   /** Seals nothing and opens nothing. */

@@ -52,7 +52,7 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<U
     routes.delete("/api/v1/system/state", this::deleteTenant);
   }
 
-  /** The contract's quota fields tell of grants at the broker; here the proxy holds all grants. */
+  /** The API's quota fields tell of grants at the broker; here the proxy holds all grants. */
   private ObjectNode switches() {
     var document = Json.object();
     SWITCHES.forEach((name, kind) -> document.put(name + "Enabled", !maintenance.paused(kind)));

@@ -18,7 +18,7 @@ import java.util.stream.DoubleStream;
 
 /**
  * The state of everything a tenant has. The tenant of requests that name none is the cell's
- * operator here: where the contract says so, it sees the sums of the whole cell.
+ * operator here: it is shown the sums of the whole cell, where an answer has such sums.
  */
 public record OverviewRoutes(Engine engine, Analytics analytics) {
   private static final int RATE_MINUTES = 5;

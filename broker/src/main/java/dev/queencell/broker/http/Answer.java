@@ -36,7 +36,7 @@ public final class Answer {
     HttpServer.json(ctx, status, Json.bytes(json));
   }
 
-  /** Nothing to say: no body and no announced length, which strict clients would wait for. */
+  /** Answers 204 without {@code Content-Length}, for whose body strict clients would wait. */
   public static void nothing(Context ctx) {
     ctx.res().setStatus(204);
   }

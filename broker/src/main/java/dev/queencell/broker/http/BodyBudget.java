@@ -26,12 +26,12 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class BodyBudget {
 
-  /** What a connection's own buffers hold anyway. */
+  /** A body up to this size is not counted: a connection's own buffers hold as much. */
   private static final int UNCOUNTED_BYTES_MAX = 16 * 1024;
 
   private static final long WAIT_MS_MAX = 30_000;
 
-  /** Where a request keeps its body for whoever may have to hand it on. */
+  /** The request attribute that keeps the body, in case it is forwarded to the owner. */
   private static final String BODY = "queencell.body";
 
   private final int bodyBytesMax;
@@ -101,7 +101,7 @@ public final class BodyBudget {
     }
   }
 
-  /** The body of a request that may have been read, and given up, before. */
+  /** The body under a new share, also when a route has read it and released its share before. */
   Body readAgain(Context ctx) {
     byte[] known = ctx.attribute(BODY);
     return known == null ? read(ctx) : new Body(known, take(ctx, known.length));
@@ -174,7 +174,7 @@ public final class BodyBudget {
     return bytes <= UNCOUNTED_BYTES_MAX ? 0 : Math.min(shares.budgetBytes(), bytes);
   }
 
-  /** The server looks after what is left of the body. */
+  /** The 413 for a body; the server itself discards the unread rest. */
   private static HttpProblem tooLarge(int cap) {
     return new HttpProblem(413, "body is larger than " + cap + " bytes", "payload_too_large");
   }

@@ -16,9 +16,8 @@ import java.util.function.Function;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A JSON object in an answer, for the contract's shapes that are not those of a record. Fields keep
- * their order. Jackson writes their values: nulls, ids, records, lists, and instants in the form of
- * {@link Times}.
+ * A JSON object in an answer, for shapes that no record has. Fields keep their order. Jackson
+ * writes their values: nulls, ids, records, lists, and instants in the form of {@link Times}.
  */
 public final class Document {
   private static final JsonFormat.Value TIME =
@@ -39,12 +38,12 @@ public final class Document {
     return new Document().put(name, value);
   }
 
-  /** Begins the contract's answer to a change that was made. */
+  /** Begins the answer to a change that was made: {@code "success":true}. */
   public static Document success() {
     return of("success", true);
   }
 
-  /** Begins the contract's answer to a change that was not made. */
+  /** Begins the answer to a change that was refused: {@code "success":false}. */
   public static Document failure(int status) {
     return of("success", false).withStatus(status);
   }

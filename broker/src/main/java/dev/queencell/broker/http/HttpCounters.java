@@ -13,6 +13,6 @@ public final class HttpCounters {
   /** Requests that were sent to the owner. */
   public final LongAdder redirects = new LongAdder();
 
-  /** Requests that were refused because nobody could decide them now. */
+  /** Requests that were refused with 503, because this broker could not serve them. */
   public final LongAdder unavailable = new LongAdder();
 }

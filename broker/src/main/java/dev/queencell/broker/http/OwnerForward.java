@@ -46,12 +46,12 @@ public record OwnerForward(
     BodyBudget bodies,
     HttpCounters counters) {
   /**
-   * By this a proxy says how the lease is to be called. When the answer gets lost it asks again by
-   * the same id, and what had been leased is given back first.
+   * The header in which a proxy names the id of a pop's lease. A retry after a lost answer names
+   * the same id, and the broker first releases the messages that are leased under it.
    */
   public static final String LEASE_HEADER = "x-queen-lease";
 
-  /** Says that a broker has handed a request on, so that two don't do so in a circle. */
+  /** Marks a forwarded request, so that two standbys don't forward it in a loop. */
   private static final String FORWARDED = "x-queen-forwarded";
 
   private static final List<String> REQUEST_HEADERS =
@@ -133,13 +133,13 @@ public record OwnerForward(
     for (var name : RESPONSE_HEADERS) {
       answer.headers().firstValue(name).ifPresent(value -> response.setHeader(name, value));
     }
-    // Closed in the middle, it tells the owner that nobody got the rest.
+    // Closing the stream early tells the owner that the client did not get the rest.
     try (var in = answer.body()) {
       in.transferTo(response.getOutputStream());
     }
   }
 
-  /** A request and how long there is for it. */
+  /** A forwarded request, with its deadline and the state of its retries. */
   private final class Call {
     private final Context ctx;
     private final Route route;
@@ -147,7 +147,7 @@ public record OwnerForward(
     private final String query;
     private final boolean waits;
 
-    /** What a pop's lease is called in every try, so that a lost answer holds nothing up. */
+    /** The lease id that every try of a pop names, so that a lost answer blocks no messages. */
     private final String leaseId;
 
     private boolean isAsked;
@@ -176,12 +176,12 @@ public record OwnerForward(
       return waitMsMax - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
-    /** Once it was asked: who waits for no time at all wants what is there. */
+    /** True after the deadline, but not before the first try: a timeout of 0 still gets one. */
     boolean isLate() {
       return isAsked && leftMs() <= 0;
     }
 
-    /** Whoever waits for messages is told that there are none. */
+    /** Answers a long poll as empty, and refuses any other request with 503. */
     void giveUp() throws IOException {
       if (!waits) {
         var done = inDoubt ? Done.UNKNOWN : Done.NO;
@@ -286,7 +286,7 @@ public record OwnerForward(
     }
   }
 
-  /** As it came, but for characters that many clients leave as they are and no URI may hold. */
+  /** Percent-encodes the characters that many clients send raw and that no URI may hold. */
   private static String escaped(String target) {
     var escaped = new StringBuilder(target.length());
     for (byte b : target.getBytes(StandardCharsets.UTF_8)) {

@@ -46,7 +46,7 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
     }
   }
 
-  /** Answers what could not be done, whatever the reason. */
+  /** Answers a failed request with its refusal, or with 500 for an unexpected failure. */
   public void send(AsyncExchange exchange, Throwable failure) {
     var cause = failure instanceof CompletionException ? failure.getCause() : failure;
     switch (cause) {

@@ -65,7 +65,7 @@ public final class Tenancy {
     return parse(value);
   }
 
-  /** Whose share a request takes; never refuses, which is left to the request's route. */
+  /** The tenant whose budgets a request uses. An invalid header is left for the route to refuse. */
   UUID named(String header) {
     var tenant = enabled && header != null ? Uuids.parse(header) : null;
     return tenant == null ? DEFAULT_TENANT : tenant;

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 final class Uploads {
   private static final long CHECK_INTERVAL_MS = 3_000;
 
-  /** From one look to the next; what a bad mobile network brings in a second. */
+  /** The least progress between two checks; a bad mobile network brings as much in a second. */
   private static final long BYTES_MIN = 16 * 1024;
 
   private final BooleanSupplier somebodyWaits;
@@ -35,7 +35,7 @@ final class Uploads {
     return upload;
   }
 
-  /** Somebody is about to wait for a share. */
+  /** Starts checking the uploads, because a request is about to wait for a share. */
   void awaited() {
     if (watched.compareAndSet(false, true)) {
       Thread.ofVirtual().name("uploads").start(this::watch);
@@ -64,7 +64,7 @@ final class Uploads {
     private final Context ctx;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** At the last look; seen by the watching thread alone, one after the other. */
+    /** The bytes read at the last check. Only one checking thread at a time uses it. */
     private volatile long bytesSeen = NEVER;
 
     private Upload(Context ctx) throws IOException {

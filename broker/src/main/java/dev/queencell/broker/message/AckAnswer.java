@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Writes the answer of an acknowledgement, always an array. Older clients like an object for a
- * single one; no document is both, so that the contract of 1.x decides.
+ * single one; no document is both, so the format of Queen MQ 1.x decides.
  */
 final class AckAnswer {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");
@@ -24,7 +24,7 @@ final class AckAnswer {
 
   static JsonOut write(List<AckItem> items, List<AckOutcome> outcomes) {
     var out = new JsonOut(items.size() * ITEM_BYTES);
-    // Neighbours mostly have the same outcome.
+    // Consecutive items mostly have the same outcome, so its JSON is reused.
     var ending = new JsonOut(ITEM_BYTES);
     out.raw('[');
     for (int i = 0; i < items.size(); i++) {

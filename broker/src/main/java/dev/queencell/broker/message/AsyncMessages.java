@@ -32,7 +32,7 @@ public record AsyncMessages(
     Refusals refusals,
     Pops pops)
     implements AsyncRoutes<AsyncExchange> {
-  /** Reading more than this takes the selector's thread away from the others for too long. */
+  /** Parsing a larger body would hold up the selector's other connections for too long. */
   private static final long BODY_BYTES_MAX = 256 * 1024;
 
   private static final String QUEUE = "/api/v1/pop/queue/";
@@ -41,14 +41,14 @@ public record AsyncMessages(
   @Override
   public boolean begin(AsyncExchange exchange) {
     if (engine.role() == Engine.Role.STANDBY) {
-      // The routes hand it to the owner.
+      // A standby forwards the request to the owner, on a thread.
       return false;
     }
     return switch (exchange.method()) {
       case "GET" -> pop(exchange);
       case "POST" ->
           switch (exchange.path()) {
-            // One that may have been stored before has to ask for its queues' windows.
+            // A retried push (again=true) takes a thread to look up deduplication windows.
             case "/api/v1/push" ->
                 exchange.query() == null
                     && withBody(
@@ -124,7 +124,7 @@ public record AsyncMessages(
   /** Begins a pop; false for every other path, and for those that need a thread. */
   private boolean pop(AsyncExchange exchange) {
     var path = exchange.path();
-    // Escapes are decoded by the routes, which also read a body that nobody asked for.
+    // A pop with escapes in its path, or with a body, takes a thread.
     if (!path.startsWith(QUEUE) || path.indexOf('%') >= 0 || exchange.bodyBytes() != 0) {
       return false;
     }
@@ -170,7 +170,8 @@ public record AsyncMessages(
     if (pop.waits()) {
       pop.park(exchange::checkDisconnect, exchange::watch, answerNothing);
     } else {
-      // A proxy, which names the lease, has no permit to spare for a pop that is held.
+      // A pop from a proxy (it names its lease) is not held: it would block one of the proxy's
+      // permits.
       pop.poll(exchange::checkDisconnect, query.request().leaseId() == null, answerNothing);
     }
     var _ =

@@ -55,7 +55,7 @@ final class ItemReader {
 
   private int index;
 
-  // Neighbours mostly name the same things: they share one string, which is checked once.
+  // Consecutive items mostly repeat their names: they share one string, which is checked once.
   private String lastQueue;
   private String lastPartition = Names.DEFAULT_PARTITION;
   private String lastPartitionId;
@@ -68,7 +68,7 @@ final class ItemReader {
   private int lastAckRestTo;
 
   /**
-   * Stands before the object that a body must be.
+   * A reader at the start of a body, which must be a JSON object.
    *
    * @param mainField is named when the body is no object
    * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.

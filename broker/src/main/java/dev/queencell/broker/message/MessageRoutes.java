@@ -63,7 +63,7 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
         .put("lease_expires_at", outcome.expiresAt());
   }
 
-  /** The contract never refuses a body here: what can't be read means the default. */
+  /** The seconds of a lease extension. An unreadable body is not refused: it means the default. */
   private static int extendSeconds(byte[] body) {
     var seconds = Json.readObjectOrEmpty(body).path("seconds");
     return seconds.isIntegralNumber()

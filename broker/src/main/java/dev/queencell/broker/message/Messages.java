@@ -22,7 +22,7 @@ import java.util.function.Function;
 public record Messages(Engine engine, Pushes pushes) {
   private static final int RETRY_AFTER_SECONDS = 1;
 
-  /** A proxy repeats a push within this time. */
+  /** A proxy retries a push within this time, which the deduplication window has to cover. */
   private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
 
   /**
@@ -81,7 +81,7 @@ public record Messages(Engine engine, Pushes pushes) {
     }
   }
 
-  /** A queue that is not there has nothing of a first try either. */
+  /** Whether a queue would detect a retried push. A missing queue holds no first try. */
   private boolean deduplicates(UUID tenant, String queue) {
     return engine
         .queue(tenant, queue, null)
@@ -92,7 +92,7 @@ public record Messages(Engine engine, Pushes pushes) {
   /**
    * The status of a push's answer.
    *
-   * @throws HttpProblem 429 when none of it was taken, by queues that want to be heard
+   * @throws HttpProblem 429 when queues with {@code backPressure} refused every item
    */
   private static int status(Pushes.Result result) {
     if (isBackPressured(result.outcomes())) {
@@ -101,7 +101,7 @@ public record Messages(Engine engine, Pushes pushes) {
     return result.pauseRefused() ? 500 : 201;
   }
 
-  /** Nothing of the push was taken, by queues that want to be heard. */
+  /** Whether queues with {@code backPressure} refused every item of the push. */
   private static boolean isBackPressured(List<PushOutcome> outcomes) {
     for (var outcome : outcomes) {
       if (!PushOutcome.BACK_PRESSURE.equals(outcome.reason())) {

@@ -36,7 +36,7 @@ final class PopAnswer {
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
 
-  /** What an answer has beside its messages; a first guess. */
+  /** An estimate of an answer's size without its messages. */
   private static final int HEAD_BYTES = 512;
 
   /**
@@ -73,7 +73,7 @@ final class PopAnswer {
     return new PopAnswer(result, group, cipher).document(queue, chosen);
   }
 
-  /** The answer without messages where the group's policy has something to say. */
+  /** The empty answer for a group that conflates, or whose pop conflicts with its conflation. */
   static byte[] empty(PopResult.Policy policy, String queue, String group) {
     var answer =
         Json.object()
@@ -134,7 +134,7 @@ final class PopAnswer {
     return out.raw('}');
   }
 
-  /** A conflating group decides for itself. */
+  /** Writes the values that autopilot chose; it does not apply to a conflating group. */
   private void autopilot(Chosen chosen) {
     boolean chose = result.width() > 0 || chosen.batch() > 0 || chosen.waitMs() > 0;
     if (chose && !result.policy().conflation()) {

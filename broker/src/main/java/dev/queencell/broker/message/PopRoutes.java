@@ -33,7 +33,7 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
     }
   }
 
-  /** It would take messages away that nobody gets. */
+  /** Refuses HEAD with 405: it would lease messages without delivering them. */
   private static void refuseHead(Context ctx) {
     ctx.res().setHeader("Allow", "GET");
     throw new HttpProblem(405, "a pop takes messages, which HEAD can't", "method_not_allowed");

@@ -34,12 +34,12 @@ import java.util.function.UnaryOperator;
  * side. Both get an answer: an empty one, and leased messages go back; or the messages that {@code
  * autoAck} has already completed.
  *
- * <p>A parked pop without a thread costs its ticket and its connection. One thread looks after
- * those that wait for long: it watches their connections, and ends those that the engine left
- * alone.
+ * <p>A parked pop without a thread costs its ticket and its connection. One thread checks the long
+ * waits: it watches their connections, and ends those that the engine has not answered by their
+ * deadline.
  */
 public final class Pops implements AutoCloseable {
-  /** Delivered messages must not come again from somebody's cache. */
+  /** A pop's answer must not be served again from an HTTP cache. */
   static final String CACHE_CONTROL = "Cache-Control";
 
   static final String NO_STORE = "no-store";
@@ -49,13 +49,13 @@ public final class Pops implements AutoCloseable {
 
   /**
    * A pop that the engine has not answered this much before the client's deadline is given up;
-   * without a thread, at the next look.
+   * without a thread, at the next periodic check.
    */
   private static final long DEADLINE_MARGIN_MS = 10;
 
   /**
-   * Messages on their way may come late to a client that waits for less. Given up each time, they
-   * would never reach one whose wait is shorter than a slow commit.
+   * The shortest deadline of a pop. With a shorter one, a client whose timeout is below the time of
+   * a slow commit would never get its messages.
    */
   private static final long DEADLINE_MS_MIN = 1000;
 
@@ -140,10 +140,10 @@ public final class Pops implements AutoCloseable {
 
     private Runnable onGone;
 
-    /** Opens the watch of a long wait; null after the first look. */
+    /** Opens the watch of a long wait; null after the first periodic check. */
     private Function<Runnable, ClientWatch> longWatch;
 
-    /** Of the thread that parks and answers. */
+    /** Confined to the thread that parks and answers the pop. */
     private ClientWatch initialWatch;
 
     /** Guarded by this. */
@@ -170,10 +170,10 @@ public final class Pops implements AutoCloseable {
     }
 
     /**
-     * Has the looking thread look after a pop that waits without a thread of its own.
+     * Parks a pop that has no thread, and registers it for the periodic check.
      *
      * @param watch opens a watch on the client now
-     * @param longWatch opens a dearer one when the wait gets long
+     * @param longWatch opens a costlier watch when the wait gets long
      * @param onGone answers in place of the result, when the client has left
      */
     void park(
@@ -202,7 +202,7 @@ public final class Pops implements AutoCloseable {
     void await(Function<Runnable, ClientWatch> watch) throws InterruptedException {
       var ended = new CountDownLatch(1);
       var _ = result().whenComplete((result, failure) -> ended.countDown());
-      // What autoAck takes can't be given back later.
+      // Auto-acknowledged messages can't be released again, so that client is watched at once.
       long unwatchedMs = query.request().autoAck() ? 0 : WATCH_AFTER_MS;
       if (waits() && !ended.await(unwatchedMs, TimeUnit.MILLISECONDS)) {
         onGone = ended::countDown;
@@ -287,7 +287,7 @@ public final class Pops implements AutoCloseable {
       }
     }
 
-    /** Gives the place up, and the messages back that were taken for it. */
+    /** Cancels the pop, and releases the messages that were leased for it. */
     void abandon() {
       counters.popsAbandoned.increment();
       ticket.cancel();
@@ -295,7 +295,7 @@ public final class Pops implements AutoCloseable {
     }
   }
 
-  /** Ends the looking; what is parked is answered by the engine's end. */
+  /** Stops the periodic check; the engine answers the parked pops when it closes. */
   @Override
   public void close() {
     parked.close();

@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * Writes the answer of a push: an element per item, in request order. The names in snake case are
- * the contract's; the camel-case ones repeat them for clients that expect those.
+ * Queen MQ's; the camel-case ones repeat them for clients that expect those.
  */
 public final class PushAnswer {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");

@@ -41,7 +41,7 @@ final class Riders implements AutoCloseable {
     kv = new KvBatch(store, tenant, body.kv(), true);
   }
 
-  /** A 403, since a consumer that tries again and again would only lose its lease. */
+  /** Refuses with 403, not 503: a consumer that kept retrying would only lose its lease. */
   private static Refusal paused(String family) {
     var problem = Refusal.paused(family).problem;
     return new Refusal(403, problem.code(), problem.getMessage());

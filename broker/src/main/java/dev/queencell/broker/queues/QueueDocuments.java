@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The documents of the management routes. A key of the contract whose value nobody counts here is
+ * The documents of the management routes. A key of Queen MQ's API whose value nobody counts here is
  * {@code null}, never a made-up number.
  */
 record QueueDocuments(QueueView queue) {

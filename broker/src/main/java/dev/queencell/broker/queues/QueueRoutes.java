@@ -45,7 +45,7 @@ public record QueueRoutes(
 
   private Document statuses(UUID tenant, Query query) {
     var page = Page.of(query, LIMIT_DEFAULT);
-    // The contract names a window; queues are listed as they are now, whatever it is.
+    // The time window is validated but not applied: queues are listed as they are now.
     Window.of(query);
     var scope = query.scope(tenant);
     var found =

@@ -51,7 +51,10 @@ final class Batch {
     this.endBytes = file.replayedBytes();
   }
 
-  /** Reads the oldest records; null when none is durable, or when their file had to go aside. */
+  /**
+   * Reads the oldest records; null when none is durable, or their file is corrupt and was set
+   * aside.
+   */
   static Batch oldest(Spool spool) throws IOException {
     var file = spool.oldest();
     if (file == null) {

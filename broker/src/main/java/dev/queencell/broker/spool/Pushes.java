@@ -153,7 +153,9 @@ public final class Pushes implements AutoCloseable {
     return new Result(outcomes, false);
   }
 
-  /** Waits a moment for the replay; tells of each item whether something is still before it. */
+  /**
+   * Waits briefly for the replay; returns the items whose partitions still have spooled messages.
+   */
   private BitSet awaitSpooledPredecessors(UUID tenant, List<PushItem> items) {
     long waitMs = engine.role() == Engine.Role.LOADING ? 0 : REPLAY_WAIT_MS;
     return spool.pending.awaitReplayed(PendingPartitions.of(tenant, items), waitMs);
@@ -212,7 +214,7 @@ public final class Pushes implements AutoCloseable {
     return spoolFailed(tenant, items, failed);
   }
 
-  /** Spools those of a push that the database did not take and that may be pushed anew. */
+  /** Spools the items that were not committed, and those in doubt that deduplication covers. */
   private List<PushOutcome> spoolFailed(
       UUID tenant, List<PushItem> items, List<PushOutcome> outcomes) {
     var again = new ArrayList<Integer>();
@@ -253,7 +255,7 @@ public final class Pushes implements AutoCloseable {
         .toList();
   }
 
-  /** With the ids by which the replay stores it, minted now where the client gave none. */
+  /** The item with a message id and a transaction id, which stay the same in every replay. */
   private PushItem named(PushItem item) {
     UUID id;
     synchronized (mint) {
@@ -282,7 +284,7 @@ public final class Pushes implements AutoCloseable {
     return Optional.ofNullable(spool).map(open -> open.config.directory());
   }
 
-  /** Spools nothing any more: producers are told to go elsewhere instead. */
+  /** Stops spooling: a push that the engine can't take is refused from now on. */
   public void stopSpooling() {
     stopping = true;
   }

@@ -72,7 +72,7 @@ final class Replay implements Runnable {
     running.countDown();
   }
 
-  /** Rests, but not beyond the close. */
+  /** Sleeps, but wakes when the replay is closed. */
   private void rest(long restMs) throws InterruptedException {
     var _ = running.await(restMs, TimeUnit.MILLISECONDS);
   }
@@ -132,7 +132,7 @@ final class Replay implements Runnable {
         entries.getFirst().attempts++;
         return;
       }
-      // One of them is to blame: the others must not share its fate.
+      // One record caused the failure: each is retried alone, so that the others are stored.
       for (var entry : entries) {
         int attempts = entry.attempts;
         push(tenant, List.of(entry));

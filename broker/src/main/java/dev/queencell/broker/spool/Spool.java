@@ -90,7 +90,7 @@ public final class Spool implements AutoCloseable {
         return false;
       }
       directory.bytes.addAndGet(size);
-      // Counted before it is durable: what the same client sends next must line up behind it.
+      // Counted before it is durable, so that a later push to the partition can't overtake it.
       pending.add(places);
       queue.add(new Append(records, places, size, durable));
       writer.execute(this::flush);
@@ -154,7 +154,7 @@ public final class Spool implements AutoCloseable {
     }
   }
 
-  /** Whether nothing waits, neither here nor on its way here. */
+  /** Whether no record waits for its flush or its replay. */
   boolean isEmpty() {
     return pending.records() == 0;
   }
@@ -165,13 +165,13 @@ public final class Spool implements AutoCloseable {
         pending.records(), directory.bytes.get(), failed.files(), failed.bytes(), healthy);
   }
 
-  /** Refuses from now on; what is on its way is still made durable. */
+  /** Refuses new appends; the queued ones are still flushed. */
   synchronized void stop() {
     writer.shutdown();
     pending.endWaits();
   }
 
-  /** Makes durable what is on its way. What is not replayed waits for the next start. */
+  /** Flushes the queued appends. Records that are not replayed wait for the next start. */
   @Override
   public void close() {
     stop();

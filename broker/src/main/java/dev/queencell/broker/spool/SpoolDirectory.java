@@ -100,7 +100,7 @@ final class SpoolDirectory implements AutoCloseable {
       return true;
     } catch (IOException | RuntimeException e) {
       LOG.error("can't write to the spool: {}", e.toString());
-      // Replayed as far as it goes; what a failed flush left on the disk, nobody knows.
+      // After a failed flush the file's tail is unknown: the file is replayed, but not appended to.
       active = null;
       return false;
     }

@@ -81,7 +81,7 @@ public final class MetricsPages {
     new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
     primaryMeters();
-    contractMeters();
+    queenMeters();
     clusterMeters();
     engineMeters();
     gateMeters(pushes, maintenance);
@@ -98,7 +98,7 @@ public final class MetricsPages {
     meters.gauge("queencell.http.body.budget.free.bytes", "Free request budget", bodies::freeBytes);
   }
 
-  /** The JSON page. Rates are 0 by contract: whoever wants one takes two pages. */
+  /** The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages. */
   ObjectNode json() {
     refresh();
     var s = stats;
@@ -167,7 +167,7 @@ public final class MetricsPages {
     }
   }
 
-  private void contractMeters() {
+  private void queenMeters() {
     counter("queen.process.push.requests", "Push requests", EngineStats::pushRequests);
     counter("queen.process.push.messages", "Messages pushed", EngineStats::pushMessages);
     counter("queen.process.pop.requests", "Pop requests", EngineStats::popRequests);

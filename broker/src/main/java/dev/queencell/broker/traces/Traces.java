@@ -33,7 +33,7 @@ public record Traces(WriterCalls calls) {
   /** Traces of one message that are read at most. */
   static final int OF_MESSAGE_MAX = 1_000;
 
-  /** Stored with every trace by the contract; there are no workers to tell apart. */
+  /** Queen MQ's API shows this worker id with every trace; there are no workers to tell apart. */
   private static final String WORKER_ID = "seg-rust";
 
   /**
@@ -181,7 +181,7 @@ public record Traces(WriterCalls calls) {
     return Document.of("trace_names", names).put("total", total).put("pagination", page);
   }
 
-  /** Reads speak snake_case, as the contract has it. */
+  /** A trace as reads show it: in snake_case, as in Queen MQ. */
   private static Document trace(ResultSet row) throws SQLException {
     return Document.of("id", row.getString("id"))
         .put("event_type", row.getString("event_type"))

@@ -48,9 +48,9 @@ class PayloadCipherTest {
     assertArrayEquals(bytes, open(cipher, cipher.seal(bytes, 0, bytes.length)), "seed " + seed);
   }
 
-  /** Opened by hand, as another implementation of the contract would. */
+  /** Opened by hand, as another implementation of the envelope would. */
   @Test
-  void theEnvelopeIsTheContracts() throws Exception {
+  void theEnvelopeIsThatOfQueenMq() throws Exception {
     var envelope = Json.mapper().readTree(seal("\"secret\""));
     assertEquals(3, envelope.size());
     var base64 = Base64.getDecoder();

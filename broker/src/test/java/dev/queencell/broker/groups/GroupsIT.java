@@ -284,7 +284,7 @@ class GroupsIT {
   }
 
   @Test
-  void aSeekToNowhereIsRefusedInTheContractsWords() {
+  void aSeekToNowhereIsRefusedInTheWordsOfQueenMq() {
     client.push(queue, "p", "1");
     var vague = seek("g", "", "{}");
     assertEquals(400, vague.status());

@@ -32,7 +32,7 @@ class PopAnswerTest {
   private static final UUID ID = UUID.fromString("0189ffff-0000-7000-8000-00000000000a");
 
   @Test
-  void anAnswerHasTheKeysOfTheContract() {
+  void anAnswerHasTheKeysOfQueenMq() {
     var frames = new Frames.Writer(64);
     frames.add(ID, null, null, null, Slice.utf8("1"), 0);
     frames.add(

@@ -3,7 +3,7 @@ package dev.queencell.http.link;
 import dev.queencell.http.Headers;
 import java.nio.ByteBuffer;
 
-/** The caller of an {@link AsyncClient}, told by one thread at a time; it must not block. */
+/** Receives the answer to a {@link Call}. One thread at a time calls it, and it must not block. */
 public interface AnswerReceiver {
   /** Discards the answer, and ignores a failure. */
   AnswerReceiver NOBODY =
@@ -30,29 +30,29 @@ public interface AnswerReceiver {
       };
 
   /**
-   * The answer has begun.
+   * The status and the header fields of the answer have arrived.
    *
    * @param lengthBytes of its body; -1 when that is not announced
    */
   void begins(int status, Headers headers, long lengthBytes);
 
-  /** Bytes of the body, good until this returns. */
+  /** The next bytes of the body; the buffer is valid only until this method returns. */
   void body(ByteBuffer bytes);
 
   /**
-   * That was all that is here now.
+   * All bytes of the body that have arrived so far were delivered.
    *
-   * @return false to be given no more before {@link Call#resume}
+   * @return false to pause the body until {@link Call#resume}
    */
   boolean more();
 
-  /** That was all. The connection is free for others. */
+  /** The answer is complete, and its connection is free for other calls. */
   void ends();
 
-  /** There is no answer, or no more of it. The last that is told. */
+  /** The call failed before or during its answer. No other callback follows. */
   void fails(Failure failure);
 
-  /** It was not answered within a quarter of a second, and goes on. Told at most once. */
+  /** The call is still unanswered after about 250 ms, and continues. Called at most once. */
   void onSlowCall();
 
   /** The call broke unanswered and is about to be sent once more, see {@link Call#replace}. */
@@ -62,9 +62,9 @@ public interface AnswerReceiver {
   enum Failure {
     /** No connection: nothing of the request was sent. */
     UNREACHABLE,
-    /** The connection broke: what was asked for may have been done. */
+    /** The connection broke: the server may have carried the request out. */
     BROKEN,
-    /** Silence for longer than the call had. */
+    /** The server was silent for longer than the call's timeout. */
     TIMED_OUT,
     /** The request's own body ended early, see {@link Upload}. */
     CUT_SHORT,

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * that may be repeated and whose used connection ended without a byte of an answer is sent once
  * more, on a new one.
  *
- * <p>Nothing has a timer of its own: one look, four times a second, ends what is late.
+ * <p>No call has a timer of its own: one sweep, four times a second, times out the overdue calls.
  *
  * <p>Thread-safe. Give it to one server.
  */
@@ -41,7 +41,7 @@ public final class AsyncClient {
 
   private final Queue<Address> brokenOff = new ConcurrentLinkedQueue<>();
 
-  /** Seen by the looking thread alone. */
+  /** The open calls. Confined to the sweeping thread. */
   private final List<Call> waiting = new ArrayList<>();
 
   private final boolean links;
@@ -55,7 +55,7 @@ public final class AsyncClient {
     this.links = links;
   }
 
-  /** The server whose threads are used. */
+  /** Makes this client run on the selectors of a server. */
   public void attach(WatchedConnector used) {
     server = used;
     outlets =
@@ -65,7 +65,7 @@ public final class AsyncClient {
   }
 
   /**
-   * A request that {@link Call#send} sends.
+   * Prepares a call, which {@link Call#send} sends.
    *
    * @param request head and body
    * @param repeatable whether it may be sent once more
@@ -86,12 +86,12 @@ public final class AsyncClient {
     brokenOff.add(new Address(host, port));
   }
 
-  /** Connections that carry a call, or will. */
+  /** The number of open calls, each of which has or needs a connection. */
   public int connectionsInUse() {
     return inUse.get();
   }
 
-  /** Connections kept for later. */
+  /** The number of idle connections in the pool. */
   public int connectionsIdle() {
     return outlets.values().stream().mapToInt(outlet -> outlet.idle.count()).sum();
   }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** A request of an {@link AsyncClient} and what has become of it. */
+/** One request of an {@link AsyncClient}, with its deadline and its progress. */
 public final class Call {
   private final AsyncClient client;
   final AsyncClient.Address address;
@@ -24,10 +24,13 @@ public final class Call {
   int number;
   int bytesToCome;
 
-  /** Null when it is part of the request, and at the end: the list of calls keeps this longer. */
+  /**
+   * A body sent apart from the head, or null. Cleared at the end, since the sweep keeps the call
+   * longer.
+   */
   private ByteBuffer body;
 
-  /** Null when the request is whole. */
+  /** A streamed body; null when the whole request is in memory. */
   Upload upload;
 
   private volatile long deadlineNanos;
@@ -36,7 +39,7 @@ public final class Call {
   private volatile boolean over;
   private boolean repeated;
 
-  /** Seen by the looking thread alone. */
+  /** Confined to the sweeping thread. */
   private boolean reportedSlow;
 
   Call(
@@ -55,37 +58,39 @@ public final class Call {
     this.deadlineNanos = System.nanoTime() + timeoutNanos;
   }
 
-  /** No link carries it: servers answer only a few kinds of requests there. */
+  /** Keeps the call off the link, where servers answer only a few kinds of requests. */
   public Call overHttp() {
     overHttp = true;
     return this;
   }
 
-  /** Its answer has no body, whatever length that announces. */
+  /** Marks a HEAD request: the answer has no body, whatever length it announces. */
   public Call forHead() {
     isHead = true;
     return overHttp();
   }
 
-  /** Its body, when that is too large to be copied behind its head. */
+  /** Attaches a body that is too large to be copied into the buffer of the head. */
   public Call with(byte[] large) {
     body = ByteBuffer.wrap(large);
     return overHttp();
   }
 
-  /** Its body is yet to come. Nothing of the answer is read before that has been sent. */
+  /** Attaches a streamed body. The answer is not read before the whole body is sent. */
   public Call with(Upload body) {
     upload = body;
     held = true;
     return overHttp();
   }
 
-  /** Sends it on any selector. */
+  /** Sends the call on any selector. */
   public void send() {
     send(null);
   }
 
-  /** Sends it on a selector, whose thread tells the receiver, perhaps before this returns. Once. */
+  /**
+   * Sends the call, once. The selector's thread calls the receiver, perhaps before this returns.
+   */
   public void send(SelectorThread selector) {
     outlet = client.outlet(selector);
     client.inUse.incrementAndGet();
@@ -93,13 +98,13 @@ public final class Call {
     outlet.selector.soonest(() -> outlet.send(this));
   }
 
-  /** Replaces what is sent once more. Only within {@link AnswerReceiver#repeats}. */
+  /** Replaces the request for a retry. Allowed only within {@link AnswerReceiver#repeats}. */
   public void replace(ByteBuffer next, long timeoutMs) {
     request = next;
     timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
   }
 
-  /** Ends it as {@link AnswerReceiver.Failure#CANCELLED} soon, unless it has ended before. */
+  /** Fails the call as {@link AnswerReceiver.Failure#CANCELLED}, unless it ends first. */
   public void cancel() {
     failSoon(AnswerReceiver.Failure.CANCELLED);
   }
@@ -126,7 +131,7 @@ public final class Call {
     outlet.later(() -> fail(failure));
   }
 
-  /** The receiver takes more. */
+  /** Resumes an answer that the receiver has paused. */
   public void resume() {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     held = false;
@@ -136,13 +141,13 @@ public final class Call {
     }
   }
 
-  /** A link carries it under this number. */
+  /** Records the link that carries the call, and the call's number on that link. */
   void sentOver(LinkClient link, int asNumber) {
     number = asNumber;
     connection.set(link);
   }
 
-  /** Sends it over a connection of its own; false when that has ended. */
+  /** Sends the call over an HTTP connection; false when the connection has closed. */
   boolean sendOver(ClientConnection own) {
     connection.set(own);
     return own.begin(this);
@@ -153,8 +158,8 @@ public final class Call {
   }
 
   /**
-   * The other side has a piece of the upload to take, and as long for it as for an answer; or has
-   * taken it, and whoever sends the next one may take its time.
+   * Runs the timeout while the server has a piece of the upload to read, and pauses it while the
+   * client has the next piece to send.
    */
   void awaitsServer(boolean piece) {
     deadlineNanos = System.nanoTime() + timeoutNanos;
@@ -183,7 +188,7 @@ public final class Call {
 
   boolean more() {
     deadlineNanos = System.nanoTime() + timeoutNanos;
-    // Said before it is asked: the answer may be taken back on another thread at once.
+    // Set before the receiver is asked, since another thread may resume the call at once.
     held = true;
     boolean goesOn = receiver.more();
     if (goesOn) {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A connection of an {@link Outlet}. Read by the selector's thread alone, which also watches it
- * while it is idle: what comes then, bytes or an end, ends it.
+ * while it is idle: any byte or end of stream then closes the connection.
  */
 final class ClientConnection extends AbstractConnection
     implements HttpParser.ResponseHandler, Transport {
@@ -32,13 +32,13 @@ final class ClientConnection extends AbstractConnection
   /** In {@link #current} once the connection has ended. */
   private static final Object GONE = new Object();
 
-  /** A server that stops leaves its idle connections open for longer. */
+  /** A stopping server keeps its idle connections open for longer than this. */
   private static final long VALIDATE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final int HEAD_BYTES_MAX = 32 * 1024;
   private static final int INTERIM_STATUS_MAX = 199;
 
-  /** Then the selector's thread turns to others, even if there is more to read. */
+  /** After so many reads the selector serves other connections, even if more data waits. */
   private static final int READS_PER_TURN = 8;
 
   private final Outlet outlet;
@@ -47,13 +47,13 @@ final class ClientConnection extends AbstractConnection
   private final Callback fillable =
       Callback.from(InvocationType.NON_BLOCKING, this::onFillable, ignored -> ended());
 
-  /** The call that it carries; null while idle; {@link #GONE}. */
+  /** The current call; null while the connection is idle; {@link #GONE} once it has closed. */
   private final AtomicReference<Object> current = new AtomicReference<>();
 
   private volatile boolean reused;
   volatile long idleSinceNanos;
 
-  /** Some of a request has yet to be taken; an answer before that leaves no connection to keep. */
+  /** The request is not written completely; an answer at this time rules out reuse. */
   private volatile boolean sending;
 
   /** Nothing of an answer is read before the request is whole. Of the selector's thread alone. */
@@ -77,7 +77,7 @@ final class ClientConnection extends AbstractConnection
     parser.setHeaderCacheSize(0);
   }
 
-  /** Has it carry a call; false when it has ended. */
+  /** Sends a call on this connection; false when the connection has closed. */
   boolean begin(Call call) {
     if (!current.compareAndSet(null, call)) {
       return false;
@@ -87,7 +87,7 @@ final class ClientConnection extends AbstractConnection
       Thread.ofVirtual().name("upload").start(() -> upload(call));
       return true;
     }
-    // What the other side does not take at once is sent when it does.
+    // Bytes that the socket does not accept now are written when it becomes writable.
     sending = true;
     getEndPoint()
         .write(
@@ -131,8 +131,9 @@ final class ClientConnection extends AbstractConnection
   }
 
   /**
-   * Whether the other side has ended it, which the selector may have yet to be told. Asked before a
-   * call that may be sent only once. Under load no connection rests for long enough to be asked.
+   * Whether the server has closed this idle connection, which the selector may not know yet.
+   * Checked before a call that can't be retried. Under load no connection is idle long enough for
+   * the check.
    */
   boolean hasEnded() {
     if (!reused || System.nanoTime() - idleSinceNanos < VALIDATE_AFTER_IDLE_NANOS) {
@@ -255,7 +256,7 @@ final class ClientConnection extends AbstractConnection
     }
   }
 
-  /** The other side has ended it, which may be the end of an answer. */
+  /** The server has closed the connection, which may mark the end of an answer's body. */
   private void atEnd() {
     parser.atEOF();
     if (current.get() instanceof Call call) {

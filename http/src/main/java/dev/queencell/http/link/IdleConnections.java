@@ -8,8 +8,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connections of an {@link Outlet} that carry nothing now; the one that was used last is used
- * first.
+ * The pool of idle connections of an {@link Outlet}; the most recently used one is reused first.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +51,7 @@ final class IdleConnections {
     }
   }
 
-  /** Closes those that were not used for a minute. */
+  /** Closes the connections that have been idle for a minute. */
   void closeExpired(long nanoTime) {
     var expired = new ArrayList<ClientConnection>();
     synchronized (this) {

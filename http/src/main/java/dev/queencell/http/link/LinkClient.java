@@ -18,14 +18,14 @@ import org.eclipse.jetty.io.EndPoint;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The end of a link that asks. */
+/** The client's end of a link: it sends requests and reads their answers. */
 final class LinkClient extends LinkEnd implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(LinkClient.class);
 
   private static final HttpField JSON =
       new PreEncodedHttpField(HttpHeader.CONTENT_TYPE, MimeTypes.Type.APPLICATION_JSON.asString());
 
-  /** Beyond this calls go over HTTP: the other end takes nothing. */
+  /** With more unsent bytes than this the server is not reading, and calls go over HTTP. */
   private static final int REQUESTS_BYTES_MAX = 4 * 1024 * 1024;
 
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -34,7 +34,7 @@ final class LinkClient extends LinkEnd implements Transport {
   private final Map<Integer, Call> calls = new HashMap<>();
   private int lastNumber;
 
-  /** The other end is about to stop. */
+  /** The server has announced its shutdown. */
   private boolean leaving;
 
   private long leavingSinceNanos;
@@ -44,17 +44,17 @@ final class LinkClient extends LinkEnd implements Transport {
     this.outlet = outlet;
   }
 
-  /** True when the other end takes nothing more: there is no use in asking it another way. */
+  /** True when the server is shutting down, and would refuse a call over HTTP too. */
   boolean isLeaving() {
     return leaving;
   }
 
-  /** True for a moment after that, in which nobody else can be there yet. */
+  /** True for a moment after the announcement, in which no successor can listen yet. */
   boolean hasJustLeft() {
     return leaving && System.nanoTime() - leavingSinceNanos < LEFT_NANOS;
   }
 
-  /** Carries a call; false when it can't. */
+  /** Sends a call over this link; false when the link is closed or full, or the call too large. */
   boolean begin(Call call) {
     var request = call.request()[0];
     if (isClosed()
@@ -102,7 +102,7 @@ final class LinkClient extends LinkEnd implements Transport {
     }
   }
 
-  /** A call has had all that it gets from here. */
+  /** Forgets a call that gets no further frame from this link. */
   private void over(int number) {
     calls.remove(number);
     closeIfDrained();
@@ -124,7 +124,7 @@ final class LinkClient extends LinkEnd implements Transport {
     }
     var call = calls.get(number);
     if (call == null) {
-      // Dropped meanwhile.
+      // The call was cancelled or has timed out.
       return;
     }
     try {

@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
  * Kind}, the number of the request it belongs to, and what the kind says. A request is the very
  * bytes that HTTP would carry, so that it can go that way instead.
  *
- * <p>What a turn of the selector's thread has to say goes out in one write at the turn's end, and
- * is most often read in one: that, and that nobody parses what the other has just written, is what
- * a link is for. An answer is sent piece by piece, the next one when it is asked for, so that a
- * slow reader of one does not hold up the others.
+ * <p>All frames of one turn of the selector go out in one write at the turn's end, and usually
+ * arrive in one read. A link exists for that, and to spare both ends the HTTP parser. An answer is
+ * sent piece by piece, the next one when it is asked for, so that a slow reader of one does not
+ * hold up the others.
  *
  * <p>Used by the selector's thread alone.
  */
@@ -50,7 +50,7 @@ abstract class LinkEnd extends AbstractConnection {
      * a byte of content it is a half-close: the request is to wait no more, and its answer is read.
      */
     CANCEL(2),
-    /** The next piece may come. */
+    /** The client asks for the next piece of a body. */
     MORE(3),
     /** Status, header fields, length of the body and its first piece. */
     ANSWER(4),
@@ -60,11 +60,11 @@ abstract class LinkEnd extends AbstractConnection {
     ELSEWHERE(6),
     /** There is no answer. */
     BROKEN(7),
-    /** The end that says it is there; belongs to no request. */
+    /** A heartbeat; belongs to no request. */
     ALIVE(8),
     /**
-     * The end that answers is about to stop: it answers what was asked, and nothing more is to be
-     * asked. Belongs to no request; said only to an end that knows it.
+     * The server is shutting down: it answers the open requests and takes no new one. Belongs to no
+     * request; sent only to a client that has announced {@link #KNOWS_LAST}.
      */
     LAST(9);
 
@@ -87,34 +87,34 @@ abstract class LinkEnd extends AbstractConnection {
 
   private static final Logger LOG = LoggerFactory.getLogger(LinkEnd.class);
 
-  /** Of a body, in one frame. */
+  /** The most bytes of an answer's body in one frame. */
   static final int PIECE_BYTES_MAX = 32 * 1024;
 
-  /** Kind and number. */
+  /** The size of a frame's kind and request number. */
   private static final int FRAME_HEADER_BYTES = 1 + Integer.BYTES;
 
-  /** A request and some more than a head that HTTP would take. */
+  /** The largest request on a link, head and body together. */
   static final int REQUEST_BYTES_MAX = 256 * 1024;
 
   private static final int FRAME_BYTES_MAX = REQUEST_BYTES_MAX + FRAME_HEADER_BYTES;
   private static final int BUFFER_BYTES = 32 * 1024;
 
-  /** A larger one, grown in a burst, is not kept. */
+  /** A write buffer that a burst has grown beyond this is not reused. */
   private static final int BUFFER_BYTES_KEPT = 512 * 1024;
 
-  /** With so much for the other end to take, answers wait where they are. */
+  /** Back-pressure: with so many unsent bytes, further answers are not copied into the buffer. */
   private static final int FULL_BYTES = 1024 * 1024;
 
-  /** An other end that leaves so much untaken is as good as gone. */
+  /** The link is closed when the peer leaves so many bytes unread. */
   private static final int BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
 
-  /** Each end says that it is there, since a machine that is gone sends no end. */
+  /** Each end sends heartbeats, since a dead machine closes no connection. */
   private static final long HEARTBEAT_MS = 5_000;
 
-  /** A process may be stopped for a while and go on. */
+  /** A peer counts as dead after this silence; a paused process may resume before. */
   private static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
-  /** Then the selector's thread turns to others, even if there is more to read. */
+  /** After so many reads the selector serves other connections, even if more data waits. */
   private static final int READS_PER_TURN = 8;
 
   final SelectorThread selector;
@@ -135,7 +135,10 @@ abstract class LinkEnd extends AbstractConnection {
   /** Tasks that wait for room in {@link #out}. */
   private final Queue<Runnable> waiting = new ArrayDeque<>();
 
-  /** A flush is to come, or a write is under way. Read by whoever waits for the end of it. */
+  /**
+   * A flush is scheduled, or a write is under way. A stopping server reads this from another
+   * thread.
+   */
   private volatile boolean flushing;
 
   private boolean closed;
@@ -152,41 +155,41 @@ abstract class LinkEnd extends AbstractConnection {
   }
 
   /**
-   * A frame has come.
+   * Handles a received frame.
    *
-   * @param content good until this returns
+   * @param content valid only until this method returns
    * @throws IOException when it breaks the protocol
    */
   abstract void frame(Kind kind, int number, ByteBuffer content) throws IOException;
 
-  /** Frames that were read together follow; what is returned is run after the last one. */
+  /** Called before the frames of one read; the returned task runs after the last of them. */
   Runnable burst() {
     return () -> {};
   }
 
-  /** The link has ended, whyever. Once. */
+  /** Called once when the link has closed, for whatever reason. */
   abstract void ended();
 
   final boolean isClosed() {
     return closed;
   }
 
-  /** Whether something that was said may not have been written. From any thread. */
+  /** Whether a frame may not have reached the socket yet. Any thread may ask. */
   final boolean hasUnwrittenFrames() {
     return flushing;
   }
 
-  /** Bytes that the other end has yet to take. */
+  /** The bytes of frames that have not reached the socket yet. */
   final int backlogBytes() {
     return out.position() + sending.remaining();
   }
 
-  /** A frame without content. */
+  /** Writes a frame without content. */
   final void writeFrame(Kind kind, int number) {
     writeFrame(kind, number, 0);
   }
 
-  /** Does something once the other end has room for it: at once, most often. */
+  /** Runs a task as soon as the write buffer has room, which usually is at once. */
   final void whenWritable(Runnable task) {
     if (closed || out.position() < FULL_BYTES) {
       task.run();
@@ -195,7 +198,7 @@ abstract class LinkEnd extends AbstractConnection {
     }
   }
 
-  /** Begins a frame; its content is put into what is returned before anything else is said. */
+  /** Begins a frame; the caller puts the content into the returned buffer before the next frame. */
   final ByteBuffer writeFrame(Kind kind, int number, int contentBytes) {
     if (closed) {
       out.clear();
@@ -224,7 +227,7 @@ abstract class LinkEnd extends AbstractConnection {
   @Override
   public void onOpen() {
     super.onOpen();
-    // Its beat tells sooner.
+    // Heartbeats detect a dead peer sooner than the idle timeout would.
     getEndPoint().setIdleTimeout(0);
     selector.later(this::read);
     scheduler.schedule(() -> selector.later(this::heartbeat), HEARTBEAT_MS, TimeUnit.MILLISECONDS);
@@ -241,7 +244,7 @@ abstract class LinkEnd extends AbstractConnection {
     }
     long now = System.nanoTime();
     if (now - heartbeatNanos >= 2 * TimeUnit.MILLISECONDS.toNanos(HEARTBEAT_MS)) {
-      // This process was stopped itself; what came meanwhile has yet to be read.
+      // This process was paused itself, so the peer's heartbeats may lie unread in the socket.
       lastReadNanos = now;
     }
     heartbeatNanos = now;
@@ -261,7 +264,7 @@ abstract class LinkEnd extends AbstractConnection {
     selector.now(this::read);
   }
 
-  /** From any thread. The other end knows even if the selector has stopped. */
+  /** Closes the socket from any thread, so the peer notices even if the selector has stopped. */
   @Override
   public void close() {
     super.close();
@@ -280,14 +283,14 @@ abstract class LinkEnd extends AbstractConnection {
     } catch (RuntimeException e) {
       LOG.error("what came over a link could not be taken", e);
     } finally {
-      // Also after an Error: nobody would read it again.
+      // Also after an Error: without read interest the link would hang.
       if (!readable) {
         end();
       }
     }
   }
 
-  /** Reads what is there, but not for ever; false at the end. */
+  /** Reads the available frames, up to a bound; false at the end of the stream. */
   private boolean readSome() throws IOException {
     for (int i = 0; i < READS_PER_TURN && !closed; i++) {
       int read = getEndPoint().fill(in);
@@ -335,7 +338,7 @@ abstract class LinkEnd extends AbstractConnection {
     BufferUtil.compact(in);
   }
 
-  /** For a frame that has begun to come. */
+  /** Makes room in the read buffer for a frame that has arrived in part. */
   private void makeRoom(int bytes) {
     if (in.capacity() < bytes) {
       in = ByteBuffer.allocate(bytes + BUFFER_BYTES).put(in).flip();
@@ -389,7 +392,7 @@ abstract class LinkEnd extends AbstractConnection {
     }
   }
 
-  /** Most often called before the write returns. */
+  /** Completes a write; usually called before the write itself returns. */
   private void written() {
     sendingLost.clear();
     while (!closed && !waiting.isEmpty() && out.position() < FULL_BYTES) {

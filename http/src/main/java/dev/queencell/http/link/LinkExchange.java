@@ -40,7 +40,7 @@ final class LinkExchange implements AsyncExchange {
   private Runnable onFailed;
   private Runnable onOver = () -> {};
 
-  // Of an answer that is watched: when its last piece was taken, and the next look at that.
+  // Stall detection: when the client last asked for a piece, and the next check.
   private long pieceNanos;
   private Scheduler.Task nextStallCheck;
 
@@ -49,10 +49,10 @@ final class LinkExchange implements AsyncExchange {
   /** Guarded by this: a watch begins on another thread. */
   private boolean ended;
 
-  /** Nobody reads the answer. Of the selector's thread alone. */
+  /** The client has cancelled the request. Confined to the selector's thread. */
   private boolean gone;
 
-  /** Guarded by this; null while nobody watches. */
+  /** Guarded by this; null while no watch is open. */
   private Runnable onGone;
 
   private LinkExchange(
@@ -65,7 +65,7 @@ final class LinkExchange implements AsyncExchange {
     this.body = body;
   }
 
-  /** Reads a request; null when it is not written as one. */
+  /** Parses the content of a request frame; null when it is no HTTP request. */
   static LinkExchange read(LinkServer link, int number, ByteBuffer request) {
     var bytes = request.array();
     int at = request.arrayOffset() + request.position();
@@ -236,7 +236,8 @@ final class LinkExchange implements AsyncExchange {
   }
 
   /**
-   * Tells the watch that the client has ended its side; under the lock, so never after the watch.
+   * Reports the client's half-close to the watch; under the lock, so never after the watch is
+   * closed.
    */
   synchronized void clientEnded() {
     ended = true;
@@ -246,7 +247,7 @@ final class LinkExchange implements AsyncExchange {
     }
   }
 
-  /** Nobody waits for the answer any more. */
+  /** The client has cancelled the request, or the link has closed. */
   void gone() {
     if (over) {
       return;
@@ -284,7 +285,7 @@ final class LinkExchange implements AsyncExchange {
     }
   }
 
-  /** The other end has taken the last piece. */
+  /** Sends the next piece of the answer, which the client has asked for. */
   void sendPiece() {
     if (answer == null) {
       return;

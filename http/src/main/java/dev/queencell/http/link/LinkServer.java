@@ -74,7 +74,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
     callback.succeeded();
   }
 
-  /** Nothing may have come yet: the other end waits for the answer. */
+  /** Closes the link if bytes came before the answer to the upgrade, which the protocol forbids. */
   @Override
   public void onUpgradeTo(ByteBuffer early) {
     if (early != null && early.hasRemaining()) {
@@ -130,7 +130,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
     }
   }
 
-  /** Tells the other end that this one is about to stop. From any thread. */
+  /** Tells the client that this server is shutting down. Any thread may call it. */
   public void announceShutdown() {
     if (knowsLast) {
       shutdownAnnounced = true;
@@ -139,8 +139,8 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   }
 
   /**
-   * Whether ending it now could lose something: an answer, or a request that is on its way. An end
-   * that was told to ask nothing more ends the link itself, behind the last answer.
+   * Whether closing the link now could lose an answer, or a request on its way. A client that knows
+   * of the shutdown closes the link itself after the last answer.
    */
   public boolean isNeeded() {
     return shutdownAnnounced || hasUnwrittenFrames();

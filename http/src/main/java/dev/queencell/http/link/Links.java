@@ -25,10 +25,10 @@ final class Links {
   private static final int HANDSHAKE_TIMEOUT_MS = 2_000;
   private static final int HANDSHAKE_BYTES_MAX = 4 * 1024;
 
-  /** After a failure: a server that starts or stops is there again soon. */
+  /** The pause after a failed upgrade: a restarting server is back soon. */
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After a refusal: that is another kind of server. */
+  /** The pause after a refused upgrade: that server offers no links. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final Outlet outlet;
@@ -52,7 +52,7 @@ final class Links {
     return null;
   }
 
-  /** Where one server's link stands. */
+  /** The link to one server, or the state of the attempt to open it. */
   private final class Peer implements OutboundConnection {
     private final AsyncClient.Address address;
     private LinkClient link;
@@ -106,7 +106,7 @@ final class Links {
       }
     }
 
-    /** Byte by byte, so that nothing behind it is read. */
+    /** Reads the head of the answer byte by byte, so that no frame after it is consumed. */
     private static String head(InputStream in) throws IOException {
       var head = new StringBuilder();
       while (head.indexOf("\r\n\r\n") < 0) {

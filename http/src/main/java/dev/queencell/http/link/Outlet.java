@@ -46,7 +46,7 @@ final class Outlet {
     server.register(selector, channel, outbound);
   }
 
-  /** On the selector's thread. */
+  /** Sends a call over the link if it can, else over HTTP. On the selector's thread. */
   void send(Call call) {
     if (call.isOver()) {
       return;
@@ -71,7 +71,7 @@ final class Outlet {
     connect(call);
   }
 
-  /** On a thread of its own: the name may have to be asked for. */
+  /** Opens a connection for a call on a virtual thread, since the DNS lookup may block. */
   void connect(Call call) {
     Thread.ofVirtual().name("connect").start(new Connecting(call)::open);
   }

@@ -3,14 +3,14 @@ package dev.queencell.http.link;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** One buffer that whoever reads takes in turn, so that idle connections hold none. Thread-safe. */
+/** A read buffer that connections share, so that an idle connection holds none. Thread-safe. */
 final class SpareBuffer {
-  /** What is read at once, by whichever connection reads. */
+  /** The size of one read. */
   private static final int BYTES = 32 * 1024;
 
   private final AtomicReference<ByteBuffer> spare = new AtomicReference<>();
 
-  /** An empty buffer: the spare one, or a new one while somebody else has that. */
+  /** An empty buffer: the spare one, or a new one while the spare one is in use. */
   ByteBuffer take() {
     var buffer = spare.getAndSet(null);
     return buffer == null ? ByteBuffer.allocate(BYTES).flip() : buffer;

@@ -27,12 +27,12 @@ public final class Upload {
     this.lengthBytes = lengthBytes;
   }
 
-  /** True once some of it was asked for: it can't be sent from its beginning again. */
+  /** True once reading the body has begun: the call can't be retried then. */
   public boolean isBegun() {
     return begun;
   }
 
-  /** The header field that tells where it ends. */
+  /** Adds {@code Content-Length}, or {@code Transfer-Encoding} when the length is unknown. */
   public void announce(BiConsumer<String, String> header) {
     if (lengthBytes < 0) {
       header.accept("Transfer-Encoding", "chunked");

@@ -14,13 +14,13 @@ import java.util.function.Consumer;
 public interface AsyncExchange extends Executor {
   String method();
 
-  /** As it was sent, escapes and all. */
+  /** The path, not decoded. */
   String path();
 
-  /** As it was sent; null for none. */
+  /** The query string, not decoded; null for none. */
   String query();
 
-  /** Bytes of the body, 0 for none; -1 when that is not announced or a go-ahead is waited for. */
+  /** Bytes of the body, 0 for none; -1 for a chunked body, or with {@code Expect: 100-continue}. */
   long bodyBytes();
 
   /** The value of a header field; null for none. */
@@ -50,8 +50,8 @@ public interface AsyncExchange extends Executor {
   void send(int status, byte[] json, int length, Runnable onFailed);
 
   /**
-   * Looks after a large answer that is about to be sent: it fails when the client takes nothing of
-   * it for so long.
+   * Sets a stall timeout for a large answer that is about to be sent: the answer fails when the
+   * client reads nothing for so long.
    *
    * @param onOver is called once when the answer has been written or has failed
    */
@@ -65,10 +65,10 @@ public interface AsyncExchange extends Executor {
     send(status, body, body.length, () -> {});
   }
 
-  /** Answers that there is nothing. */
+  /** Answers 204, without a body. */
   void sendNothing();
 
-  /** There is nobody to answer to. */
+  /** Ends the request without an answer, because its client has disconnected. */
   void abandon();
 
   /**
@@ -79,8 +79,8 @@ public interface AsyncExchange extends Executor {
   ClientWatch watch(Runnable onGone);
 
   /**
-   * The same at next to no cost, for a wait that most often is short. On the thread that began the
-   * request.
+   * Reports a disconnect like {@link #watch}, but almost for free and with the idle timeout left
+   * on: for waits that are usually short. Only on the selector's thread.
    */
   ClientWatch checkDisconnect(Runnable onGone);
 

@@ -32,7 +32,10 @@ public interface ClientWatch extends AutoCloseable {
     return endPoint::unwatch;
   }
 
-  /** Whether the client has ended its side by now. Costs a read; not while a watch is open. */
+  /**
+   * Whether the client has closed its sending side. Costs a read; not allowed while a watch is
+   * open.
+   */
   static boolean hasEnded(Context ctx) {
     return WatchedEndPoint.of(ServletContextRequest.getServletContextRequest(ctx.req()))
         .hasClientEnded();

@@ -20,18 +20,18 @@ public final class SelectorTurn {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorTurn.class);
   private static final ThreadLocal<SelectorTurn> OWN = ThreadLocal.withInitial(SelectorTurn::new);
 
-  /** Connections that are to go on after what is running in this turn. */
+  /** Connections that resume reading after the current task of this turn. */
   private final Queue<Runnable> afterwards = new ArrayDeque<>();
 
-  /** Whose turn this thread is in; null outside of turns. */
+  /** The selector whose turn this thread is running; null outside of turns. */
   private SelectorThread running;
 
-  /** What this thread has for selectors at the end of {@link #together}; null outside. */
+  /** The tasks that are submitted at the end of {@link #together}; null outside of it. */
   private Map<SelectorThread, List<Runnable>> collected;
 
   private SelectorTurn() {}
 
-  /** Has a selector's thread run something soon; any thread may ask. */
+  /** Submits a task to a selector's thread; any thread may ask. */
   static void submit(SelectorThread selector, Runnable task) {
     var collected = OWN.get().collected;
     if (collected == null) {
@@ -82,7 +82,7 @@ public final class SelectorTurn {
     }
   }
 
-  /** One task's failure is not the others', an error neither: links and clients wait for them. */
+  /** Logs a task's exception or error, so that the remaining tasks of the batch still run. */
   private static void safely(Runnable task) {
     try {
       task.run();
@@ -101,7 +101,9 @@ public final class SelectorTurn {
     }
   }
 
-  /** Jetty's threads, which leave connections that go on in a turn to that turn. */
+  /**
+   * Jetty's thread pool, except that a connection that resumes during a turn stays on the selector.
+   */
   public static final class Threads extends QueuedThreadPool {
     public Threads(int max) {
       super(max);

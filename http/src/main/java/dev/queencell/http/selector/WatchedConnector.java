@@ -49,7 +49,7 @@ public final class WatchedConnector extends ServerConnector {
 
   private static final long OPENING_POLL_NANOS = 200_000;
 
-  /** A selector that stands still for longer keeps nobody from connecting. */
+  /** After this wait a connection is accepted even though the selectors are stalled. */
   private static final long OPENING_WAIT_NANOS_MAX = 100_000_000;
 
   /** The selector that a connection is being registered with; Jetty has no parameter for it. */
@@ -203,7 +203,9 @@ public final class WatchedConnector extends ServerConnector {
       }
     }
 
-    /** Clients' connections alone are counted, and so their ends. */
+    /**
+     * Only a client's connection counts for the connection limit, so only its close is reported.
+     */
     @Override
     protected void endPointClosed(EndPoint endPoint) {
       if (endPoint instanceof WatchedEndPoint) {

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection's socket that can be looked at while a handler blocks, and that asks the kernel no
- * more than it must.
+ * A client's socket that detects a disconnect while a request waits, and makes as few system calls
+ * as it can.
  *
  * <p>Jetty takes a socket out of the selector's interest when it has become readable, puts it in
  * again for the next request, and reads once more to learn that nothing is there: three system
@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * a handler runs the slot for that interest is free. A watch takes the slot: when the socket
  * becomes readable it reads. The end of the stream means that the client has gone; bytes are an
  * early next request and go to a stash that {@link #fill} serves first. {@link #unwatch()} empties
- * the slot again, and since it takes the same lock as the look, no look runs beside the connection.
+ * the slot again, and since it takes the same lock as the watch's read, that read never runs beside
+ * the connection's.
  */
 public final class WatchedEndPoint extends SocketChannelEndPoint {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedEndPoint.class);
@@ -54,19 +55,19 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   /** In flush mode; null while empty. Written under {@link #lock}. */
   private volatile ByteBuffer stash;
 
-  /** Null for none. Of the selector's thread alone. */
+  /** The callback of {@link #checkDisconnect}; null for none. Confined to the selector's thread. */
   private Runnable onDisconnect;
 
-  /** The glance has become a {@link Watch}. Of the selector's thread alone. */
+  /** The disconnect check has opened a {@link Watch}. Confined to the selector's thread. */
   private boolean checkBecameWatch;
 
-  /** The interest stays as it is, see above. Of the selector's thread alone. */
+  /** The socket stays in the selector's read interest. Confined to the selector's thread. */
   private boolean interestKept;
 
-  /** The last read took all there was. */
+  /** The last read emptied the socket's receive buffer. */
   private volatile boolean drained;
 
-  /** An answer waits for the socket to take more, so that the interest must follow. */
+  /** A write is incomplete, so the selector's interest has to be updated. */
   private volatile boolean writing;
 
   WatchedEndPoint(
@@ -98,8 +99,8 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   }
 
   /**
-   * Has the client's end told if the selector notices it while nobody reads or watches: the
-   * interest that stays in while a request is under way is enough for that. On its thread.
+   * Reports a disconnect that the selector notices during a request; the read interest that stays
+   * registered is enough for that. Only on the selector's thread.
    *
    * @param onGone null ends it
    */
@@ -126,7 +127,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     }
   }
 
-  /** The socket has something to tell, and nobody has asked. */
+  /** Reads a socket that became readable during a request: early bytes, or a disconnect. */
   private void probeSocket() {
     synchronized (lock) {
       try {
@@ -220,7 +221,7 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
       interestKept = false;
       return task;
     }
-    // Asked after the interest is noted as served: who wants to read from here on notes it anew.
+    // Checked after Jetty has cleared the interest: a later reader registers it again.
     boolean wanted = isFillInterested();
     if (wanted && getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
       // The first answer of TLS takes milliseconds of arithmetic, for which no request should wait.

@@ -38,10 +38,10 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   /** As many pops as an engine lets wait, and room for what wakes them. */
   private static final int LINKED_REQUESTS_MAX = 120_000;
 
-  /** Null: none over HTTP. */
+  /** The threadless routes for HTTP connections; null for none. */
   private final AsyncRoutes<? super HttpExchange> overHttp;
 
-  /** Null: no links. */
+  /** The threadless routes for links; null when the server offers no links. */
   private final AsyncRoutes<AsyncExchange> overLinks;
 
   /** Requests that may be under way over links, together with those over HTTP. */
@@ -49,7 +49,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
       Math.min(
           LINKED_REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_LINKED_REQUEST_BYTES);
 
-  /** What a refusal says of a request that came while this stops; null: nothing. */
+  /** The {@code x-queen-done} value of a refusal during shutdown; null leaves the header out. */
   private final Done undone;
 
   private final Executor virtualThreads;
@@ -87,7 +87,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     var counted = Callback.from(callback, underWay::decrementAndGet);
     var exchange = new HttpExchange(request, response, counted);
     if (stopping) {
-      // Nothing of it is done: what would be begun now might be cut before its answer.
+      // Refused untouched: a request that began now might be cut off before its answer.
       exchange
           .answerHeader("Connection", "close")
           .send(HttpProblem.unavailable("the server is stopping", "stopping", undone));
@@ -142,7 +142,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     links.remove(link);
   }
 
-  /** On a thread of the request's own. */
+  /** Serves a request by the blocking routes, on the request's virtual thread. */
   private void route(Request sent, Response bareResponse, Callback callback) {
     Request bare = new UnreadBody.LeftToTheAnswer(SentMethod.of(sent));
     var response = new UnreadBody.Draining(bare, bareResponse);
@@ -167,7 +167,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     }
   }
 
-  /** Refuses what comes from now on, and asks the other ends of links for nothing more. */
+  /** Refuses new requests from now on, and announces the shutdown on every link. */
   void refuse() {
     if (!stopping) {
       stopping = true;
@@ -175,7 +175,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     }
   }
 
-  /** Waits until all that was begun has been answered, at most for so long, and ends the links. */
+  /** Waits until the open requests are answered or the timeout is over, then closes the links. */
   void awaitAnswers(long timeoutMs) {
     long deadlineNanos = System.nanoTime() + timeoutMs * 1_000_000;
     try {

@@ -40,7 +40,7 @@ public final class HttpExchange implements AsyncExchange {
   private static final HttpField JSON =
       new PreEncodedHttpField(HttpHeader.CONTENT_TYPE, MimeTypes.Type.APPLICATION_JSON.asString());
 
-  /** A larger body takes of a budget that others may wait for. */
+  /** A larger body holds a share of a memory budget, for which other requests may wait. */
   private static final int SMALL_BYTES_MAX = 16 * 1024;
 
   /** The longest silence of a client while a larger body is read. */
@@ -108,7 +108,7 @@ public final class HttpExchange implements AsyncExchange {
         : 0;
   }
 
-  /** True when the body is not sent before a go-ahead. */
+  /** True for {@code Expect: 100-continue}: the client sends the body only when asked to. */
   public boolean waitsForGoAhead() {
     return request.getHeaders().contains(HttpHeader.EXPECT);
   }
@@ -246,7 +246,7 @@ public final class HttpExchange implements AsyncExchange {
     return request.getConnectionMetaData().getConnection();
   }
 
-  /** The body has been read. */
+  /** Undoes {@link #shortenIdleTimeout}. */
   public void restoreIdleTimeout() {
     if (idleTimeoutMs > 0) {
       WatchedEndPoint.of(request).setIdleTimeout(idleTimeoutMs);

@@ -53,7 +53,7 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int SELECTORS_MAX = 8;
 
-  /** When the server stops and all answers have been given, or their time is over. */
+  /** How long a stop waits for connections to close, after the last answer or the stop timeout. */
   private static final long CONNECTIONS_END_MS_MAX = 500;
 
   private static final Set<String> METHODS = Set.of("GET", "POST", "PUT", "PATCH", "DELETE");
@@ -144,8 +144,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Runs something that gives many answers of {@link AsyncRoutes} on the caller's thread: they are
-   * handed to the thread that sends them all at once, at the end, which wakes it once.
+   * Batches the answers of {@link AsyncRoutes} that a task gives: they are handed to their
+   * selectors at the task's end, which wakes each selector once.
    */
   public static void together(Runnable answering) {
     SelectorTurn.together(answering);

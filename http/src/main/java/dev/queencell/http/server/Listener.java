@@ -112,7 +112,10 @@ public record Listener(
     }
   }
 
-  /** Jetty's connector, on whose selectors {@code client} calls others unless it is null. */
+  /**
+   * Builds Jetty's connector; {@code client}, unless null, makes its calls on the connector's
+   * selectors.
+   */
   ServerConnector connector(Server server, int selectors, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);

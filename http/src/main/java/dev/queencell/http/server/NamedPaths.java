@@ -12,7 +12,7 @@ import java.util.List;
 final class NamedPaths {
   private static final String ROOT = "/api/v1/";
 
-  /** A name may be missing behind the last of these, so that no shorter path holds one. */
+  /** A path with fewer slashes holds no name that contains a slash. */
   private static final int SLASHES_MIN = 5;
 
   /** The most specific ones first. */

@@ -47,7 +47,7 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   /** The end of the body or the failure, which every later read repeats. */
   private Content.Chunk end;
 
-  /** True when a request's body is not as it is read here. */
+  /** True when a request's body is compressed, or not in UTF-8. */
   static boolean isNeeded(Request request) {
     return encoding(request) != null || charset(request) != null;
   }

@@ -69,7 +69,7 @@ final class UnreadBody implements Invocable.Task {
     answer.run();
   }
 
-  /** False when there is more to come. */
+  /** Discards the available bytes of the body; false when more are awaited. */
   private boolean readAvailable() {
     while (true) {
       var chunk = request.read();
@@ -88,10 +88,10 @@ final class UnreadBody implements Invocable.Task {
     }
   }
 
-  /** False when it is not to be waited for. */
+  /** Asks for the rest of the body; false when the connection is closed instead. */
   private boolean demand() {
     if (request.getHeaders().contains(HttpHeader.EXPECT)) {
-      // It is sent after a go-ahead, which asking for it would give.
+      // Asking for the body would send "100 Continue", and make the client upload it.
       endConnection();
       return false;
     }
@@ -127,7 +127,7 @@ final class UnreadBody implements Invocable.Task {
       super(request);
     }
 
-    /** Jetty would end the connection after false. */
+    /** Always true, since Jetty closes the connection when this returns false. */
     @Override
     public boolean consumeAvailable() {
       return true;

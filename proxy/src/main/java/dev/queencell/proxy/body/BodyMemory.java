@@ -159,7 +159,7 @@ public final class BodyMemory {
     }
   }
 
-  /** Gives back what a share holds beyond so many bytes. */
+  /** Shrinks a share to so many bytes. */
   private synchronized void keep(Share share, long bytes) {
     if (share.heldBytes > bytes) {
       count(share, bytes - share.heldBytes);
@@ -234,7 +234,7 @@ public final class BodyMemory {
   private byte[] grown(byte[] body, long whole, boolean isAnnounced, Share share) {
     long wanted = Math.min(whole, Math.max(FIRST_BYTES, (long) GROWTH * body.length));
     if (body.length >= PROVEN_BYTES) {
-      // Without an announcement the whole is what there may be at most.
+      // For a chunked body the whole is only an upper bound, so the buffer doubles.
       wanted = isAnnounced ? whole : Math.min(whole, 2L * body.length);
     }
     share.take(wanted - body.length);

@@ -11,7 +11,7 @@ import java.util.Arrays;
  * <p>Not thread-safe; one use.
  */
 abstract class ScalarScan implements AnswerCount {
-  /** Longer keys and values are none that anybody here asks for. */
+  /** The longest key or value that a subclass can match. */
   private static final int SHORT_MAX = 24;
 
   private final byte[] key = new byte[SHORT_MAX];
@@ -78,7 +78,7 @@ abstract class ScalarScan implements AnswerCount {
   private void string(byte b) {
     if (escaped) {
       escaped = false;
-      // Nobody writes the words that are looked for with escapes.
+      // The broker writes no escapes in the keys and values that are matched.
       valueLength = SHORT_MAX + 1;
     } else if (b == '\\') {
       escaped = true;

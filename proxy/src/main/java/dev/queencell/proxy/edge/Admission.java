@@ -18,13 +18,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Judges one request in the contract's order of evaluation and has it forwarded: turns the request
- * into questions to its cluster's {@link Allowance}. Refusals are thrown, and {@link Reply} words
- * them.
+ * Admits or refuses one request, first by its {@link Gatekeeper} and then by its limits, and has it
+ * forwarded: turns the request into questions to its cluster's {@link Allowance}. Refusals are
+ * thrown, and {@link Reply} words them.
  *
  * <p>Pushes, pops and acknowledgements are mostly judged on the selector's thread. Everything else
  * takes a thread of its own, which may wait: for the tenant state, for a large body or one of
- * unknown length, for the broker's word about queues, for the cluster's turn.
+ * unknown length, for the broker's list of queues, for the cluster's turn.
  *
  * <p>Serves one request, one step at a time.
  */
@@ -107,7 +107,7 @@ final class Admission {
       }
     } catch (HttpProblem e) {
       if (Refusals.usageClass(e) != null) {
-        // A push block is told before the key is checked; only the cluster's own refusals count.
+        // A push block is reported before authentication; only a valid key's refusal is metered.
         exchange.refusedCluster =
             edge.visitors.lookUp(edge.client(http), () -> edge.gatekeeper.clusterOfKey(exchange));
       }
@@ -140,7 +140,7 @@ final class Admission {
     };
   }
 
-  /** Takes the request's token, and pauses for as long as its cluster's rates say. */
+  /** Takes a token from the request bucket, and throttles the request by the cluster's rates. */
   private void takeRequest() {
     var limits = exchange.limits;
     var purpose = purpose();
@@ -249,7 +249,7 @@ final class Admission {
     new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
   }
 
-  /** Lowers the batch of a pop to what the bucket of messages allows. */
+  /** Lowers the batch size of a pop to the tokens in the message bucket. */
   private void limitBatch() {
     long wanted = PopQuery.batch(exchange.query, exchange.route.is(Operation.EPHEMERAL_POP));
     long allowed = exchange.limits.takeBatch(wanted);

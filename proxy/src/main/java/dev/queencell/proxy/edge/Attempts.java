@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Confined to whoever serves the request.
  */
 final class Attempts {
-  /** Published clients give up after 30 s: they are to hear why before. */
+  /** Published clients time out after 30 s, so the proxy's own refusal has to come sooner. */
   private static final long ANSWER_MS_MAX = 29_000;
 
   private static final long ANSWER_MS_MIN = 1_000;
@@ -34,7 +34,9 @@ final class Attempts {
 
   private static final int EARLY_SHARE = 10;
 
-  /** A request under which the broker broke off so often may be what ends the broker. */
+  /**
+   * A request during which the broker broke off so often may be what crashes it: no more retries.
+   */
   private static final int BREAKS_MAX = 2;
 
   private static final byte[] NOTHING = new byte[0];
@@ -159,13 +161,13 @@ final class Attempts {
     return body.length > Exchange.ONE_PIECE_BYTES_MAX;
   }
 
-  /** The broker's connection broke. A try that is repeated at once meets the same broker's end. */
+  /** Counts a broken connection, once for each try: an immediate retry meets the same crash. */
   void noteBreak() {
     breaks += tryHasBroken ? 0 : 1;
     tryHasBroken = true;
   }
 
-  /** True when the request is not sent again, whatever it is. */
+  /** True when the request is not retried again, even if it is idempotent. */
   boolean hasBrokenTooOften() {
     return breaks >= BREAKS_MAX;
   }
@@ -219,7 +221,7 @@ final class Attempts {
 
   /** Lets the request wait for its broker; null when it may not, or when there is no room. */
   WaitingRoom.Ticket awaitBroker(Trouble trouble, Runnable back, Runnable late) {
-    // Others may wait for the memory of the last resort, and of a begun upload some is gone.
+    // An over-budget body must not hold up other bodies, and a begun upload can't be replayed.
     if (exchange.share.isLastResort() || (uploads() && upload.isBegun()) || !mayRepeat(trouble)) {
       return null;
     }

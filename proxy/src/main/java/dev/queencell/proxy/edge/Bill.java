@@ -38,7 +38,7 @@ final class Bill {
     this.counter = Status.isSuccess(status) ? counter(exchange) : null;
   }
 
-  /** A request that the broker never answered: it counts, and nothing else does. */
+  /** Meters a request that the broker never answered: one request, and no messages. */
   static void unanswered(Edge edge, Exchange exchange) {
     new Bill(edge, exchange, Status.BAD_GATEWAY).settle();
   }
@@ -81,7 +81,7 @@ final class Bill {
     }
   }
 
-  /** Meters what was counted since the last time, and the request itself at the first time. */
+  /** Meters the messages and bytes since the last call; the first call also meters the request. */
   void meter() {
     var cluster = exchange.limits.use().clusterUuid();
     long messages = counter == null ? 0 : counter.count() - messagesMetered;
@@ -130,7 +130,10 @@ final class Bill {
     };
   }
 
-  /** What a cycle, a replay or a timer stores counts as pushed, whatever its request counts as. */
+  /**
+   * Messages that a cycle, a replay or a timer stores are billed as pushes, whatever the route's
+   * class.
+   */
   private static UsageClass messageClass(Route route) {
     return switch (route.operation()) {
       case STREAMS_CYCLE, DLQ_REPLAY, DLQ_REPLAY_JOB, DLQ_RETRY, TIMERS_BATCH -> UsageClass.PUSH;

@@ -15,13 +15,13 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
 
   private static final int UNAVAILABLE = 503;
 
-  /** A standby's way to the owner, which is not a tenant's to follow. */
+  /** A standby's redirect to the owner; it names an internal address, so no tenant may see it. */
   private static final int ELSEWHERE = 307;
 
-  /** Of a push that was sent again: whether the first try was stored can't be told later either. */
+  /** The code for a retried push that deduplication can't cover; another retry would not help. */
   private static final String IN_DOUBT_CODE = "in_doubt";
 
-  /** Codes of brokers without the header that did nothing. */
+  /** Codes that mean "not carried out" from an older broker that sends no {@code x-queen-done}. */
   private static final Set<String> NOT_DONE_CODES = Set.of("loading", "standby", "stopping");
 
   static boolean isOne(int status) {
@@ -29,7 +29,7 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
   }
 
   /**
-   * Reads one.
+   * Parses a broker's refusal.
    *
    * @param done value of {@link HttpProblem#DONE_HEADER}; null for none
    * @param retryAfter value of the header; null for none

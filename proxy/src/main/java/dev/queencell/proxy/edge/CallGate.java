@@ -36,7 +36,7 @@ final class CallGate {
   /** A tenant with fewer calls running may take a spare permit. */
   private static final int SPARE_THRESHOLD_CALLS = 4;
 
-  /** Charged when a permit is handed over, so that permits freed together go round. */
+  /** The cost of receiving a permit, so that permits freed at once go to different tenants. */
   private static final long TURN_COST_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** What a byte of a body or an answer costs beside the call's time. */
@@ -56,7 +56,10 @@ final class CallGate {
       new TreeSet<>(
           Comparator.<Line>comparingLong(line -> line.costNs).thenComparing(line -> line.tenant));
 
-  /** The cost of the tenant that was served last. Nobody starts below it: idling saves nothing. */
+  /**
+   * The cost of the tenant that was served last. No tenant starts below it, so idling earns no
+   * credit.
+   */
   private long floorNs;
 
   private int running;
@@ -95,7 +98,7 @@ final class CallGate {
   }
 
   /**
-   * Takes a permit at once, or has it announced. Doesn't block.
+   * Takes a permit at once, or queues the call for one. Doesn't block.
    *
    * @param permitted is called with the permit when it is not given at once, on any thread, quickly
    * @param late is called instead when the longest wait is over
@@ -128,7 +131,7 @@ final class CallGate {
       var line = lines.get(tenant);
       running--;
       line.running--;
-      // Only work that has kept somebody waiting counts against its tenant.
+      // A call is charged only while other calls wait for a permit.
       charge(line, turns.isEmpty() ? 0 : tookNs + bytes * BYTE_COST_NS);
       next = next();
     }
@@ -157,7 +160,7 @@ final class CallGate {
     return null;
   }
 
-  /** Adds to a tenant's cost, and files the tenant anew. */
+  /** Adds to a tenant's cost, and sorts the tenant into the queue again. */
   private void charge(Line line, long costNs) {
     turns.remove(line);
     line.costNs += costNs;

@@ -24,7 +24,7 @@ final class Forwarding implements AnswerReceiver {
   private final Exchange exchange;
   private final Reply reply;
 
-  // What the request holds until its answer begins.
+  // The resources that the request holds until its answer begins.
   private Attempts attempts;
   private boolean hasParkedSlot;
   private boolean parked;
@@ -40,7 +40,7 @@ final class Forwarding implements AnswerReceiver {
   /** The client has ended its sending side, and may or may not read. Set by any thread. */
   private volatile boolean clientEnded;
 
-  /** Why a parked pop was cut; null when its client or this process wanted so. */
+  /** The refusal that cancelled a parked pop; null after a disconnect or at shutdown. */
   private HttpProblem cutReason;
 
   /** Null until the broker's answer begins. */
@@ -72,7 +72,7 @@ final class Forwarding implements AnswerReceiver {
     }
     ticket = null;
     if (!parked) {
-      // From here on it may be carried out, whoever waits for it.
+      // From here on the request is carried out even if its client disconnects.
       unwatch();
     }
     boolean isPush = exchange.limits.pushItems() > 0;
@@ -81,7 +81,7 @@ final class Forwarding implements AnswerReceiver {
     } else if (edge.room.isGone(attempts.cell())) {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
     } else if (parked || attempts.uploads()) {
-      // Whoever waits for messages, or is paced by its client, would keep others from a permit.
+      // Long polls and streamed uploads take no permit: they would hold it for too long.
       send();
     } else if (edge.gate.enter(
         exchange.cluster().id(),
@@ -123,7 +123,9 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  /** The try was not carried out, or nobody knows: waits for the broker or tells why not. */
+  /**
+   * A try failed or is in doubt: waits for the broker if a retry is safe, else refuses the request.
+   */
   private void failed(Trouble trouble, HttpProblem problem) {
     leaveGate();
     call = null;
@@ -193,7 +195,7 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  /** A client that waits for long is exempt from the idle timeout. */
+  /** Watches the client of a long poll, which exempts its connection from the idle timeout. */
   @Override
   public void onSlowCall() {
     if (parked) {
@@ -243,7 +245,7 @@ final class Forwarding implements AnswerReceiver {
 
   private void refused() {
     var refusal = answer.refusal();
-    // Nothing of it has been passed on.
+    // No byte of the broker's refusal has reached the client.
     answer = null;
     failed(refusal.trouble(), refusal.problem());
   }
@@ -276,7 +278,7 @@ final class Forwarding implements AnswerReceiver {
   private void brokeOff() {
     attempts.noteBreak();
     if (parked && !cut && attempts.hasBrokenTooOften()) {
-      // Most likely the pop only happened to wait there.
+      // A parked pop hardly caused the crashes, so it is answered as empty.
       brokerWaitExpired(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     } else {
       failed(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
@@ -288,7 +290,7 @@ final class Forwarding implements AnswerReceiver {
     call.cancel();
   }
 
-  /** No try follows: gives back what is held for one, the body too. Idempotent. */
+  /** Releases the permit, the parked slot and the body, since no try follows. Idempotent. */
   private void leave() {
     attempts = null;
     leaveGate();
@@ -351,7 +353,8 @@ final class Forwarding implements AnswerReceiver {
     try {
       step.run();
     } catch (RuntimeException | Error e) {
-      // Also when memory is short: what it holds and its client wait for an end.
+      // Also after an OutOfMemoryError: the request's resources must be freed, and its client
+      // answered.
       leave();
       reply.refuse(e);
     }

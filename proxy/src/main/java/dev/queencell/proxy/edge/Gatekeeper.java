@@ -20,9 +20,9 @@ import java.time.YearMonth;
 import java.time.ZoneOffset;
 
 /**
- * Which cluster a request is for and whether its key or session may make it: steps 1 to 6 of the
- * contract. Each step refuses before the next one reveals anything. On a listener with shared hosts
- * the status of a cluster is told only to those who hold a credential.
+ * Finds the cluster of a request, and checks in this order: the cluster's status, the route, the
+ * key or session, and its scopes. Each step refuses before the next one reveals anything. On a
+ * listener with shared hosts the status of a cluster is told only to those who hold a credential.
  *
  * <p>Thread-safe.
  */
@@ -33,7 +33,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
   private record Principal(KeyView key, SessionView session) {}
 
   /**
-   * Lets a request pass.
+   * Authenticates and authorises a request.
    *
    * @param mayAsk whether the caller can wait for the tenant state
    * @return the cluster that it is for
@@ -67,7 +67,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
         || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayAsk) == null);
   }
 
-  /** What stops pushes of a cluster, or null. */
+  /** The refusal for pushes of a blocked cluster; null when the cluster may push. */
   HttpProblem pushBlock(ClusterView cluster) {
     if (cluster.status() == ClusterStatus.PUSH_BLOCKED) {
       return new HttpProblem(
@@ -81,7 +81,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
         : null;
   }
 
-  /** Whether a cluster keeps as much as its plan allows. */
+  /** Whether a cluster has used up its storage quota. */
   boolean isFull(ClusterView cluster) {
     var use = cell.ofKnown(cluster.id());
     return cluster.blocks().storage()
@@ -119,7 +119,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
     if (named == null) {
       if (sharing) {
-        // Who holds no credential is not told which names exist.
+        // A client without a valid credential must not learn which clusters exist.
         authenticateAnywhere(exchange, mayAsk);
       }
       throw new HttpProblem(
@@ -202,7 +202,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     return new Principal(null, session);
   }
 
-  /** Any live credential will do. */
+  /** Requires a valid key or session of any cluster. */
   private void authenticateAnywhere(Exchange exchange, boolean mayAsk) {
     try {
       authenticate(exchange, mayAsk, null, false);

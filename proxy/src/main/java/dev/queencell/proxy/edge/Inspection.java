@@ -68,7 +68,7 @@ record Inspection(Edge edge, Exchange exchange) {
       case DLQ_REPLAY -> new ManagementBodies(limits).replay(body.get());
       case DLQ_REPLAY_JOB -> new ManagementBodies(limits).replayJob(body.get());
       case EPHEMERAL_POP, POP -> {
-        // Its connection is watched while it waits, so that its body must be out of the way.
+        // A pop's body is read first, since the watch for a disconnect reads the connection.
         var _ = body.get();
       }
       default -> {
@@ -90,7 +90,9 @@ record Inspection(Edge edge, Exchange exchange) {
     }
   }
 
-  /** Messages that are kept in memory alone take neither queues nor room. */
+  /**
+   * Ephemeral messages count for the message rate, but not for the quotas of queues and storage.
+   */
   private void pushEphemeral(byte[] body) {
     var found = scan(body, PushScan.Shape.EPHEMERAL);
     if (found != null) {
@@ -98,7 +100,7 @@ record Inspection(Edge edge, Exchange exchange) {
     }
   }
 
-  /** A trace is no message: of all blocks only that of storage refuses it. */
+  /** A trace is refused by the storage quota only, not by the other push blocks. */
   private void trace(Supplier<byte[]> body) {
     if (edge.gatekeeper.isFull(exchange.cluster())) {
       throw Refusals.storageExceeded();

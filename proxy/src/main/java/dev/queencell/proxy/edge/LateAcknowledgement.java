@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 final class LateAcknowledgement implements AnswerReceiver {
   private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
-  /** In the room all of them are as one tenant: they must not fill it for those who still wait. */
+  /** Late acknowledgements share one tenant's part of the waiting room, so they can't fill it. */
   private static final String TENANT = "late";
 
   /** An estimate of the memory that a request holds beside its body. */
@@ -52,7 +52,7 @@ final class LateAcknowledgement implements AnswerReceiver {
 
   @Override
   public void body(ByteBuffer bytes) {
-    // Nobody reads it any more.
+    // The client already has its refusal.
   }
 
   @Override
@@ -81,6 +81,6 @@ final class LateAcknowledgement implements AnswerReceiver {
 
   @Override
   public void onSlowCall() {
-    // Nobody waits for it.
+    // There is no client to watch.
   }
 }

@@ -36,7 +36,7 @@ final class LimitNotes implements Allowance.Notes {
     this.metrics = metrics;
   }
 
-  /** A body that nobody could count went to the broker, which will say what is wrong with it. */
+  /** Notes a body that is no valid JSON; it is forwarded uncounted, and the broker refuses it. */
   void unreadable(ClusterView cluster) {
     note(cluster, "messages", "unreadable=true");
   }

@@ -31,7 +31,7 @@ final class ParkedPops {
   }
 
   /**
-   * A pop waits.
+   * Registers a parked pop.
    *
    * @param cut ends its call to the broker, from any thread; takes the refusal, or null at a stop
    */
@@ -47,8 +47,8 @@ final class ParkedPops {
   }
 
   /**
-   * Something changed: judges again in the background, since the tenant state may have to be asked.
-   * Changes that come together share one walk over the pops.
+   * Authorises parked pops again after a change, in the background, since the tenant state may have
+   * to be asked. Changes that come together share one walk over the pops.
    *
    * @param clusterId whose pops; all when it is empty
    */
@@ -68,13 +68,13 @@ final class ParkedPops {
     }
   }
 
-  /** Cuts all, and those that come, so that a stop need not wait for them. */
+  /** Cancels all parked pops, and every later one, so that a shutdown need not wait for them. */
   void stop() {
     stopping = true;
     pops.values().forEach(cut -> cut.accept(null));
   }
 
-  /** True when pops are cut because this process stops: there is nothing for them here. */
+  /** True during shutdown, when cancelled pops are answered as empty. */
   boolean isStopping() {
     return stopping;
   }

@@ -46,14 +46,14 @@ record PopQuery(boolean waits, long timeoutMs) {
     return new PopQuery(true, timeoutMs < 0 ? TIMEOUT_DEFAULT_MS : timeoutMs);
   }
 
-  /** A fetch says the same in its body. */
+  /** Reads the wait of a fetch, which stands in its body. */
   static PopQuery ofFetch(byte[] body) {
     var fetch = Members.pick(body, Set.of("minBytes", "maxWaitMs"));
     long waitMs = fetch.path("minBytes").asLong(1) == 0 ? 0 : fetch.path("maxWaitMs").asLong(0);
     return waitMs > 0 ? new PopQuery(true, Math.min(waitMs, TIMEOUT_DEFAULT_MS)) : AT_ONCE;
   }
 
-  /** How long one that waits may do so. */
+  /** The timeout of a long poll, capped by the operator's maximum. */
   long timeoutMs(EdgePolicy policy) {
     return Math.min(timeoutMs, policy.longPollMaxMs());
   }

@@ -5,7 +5,7 @@ import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import java.time.YearMonth;
 
-/** The contract's refusals, each with its code. */
+/** The proxy's refusals, each with its status and code. */
 final class Refusals {
   /**
    * Published client libraries go on consuming after an error only if its text speaks of a timeout;
@@ -34,7 +34,7 @@ final class Refusals {
     return new HttpProblem(401, "a valid API key or session is required", "unauthorized");
   }
 
-  /** A denial in the words of the contract. */
+  /** The HTTP refusal for a denial. */
   static HttpProblem of(Denial denial) {
     var text = denial.getMessage();
     return switch (denial.reason()) {
@@ -62,7 +62,7 @@ final class Refusals {
     };
   }
 
-  /** The same of a refusal that was no denial. */
+  /** The usage class of a refusal that no limit's denial caused; null when it is not metered. */
   static UsageClass usageClass(HttpProblem refusal) {
     return switch (refusal.code()) {
       case "storage_quota_exceeded" -> UsageClass.REFUSED_STORAGE;

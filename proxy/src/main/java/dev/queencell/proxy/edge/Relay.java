@@ -67,7 +67,7 @@ final class Relay {
   }
 
   /**
-   * Passes on what has come of an answer that is not in one piece.
+   * Writes the buffered bytes of a streamed answer to the client.
    *
    * @param onWritten is called when the client has taken it, unless this returns true
    * @param onLeft is called instead when the client has gone

@@ -18,7 +18,10 @@ import org.slf4j.LoggerFactory;
 final class Reply {
   private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
-  /** A request that broke off before it could be judged has no code in the contract. */
+  /**
+   * A request that broke off before it could be judged has no code; the metrics count it under this
+   * one.
+   */
   private static final String CODE_OF_BROKEN_REQUEST = "bad_request";
 
   /** Reading so much of a refused body costs about as much as the refusal itself. */
@@ -59,7 +62,7 @@ final class Reply {
     try {
       answer.settle();
     } catch (RuntimeException e) {
-      // Uncounted, so nobody may know of it.
+      // The answer could not be metered, so the client must not get it.
       LOG.error("{} {} failed", exchange.method, exchange.path, e);
       http.abandon();
       return;
@@ -71,7 +74,7 @@ final class Reply {
     answer.end(edge.metrics::clientGone);
   }
 
-  /** Answers a pop that waited in vain. */
+  /** Answers a long poll that got no messages. */
   void nothing() {
     Bill.unanswered(edge, exchange);
     if (!exchange.route.is(Operation.POP)) {

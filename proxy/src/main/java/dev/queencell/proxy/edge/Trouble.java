@@ -8,6 +8,6 @@ enum Trouble {
   REFUSED,
   /** It may have been carried out. */
   IN_DOUBT,
-  /** The broker took all the time there was. */
+  /** The broker did not answer within the timeout. */
   SILENT
 }

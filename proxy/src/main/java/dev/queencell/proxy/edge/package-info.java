@@ -1,6 +1,6 @@
 /**
- * Takes a tenant's request from arrival to answer, in the contract's order: finds the cluster,
- * checks its status, authenticates, authorises, applies limits, and forwards. Makes every decision
- * about a request.
+ * Takes a tenant's request from arrival to answer, in this order: finds the cluster, checks its
+ * status, authenticates, authorises, applies limits, and forwards. Makes every decision about a
+ * request.
  */
 package dev.queencell.proxy.edge;

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  * Denial}. Sizes and storage are always enforced; rates, waiting pops and the number of queues only
  * when the operator said so, and noted otherwise.
  *
- * <p>In shadow mode a request that would have been denied is passed over: it goes on, but takes no
+ * <p>In shadow mode a request that would have been denied is only noted: it goes on, but takes no
  * more tokens and counts for no cap. So shadow mode decides as enforcing would.
  *
  * <p>Serves one request, one step at a time.
@@ -33,7 +33,7 @@ public final class Allowance {
       Inventory inventory,
       Notes notes) {}
 
-  /** Hears of exceeded limits. */
+  /** Is told of exceeded limits. */
   public interface Notes {
     /** A limit has denied a request. */
     void blocked(ClusterView cluster, String limit);
@@ -42,7 +42,9 @@ public final class Allowance {
     void wouldBlock(ClusterView cluster, String limit);
   }
 
-  /** What a request is for, which decides how it fares at an empty bucket. */
+  /**
+   * The purpose of a request, which decides what happens to it when the request bucket is empty.
+   */
   public enum Purpose {
     /** Stores messages: denied. */
     PRODUCE,
@@ -67,7 +69,7 @@ public final class Allowance {
   private long promisedBatch;
   private long advanceBytes;
 
-  // The messages for which room was taken.
+  // The messages for which storage quota was reserved.
   private long pushItems;
   private long pushBytes;
 
@@ -182,7 +184,7 @@ public final class Allowance {
   }
 
   /**
-   * Admits messages that are to be stored: takes room, partitions and tokens.
+   * Admits messages that are to be stored: reserves storage quota, partitions and tokens.
    *
    * @param targetsAreKnown from {@link #knowsTargets}; false may wait for the broker
    */
@@ -204,7 +206,7 @@ public final class Allowance {
     pushBytes = messages.bytes();
   }
 
-  /** The broker stored so many messages: gives back the room that was taken for the others. */
+  /** The broker stored so many messages: releases the storage quota of the others. */
   public void stored(long items) {
     if (pushBytes > 0 && items < pushItems) {
       use.storage().giveBack(pushBytes - pushBytes * items / pushItems);
@@ -216,7 +218,7 @@ public final class Allowance {
     use.storage().addState(bytes, limits.retainedBytes());
   }
 
-  /** Takes the tokens of messages, and neither queues nor room. */
+  /** Takes tokens from the message bucket only. */
   public void takeMessages(long count) {
     int waitSeconds = shadowDenied ? ClusterUse.GRANTED : use.takeMessages(count);
     if (waitSeconds != ClusterUse.GRANTED) {
@@ -274,8 +276,8 @@ public final class Allowance {
   /**
    * Takes a slot for a pop that may wait.
    *
-   * @return true when it is one of the cluster's own slots, false when it is over the cap or was
-   *     passed over before; the caller gives it back, unless this denies
+   * @return true when it is one of the cluster's own slots, false when shadow mode lets it in
+   *     without a slot; the caller gives it back, unless this denies
    */
   public boolean park() {
     if (!shadowDenied) {
@@ -288,14 +290,14 @@ public final class Allowance {
     return false;
   }
 
-  /** Messages were handed out. */
+  /** Debits delivered messages from the message bucket. */
   public void debitDelivered(long messages) {
     if (!shadowDenied) {
       use.debitDelivered(messages);
     }
   }
 
-  /** The request is over. Idempotent. */
+  /** Releases the tokens that were promised to a pop. Idempotent. */
   public void end() {
     if (promisedBatch > 0) {
       use.releaseBatch(promisedBatch);

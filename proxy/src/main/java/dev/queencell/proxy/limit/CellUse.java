@@ -40,7 +40,7 @@ public final class CellUse {
     this.lastSweepNs = new AtomicLong(clock.currentTimeNanos());
   }
 
-  /** The use of a cluster, brought to the limits in force. */
+  /** The usage of a cluster, with its buckets updated to the current limits. */
   public ClusterUse of(ClusterView cluster) {
     sweepNowAndThen();
     var use = clusters.get(cluster.id());
@@ -82,7 +82,7 @@ public final class CellUse {
     return clusters.get(clusterId);
   }
 
-  /** A cluster changed: the queues that it was seen to have may be gone. */
+  /** Invalidates the known queues of a cluster that has changed. */
   public void clusterChanged(String clusterId) {
     var use = clusters.get(clusterId);
     if (use != null) {

@@ -66,13 +66,13 @@ public final class ClusterUse {
     }
   }
 
-  /** One request; {@link #GRANTED} or the seconds to wait. */
+  /** Takes a request's token; returns {@link #GRANTED} or the seconds to wait. */
   public int takeRequest() {
     var bucket = requests;
     return bucket == null ? GRANTED : bucket.take(1);
   }
 
-  /** So many pushed messages; {@link #GRANTED} or the seconds to wait. */
+  /** Takes tokens for pushed messages; returns {@link #GRANTED} or the seconds to wait. */
   public int takeMessages(long count) {
     var bucket = messages;
     if (bucket == null) {
@@ -172,13 +172,13 @@ public final class ClusterUse {
     return ofPeople ? readsOfPeople : readsOfPrograms;
   }
 
-  /** True when so many messages will never be there at once, however long one waits. */
+  /** True when so many messages exceed the bucket's burst, so that no wait helps. */
   public boolean isOverBurst(long count) {
     var bucket = messages;
     return bucket != null && count > bucket.rate().burst();
   }
 
-  /** So many messages were handed out. */
+  /** Debits delivered messages from the message bucket. */
   public void debitDelivered(long count) {
     var bucket = messages;
     if (bucket != null) {
@@ -201,14 +201,14 @@ public final class ClusterUse {
     return true;
   }
 
-  /** A pop is parked that has no slot; it counts for no cap. */
+  /** Counts a pop that shadow mode parks without a slot; it counts for no cap. */
   public void parkOver() {
     over.incrementAndGet();
     cell.over.incrementAndGet();
   }
 
   /**
-   * A parked pop is gone.
+   * Releases the slot of a parked pop.
    *
    * @param own whether it had a slot
    */
@@ -259,7 +259,7 @@ public final class ClusterUse {
     return cluster;
   }
 
-  /** True when forgetting the cluster brings it nothing. */
+  /** True when the buckets are full and no pop is parked, so eviction gives no extra tokens. */
   boolean isAtRest() {
     var ofRequests = requests;
     var ofMessages = messages;
@@ -306,7 +306,7 @@ public final class ClusterUse {
     if (perSecond == ClusterLimits.UNLIMITED) {
       return null;
     }
-    // A burst without a bound of its own is as good as the rate's.
+    // A plan without a burst gets two seconds of its rate.
     return new Limit.Rate(perSecond, burst == ClusterLimits.UNLIMITED ? 2 * perSecond : burst);
   }
 
@@ -336,7 +336,7 @@ public final class ClusterUse {
     }
   }
 
-  /** The time is the one after which one more is there; 0 while there is. */
+  /** Appends the remaining tokens, and the seconds until the next token; 0 while one is left. */
   private static void appendLeft(StringBuilder text, Limit limit) {
     long perSecond = limit.rate().perSecond();
     long remaining = limit.remaining();

@@ -11,7 +11,7 @@ interface Limit {
    */
   record Rate(long perSecond, long burst) {}
 
-  /** The answer that lets a call pass. */
+  /** The result of {@link #take} when the tokens were granted. */
   int GRANTED = 0;
 
   int RETRY_SECONDS_MIN = 1;
@@ -24,7 +24,7 @@ interface Limit {
    */
   int take(long tokens);
 
-  /** Takes tokens whatever is there. */
+  /** Takes tokens even if the bucket goes below zero. */
   void takeRegardless(long tokens);
 
   /** A higher capacity brings no tokens, a lower one clamps what is there. */
@@ -40,10 +40,10 @@ interface Limit {
     return remaining();
   }
 
-  /** True when forgetting it and making a new one would bring nobody a token. */
+  /** True when a new bucket in this one's place would give no extra tokens. */
   boolean isAtRest();
 
-  /** The contract's {@code Retry-After} of a wait: whole seconds, rounded up, from 1 to 60. */
+  /** The {@code Retry-After} for a wait: whole seconds, rounded up, from 1 to 60. */
   static int retrySeconds(long waitNs) {
     return retrySeconds(waitNs, TimeUnit.SECONDS.toNanos(1));
   }

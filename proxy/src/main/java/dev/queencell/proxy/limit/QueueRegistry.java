@@ -165,7 +165,7 @@ public final class QueueRegistry {
     }
   }
 
-  /** The queue is gone from the broker. Doesn't wait for somebody who asks the broker either. */
+  /** Forgets a deleted queue. Never blocks, even while another thread asks the broker. */
   public void remove(String queue) {
     gone.add(queue);
     if (lock.tryLock()) {
@@ -185,7 +185,7 @@ public final class QueueRegistry {
     }
   }
 
-  /** Takes in the broker's complete list of queues. */
+  /** Merges the broker's complete list of queues into this registry. */
   void take(Inventory.Queues found) {
     lock.lock();
     try {
@@ -209,7 +209,9 @@ public final class QueueRegistry {
     return unsettled;
   }
 
-  /** Has the broker asked before the next unknown name. Never waits: the change feed calls it. */
+  /**
+   * Makes the next unknown name reload the broker's list. Never blocks: the change feed calls it.
+   */
   void doubt() {
     doubted.set(true);
   }
@@ -220,7 +222,7 @@ public final class QueueRegistry {
     if (stored == 0) {
       queue.namesKnown = true;
     }
-    // Some that are known are gone, or some that nobody here admitted are there.
+    // Partitions were deleted, or created without this proxy: the known names are stale.
     if (stored != queue.partitions.size() && isSettled(queue, now)) {
       queue.partitions.clear();
       queue.namesKnown = stored == 0;

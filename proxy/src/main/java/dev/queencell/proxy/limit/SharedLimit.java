@@ -21,9 +21,7 @@ final class SharedLimit implements Limit {
   /** A reserve is a small part of the burst: that is what may lie idle at another proxy. */
   private static final long RESERVES_PER_BURST = 8;
 
-  /**
-   * A refusal is believed for so long, so that a flood of refused calls is not one of questions.
-   */
+  /** A refusal is cached for so long, so that refused requests don't each call the tenant state. */
   private static final long REFUSAL_KEPT_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(1);
@@ -38,7 +36,7 @@ final class SharedLimit implements Limit {
   private long reserve;
   private long debt;
 
-  /** Handed out, and yet to be taken off reserve and debt. */
+  /** Delivered messages that are not yet booked on reserve and debt. */
   private final AtomicLong delivered = new AtomicLong();
 
   /** The remaining tokens as last seen under the lock. */
@@ -158,7 +156,10 @@ final class SharedLimit implements Limit {
     }
   }
 
-  /** What to tell the tenant state now; null when there is nothing. It counts as told. */
+  /**
+   * Takes the debt and the idle reserve for a report to the tenant state; null when there is
+   * neither.
+   */
   SharedLimits.Ask settlement(boolean everything) {
     lock.lock();
     try {

@@ -50,7 +50,7 @@ public final class SharedLimits implements AutoCloseable {
   private static final long SETTLE_MS = 1_000;
   private static final int ASKS_MAX = 500;
 
-  /** Requests wait for an answer: soon it is better to go on alone. */
+  /** The timeout of a reservation; after it the proxy decides by its own share. */
   private static final long ANSWER_MS = 500;
 
   private final StateClient client;
@@ -81,7 +81,7 @@ public final class SharedLimits implements AutoCloseable {
     return roundTrips.get();
   }
 
-  /** Gives back what is held. */
+  /** Returns all reserves to the tenant state. */
   @Override
   public void close() {
     settling.close(SETTLE_MS);
@@ -95,7 +95,7 @@ public final class SharedLimits implements AutoCloseable {
     return new Limit.Rate(share(rate.perSecond()), share(rate.burst()));
   }
 
-  /** True while nobody answers: requests go on alone, and only the settling looks again. */
+  /** True while the tenant state is unreachable; only the periodic settlement tries it again. */
   boolean isAway() {
     return away;
   }
@@ -104,7 +104,7 @@ public final class SharedLimits implements AutoCloseable {
     fallbacks.incrementAndGet();
   }
 
-  /** A bucket holds or owes something. */
+  /** Registers a bucket that has a reserve or a debt to settle. */
   void inUse(SharedLimit limit) {
     limits.add(limit);
   }
@@ -157,7 +157,7 @@ public final class SharedLimits implements AutoCloseable {
       }
     }
     if (asks.isEmpty()) {
-      // Nobody has anything to tell: the next one that wants something finds out.
+      // With nothing to settle, the next reservation probes the tenant state.
       away = false;
     } else {
       send(asks);

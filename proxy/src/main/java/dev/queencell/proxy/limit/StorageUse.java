@@ -10,7 +10,7 @@ import dev.queencell.proxy.directory.ClusterLimits;
  * <p>Thread-safe.
  */
 public final class StorageUse {
-  /** The broker has not said anything yet. */
+  /** The broker has reported no size yet. */
   public static final long UNKNOWN = -1;
 
   private static final long RELEASE_TENTHS = 9;
@@ -38,7 +38,7 @@ public final class StorageUse {
   }
 
   /**
-   * Takes room for a push; false when there is none: at most the one that reaches the cap passes.
+   * Reserves storage quota for a push; false when it is used up. At most one push crosses the cap.
    */
   public synchronized boolean take(long bytes, long capBytes) {
     if (isBlocked(capBytes)) {
@@ -62,7 +62,7 @@ public final class StorageUse {
     return stateBytes > 0;
   }
 
-  /** Gives back the room of messages that were not stored. */
+  /** Releases the storage quota of messages that were not stored. */
   public synchronized void giveBack(long bytes) {
     inFlightBytes = Math.max(0, inFlightBytes - bytes);
   }

@@ -45,7 +45,7 @@ final class TokenBucket implements Limit {
       return GRANTED;
     }
     if (tokens > rate.burst()) {
-      // It will never be there, and the bucket says so with the end of time; the contract does not.
+      // The library's wait for more than a burst is infinite; clients get the time of the deficit.
       return Limit.retrySeconds(tokens - current.getAvailableTokens(), rate.perSecond());
     }
     long waitNs = current.estimateAbilityToConsume(tokens).getNanosToWaitForRefill();

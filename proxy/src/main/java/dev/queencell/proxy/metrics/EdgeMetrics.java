@@ -76,7 +76,7 @@ public final class EdgeMetrics implements AutoCloseable {
     return requests.values().stream().mapToLong(Timer::count).sum();
   }
 
-  /** A refusal with one of the contract's codes. */
+  /** Counts a refusal by its code. */
   public void refused(String code) {
     count(refusals, "refusals", "Requests refused by the proxy, by code", "code", code);
   }

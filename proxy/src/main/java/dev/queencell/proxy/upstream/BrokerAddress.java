@@ -11,7 +11,7 @@ public record BrokerAddress(String host, int port) {
     return URI.create("http://%s:%d%s".formatted(host, port, pathAndQuery));
   }
 
-  /** Of a URL as brokers announce themselves; null for none that can be used. */
+  /** The address in a URL that a broker has announced; null when the URL is invalid. */
   static BrokerAddress ofUrl(String url) {
     try {
       var parsed = URI.create(url);

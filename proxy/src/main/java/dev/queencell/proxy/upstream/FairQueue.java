@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * Those who wait for one broker: tenants take turns, and of each the oldest comes first.
+ * The requests that wait for one cell's broker: tenants take turns, and of each the oldest comes
+ * first.
  *
  * <p>Thread-safe.
  */
@@ -25,9 +26,9 @@ final class FairQueue {
   }
 
   /**
-   * Takes out those whose turn it is.
+   * Removes the next requests, round robin over the tenants.
    *
-   * @param serves whether the broker serves; otherwise only those may go who don't need that
+   * @param serves whether the broker serves; otherwise only requests that need no owner are removed
    */
   synchronized List<WaitingRoom.Ticket> next(boolean serves, int max) {
     var released = new ArrayList<WaitingRoom.Ticket>();
@@ -49,7 +50,7 @@ final class FairQueue {
     return released;
   }
 
-  /** Pushes pass those that wait for an owner: a broker without a database may keep them. */
+  /** Pushes overtake requests that need an owner: a broker without a database can spool them. */
   private static WaitingRoom.Ticket firstWithoutOwner(Deque<WaitingRoom.Ticket> line) {
     for (var tickets = line.iterator(); tickets.hasNext(); ) {
       var ticket = tickets.next();
@@ -61,7 +62,7 @@ final class FairQueue {
     return null;
   }
 
-  /** Takes out those whose time is over, and forgets those who have left. */
+  /** Removes and returns the requests past their deadline, and drops the cancelled ones. */
   synchronized List<WaitingRoom.Ticket> removeExpired(long nanoTime) {
     var expired = new ArrayList<WaitingRoom.Ticket>();
     for (var line : lines.values()) {

@@ -25,7 +25,7 @@ import org.apache.hc.core5.util.Timeout;
  * <p>Thread-safe; calls block, so make them on virtual threads.
  */
 public final class HttpCalls implements AutoCloseable {
-  /** What a server said, whatever that was. */
+  /** A complete answer, of any status. */
   public record Answer(int status, List<Header> headers, byte[] body) {}
 
   private static final int CONNECTIONS_PER_SERVER_MAX = 32;
@@ -78,7 +78,7 @@ public final class HttpCalls implements AutoCloseable {
     }
   }
 
-  /** Cuts what is under way. */
+  /** Closes all connections, and so fails the running calls. */
   @Override
   public void close() {
     http.close(CloseMode.IMMEDIATE);

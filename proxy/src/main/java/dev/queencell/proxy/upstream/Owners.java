@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Bounded by the cells of the tenant state.
  */
 public final class Owners implements AutoCloseable {
-  /** How a broker is. */
+  /** The result of a broker's health probe. */
   enum State {
     /** Nothing answers, or it is about to end. */
     AWAY,
@@ -41,7 +41,7 @@ public final class Owners implements AutoCloseable {
   private static final long TIMEOUT_MS = 2_000;
   private static final int ANSWER_BYTES_MAX = 64 * 1024;
 
-  /** A cell that nobody asked for during so many looks is not watched any more. */
+  /** A cell that got no request during so many probes is no longer probed. */
   private static final int UNUSED_PROBES_MAX = 600;
 
   private final HttpCalls calls;
@@ -129,7 +129,7 @@ public final class Owners implements AutoCloseable {
     try {
       return Optional.of(calls.send(new HttpGet(broker.url(path)), TIMEOUT_MS, ANSWER_BYTES_MAX));
     } catch (IOException | IllegalArgumentException e) {
-      // The last: a broker may call itself by an address that is none.
+      // IllegalArgumentException: a broker may announce an invalid address.
       return Optional.empty();
     }
   }

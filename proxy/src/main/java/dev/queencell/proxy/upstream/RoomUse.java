@@ -26,7 +26,10 @@ final class RoomUse {
     this.whole = new Taken(requestsMax, bytesMax);
   }
 
-  /** Takes a slot and so many bytes; false, and nothing taken, when that is too much. */
+  /**
+   * Takes a slot and bytes for a request; false, and nothing taken, when the tenant's share is
+   * full.
+   */
   synchronized boolean take(String tenant, long bytes) {
     var own = tenants.getOrDefault(tenant, NOTHING).plus(1, bytes);
     if (own.requests > whole.requests - all.requests || own.bytes > whole.bytes - all.bytes) {

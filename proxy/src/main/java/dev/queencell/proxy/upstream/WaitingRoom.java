@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Where requests wait whose broker is away: it restarts, loads, was killed, or another one takes
- * over. One thread for each such broker looks whether it is back, and where: see {@link Owners}.
- * Then the crowd goes, some at a time: tenants in turn, each one's oldest first. Who fails again
- * comes back, and the looks become rarer, so that a broker that says it is well and refuses all the
- * same is not flooded.
+ * over. One thread for each such broker probes whether it is back, and where: see {@link Owners}.
+ * Then the requests are released in batches: tenants in turn, each one's oldest first. A request
+ * that fails again returns, and the probes back off, so that a broker that reports health and still
+ * refuses is not flooded.
  *
  * <p>Thread-safe. Bounded by a number of requests and of bytes, see {@link RoomUse}; waiting pops
  * have slots of their own elsewhere and don't count.
@@ -30,9 +30,9 @@ public final class WaitingRoom implements AutoCloseable {
    * A request that waits.
    *
    * @param cell as the tenant state names it
-   * @param counts whether it takes of the room
+   * @param counts whether it counts for the room's bounds
    * @param bytes of memory that it holds
-   * @param needsOwner false for what a broker takes as soon as it answers at all
+   * @param needsOwner false for a push, which a broker can spool without owning the database
    * @param back is called when it may be sent again; on any thread, quickly
    * @param late is called instead when its time is over before
    */
@@ -53,10 +53,10 @@ public final class WaitingRoom implements AutoCloseable {
   private static final long PROBE_MS_MAX = 1_000;
   private static final long EXPIRY_CHECK_MS = 50;
 
-  /** A broker's thread stays for so long when nobody waits, and with it how rarely it looks. */
+  /** A probing thread, and with it its back-off, outlives the last waiting request by this time. */
   private static final long LINGER_MS = 5_000;
 
-  /** So many go at once, and the next ones a moment later. */
+  /** The number of requests that are released in one batch. */
   private static final int STEP = 200;
 
   private static final long STEP_MS = 5;
@@ -87,7 +87,7 @@ public final class WaitingRoom implements AutoCloseable {
     this.use = new RoomUse(REQUESTS_MAX, bytesMax);
   }
 
-  /** A guest's ticket, by which it is called or leaves. */
+  /** The handle of a waiting request, which is released, expires or is cancelled exactly once. */
   public final class Ticket {
     private final Guest guest;
     private final AtomicBoolean over = new AtomicBoolean();
@@ -96,7 +96,7 @@ public final class WaitingRoom implements AutoCloseable {
       this.guest = guest;
     }
 
-    /** The guest leaves by itself; false when it was called before. */
+    /** Cancels the wait; false when the request was released or has expired before. */
     public boolean leave() {
       if (!over.compareAndSet(false, true)) {
         return false;
@@ -124,7 +124,7 @@ public final class WaitingRoom implements AutoCloseable {
       try {
         callback.run();
       } catch (RuntimeException e) {
-        // Those behind it are to be called too.
+        // The remaining requests must still be released.
         LOG.error("a request that waited for its broker could not be called", e);
       }
     }
@@ -173,7 +173,7 @@ public final class WaitingRoom implements AutoCloseable {
     return refused.get();
   }
 
-  /** Ends all waiting: everybody is late. */
+  /** Expires every waiting request. */
   @Override
   public void close() {
     var all = new ArrayList<Ticket>();
@@ -185,7 +185,7 @@ public final class WaitingRoom implements AutoCloseable {
     all.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
   }
 
-  /** Two threads, since a question to a broker can take longer than a guest may wait. */
+  /** Starts one thread for probes and one for deadlines, since a probe can outlast a deadline. */
   private FairQueue startWatch(CellBrokers cell) {
     var queue = new FairQueue();
     threads.execute(() -> watch(cell, queue));
@@ -205,7 +205,7 @@ public final class WaitingRoom implements AutoCloseable {
     }
   }
 
-  /** Waits for somebody; false when nobody came for long and the crowd is given up. */
+  /** Waits until the queue has a request; false when none came and the queue is dropped. */
   private synchronized boolean awaitWaiter(CellBrokers cell, FairQueue queue)
       throws InterruptedException {
     long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LINGER_MS);
@@ -236,7 +236,7 @@ public final class WaitingRoom implements AutoCloseable {
     return state;
   }
 
-  /** Lets as many go as there are: who comes back meanwhile waits for the next look. */
+  /** Releases the requests that wait now; one that fails again waits for the next probe. */
   private boolean release(FairQueue queue, boolean serves) {
     boolean released = false;
     int left = queue.size();

@@ -2,7 +2,7 @@ package dev.queencell.state.control;
 
 import dev.queencell.http.HttpProblem;
 
-/** The control plane's refusals, each with its contract code. */
+/** The control plane's refusals, each with its status and code. */
 public final class Refusal {
   private Refusal() {}
 

@@ -4,6 +4,7 @@
  * dev.queencell.state.control.Ledger}). The rules are functions of that transaction. Calls are
  * idempotent: a repeat answers the same and writes nothing.
  *
- * <p>Knows nothing of HTTP routes; refusals are {@code HttpProblem}s with the contract's codes.
+ * <p>Knows nothing of HTTP routes; refusals are {@code HttpProblem}s with the control plane's
+ * codes.
  */
 package dev.queencell.state.control;
