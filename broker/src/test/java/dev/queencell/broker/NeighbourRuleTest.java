@@ -23,7 +23,6 @@ class NeighbourRuleTest {
   private static final Map<String, String> ALONE_WITH_REASON =
       Map.of(
           "HealthIT", "asks for the health of the whole broker, which no tenant has a part in",
-          "PostgresStorageIT", "has its second tenant as rows, from StorageFixture",
           "HotStatementsIT", "explains statements on rows of partitions; nobody has them",
           "StaleStatisticsIT", "explains statements on empty tables",
           "SilentClientIT", "parks pops at an engine without messages; nobody could see another's");

@@ -108,23 +108,15 @@ final class Ownership {
   }
 
   private void run() {
-    while (step(true)) {
-      // Until the writer has stopped or failed.
-    }
-  }
-
-  /** Runs one pass of the writer on the caller's thread; false once it has stopped or failed. */
-  boolean step(boolean waits) {
     try {
-      return term.writer.step(waits);
+      term.writer.run();
     } catch (SQLException | RuntimeException | InterruptedException e) {
       failed(e);
-      return false;
     }
   }
 
   /** The writer's thread ends with a failure; the term ends with it. */
-  private void failed(Exception cause) {
+  void failed(Exception cause) {
     if (!term.isOver()) {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
       LOG.debug("cause", cause);

@@ -11,6 +11,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.broker.writer.Simulation;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
@@ -27,8 +28,12 @@ import java.util.concurrent.TimeUnit;
 final class EngineFixture implements AutoCloseable {
   static final UUID TENANT = UUID.fromString("11111111-1111-4111-8111-111111111111");
 
-  private final TestDatabase database;
   private static final long DEDUP_BYTES = 1 << 20;
+
+  /** Exactly one of these two is null. */
+  final TestDatabase database;
+
+  final Simulation simulation;
 
   private final long tailCacheBytes;
   private final long dedupBytes;
@@ -53,9 +58,33 @@ final class EngineFixture implements AutoCloseable {
       TestDatabase database, long tailCacheBytes, long dedupBytes, RetentionConfig retention) {
     this.dedupBytes = dedupBytes;
     this.database = database;
+    this.simulation = null;
     this.tailCacheBytes = tailCacheBytes;
     this.retention = retention;
     start();
+  }
+
+  private EngineFixture(Simulation simulation) {
+    this.database = null;
+    this.simulation = simulation;
+    this.tailCacheBytes = 0;
+    this.dedupBytes = 0;
+    this.retention = null;
+    engine = simulation.engine();
+  }
+
+  /** An engine without PostgreSQL and threads, whose time passes only by {@link #pass}. */
+  static EngineFixture simulated(long tailCacheBytes) {
+    return on(new Simulation(1, tailCacheBytes, DEDUP_BYTES, config -> config));
+  }
+
+  static EngineFixture on(Simulation simulation) {
+    return new EngineFixture(simulation);
+  }
+
+  /** Lets a simulated engine's time pass. */
+  void pass(long millis) {
+    simulation.pass(Duration.ofMillis(millis));
   }
 
   void start() {
@@ -80,8 +109,13 @@ final class EngineFixture implements AutoCloseable {
   }
 
   void restart() {
-    engine.close();
-    start();
+    if (simulation == null) {
+      engine.close();
+      start();
+    } else {
+      simulation.restart();
+      engine = simulation.engine();
+    }
   }
 
   /** One delivered message. */
@@ -200,7 +234,11 @@ final class EngineFixture implements AutoCloseable {
     try {
       neighbour.check();
     } finally {
-      engine.close();
+      if (simulation == null) {
+        engine.close();
+      } else {
+        simulation.close();
+      }
     }
   }
 }

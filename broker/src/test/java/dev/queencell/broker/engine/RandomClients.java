@@ -1,0 +1,262 @@
+package dev.queencell.broker.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.EngineFixture.Got;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Json;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+
+/**
+ * The producers and consumers of one tenant's queue in a {@link RandomHistory}. Their requests
+ * overlap, and every answer goes into the {@link Ledger} of its group and partition.
+ */
+final class RandomClients {
+  private static final String QUEUE = "jobs";
+  private static final List<String> PARTITIONS = List.of("p", "q");
+  private static final List<String> GROUPS = List.of(PopRequest.QUEUE_MODE, "audit");
+  private static final int LEASE_SECONDS = 5;
+  private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
+
+  /** What a consumer holds of one partition. */
+  private record Batch(String group, Ledger ledger, List<Got> messages) {}
+
+  private final RandomHistory history;
+  private final RandomGenerator random;
+  private final UUID tenant;
+  private final String delivery;
+  private final Map<String, Ledger> ledgers = new HashMap<>();
+
+  /** By partition: the texts whose push was answered. */
+  private final Map<String, Set<String>> stored = new LinkedHashMap<>();
+
+  private final List<PushItem> pushed = new ArrayList<>();
+  private final List<PopTicket> openPops = new ArrayList<>();
+  private final List<Batch> batches = new ArrayList<>();
+
+  RandomClients(RandomHistory history, RandomGenerator random, UUID tenant, String delivery) {
+    this.history = history;
+    this.random = random;
+    this.tenant = tenant;
+    this.delivery = delivery;
+    var promises = configure();
+    for (var partition : PARTITIONS) {
+      stored.put(partition, new LinkedHashSet<>());
+      GROUPS.forEach(group -> ledgers.put(group + partition, new Ledger(promises)));
+    }
+  }
+
+  private Ledger.Promises configure() {
+    var options =
+        Json.object()
+            .put("leaseTime", LEASE_SECONDS)
+            .put("retryLimit", 1_000)
+            .put("dedupWindowSeconds", 604_800)
+            .put("retryDelay", pick(List.of(0, 0, 700)))
+            .put("delayedProcessing", pick(List.of(0, 0, 0, 1)));
+    var promises = new Ledger.Promises(true, 0, 0, 0);
+    history.engine().configure(tenant, QUEUE, null, null, options, false);
+    return promises;
+  }
+
+  /** Pushes new messages, and now and then an earlier one again. */
+  void push() {
+    var items = new ArrayList<PushItem>();
+    for (int i = random.nextInt(3); i >= 0; i--) {
+      if (pushed.isEmpty() || random.nextInt(8) > 0) {
+        var partition = pick(PARTITIONS);
+        var text = prefix(partition) + pushed.size();
+        int delaySeconds = random.nextInt(12) == 0 ? 2 : 0;
+        var payload = Slice.utf8('"' + text + '"');
+        pushed.add(
+            new PushItem(QUEUE, partition, Slice.utf8(text), null, payload, null, delaySeconds));
+        items.add(pushed.getLast());
+      } else {
+        items.add(pick(pushed));
+      }
+    }
+    history.call(
+        () -> history.engine().startPush(tenant, items),
+        outcomes -> {
+          for (int i = 0; i < items.size(); i++) {
+            var item = items.get(i);
+            var status = outcomes.get(i).status();
+            history.note(item.transactionId().text() + " " + status);
+            if (status != PushOutcome.Status.FAILED) {
+              stored.get(item.partition()).add(item.transactionId().text());
+            }
+          }
+        });
+  }
+
+  private String prefix(String partition) {
+    return tenant.getLeastSignificantBits() + partition;
+  }
+
+  /** Pops from the queue or from one partition, with or without a wait. */
+  void pop() {
+    var partition = random.nextInt(3) == 0 ? pick(PARTITIONS) : null;
+    pop(pick(GROUPS), partition, 1 + random.nextInt(4), pick(List.of(0, 0, 3_000)));
+  }
+
+  private void pop(String group, String partition, int batch, long waitMs) {
+    int width = 1 + random.nextInt(2);
+    var request =
+        PopRequests.plain(
+            tenant, QUEUE, partition, null, null, group, batch, width, false, waitMs, 0, false,
+            null);
+    var ticket = history.engine().pop(request);
+    openPops.add(ticket);
+    history.call(
+        ticket::result,
+        result -> {
+          openPops.remove(ticket);
+          received(ticket, group, result);
+        });
+  }
+
+  private void received(PopTicket ticket, String group, PopResult result) {
+    var byPartition = new LinkedHashMap<String, List<Got>>();
+    for (var claim : result.claims()) {
+      var got = EngineFixture.read(new PopResult(result.leaseId(), List.of(claim)));
+      got.forEach(
+          message ->
+              assertTrue(message.text().startsWith(prefix(claim.partition())), message.text()));
+      byPartition.computeIfAbsent(claim.partition(), _ -> new ArrayList<>()).addAll(got);
+    }
+    boolean undelivered = history.hasFaults() && random.nextInt(15) == 0;
+    byPartition.forEach(
+        (partition, got) -> {
+          history.note(group + " " + got);
+          var ledger = ledgers.get(group + partition);
+          ledger.delivered(got, history.lastCommitMs(), LEASE_MS);
+          if (undelivered) {
+            got.forEach(ledger::givenBack);
+          } else {
+            batches.add(new Batch(group, ledger, got));
+          }
+        });
+    if (undelivered) {
+      ticket.cancel();
+    }
+  }
+
+  /** A consumer goes away before its pop is answered. */
+  void leave() {
+    if (!openPops.isEmpty()) {
+      var ticket = openPops.remove(random.nextInt(openPops.size()));
+      history.abandon(ticket.result());
+      ticket.cancel();
+    }
+  }
+
+  /** A consumer reports on some of its messages; on a shared queue in any order. */
+  void ack() {
+    if (!batches.isEmpty()) {
+      var batch = batches.remove(random.nextInt(batches.size()));
+      var messages = new ArrayList<>(batch.messages());
+      if (delivery.equals("shared")) {
+        Collections.shuffle(messages, random);
+      }
+      var failures = List.of(AckStatus.FAILED, AckStatus.RETRY, AckStatus.DLQ);
+      var last = random.nextInt(4) == 0 ? pick(failures) : AckStatus.COMPLETED;
+      ack(
+          new Batch(batch.group(), batch.ledger(), messages),
+          1 + random.nextInt(messages.size()),
+          last);
+    }
+  }
+
+  /** Completes the first messages of a batch; the last of them gets a status of its own. */
+  private void ack(Batch batch, int count, AckStatus last) {
+    var sent = batch.messages().subList(0, count);
+    var rest = batch.messages().subList(count, batch.messages().size());
+    var ledger = batch.ledger();
+    boolean endsSpan = last != AckStatus.COMPLETED && delivery.equals("span");
+    var ending =
+        last == AckStatus.COMPLETED || last == AckStatus.DLQ ? sent : sent.subList(0, count - 1);
+    var items = new ArrayList<AckItem>();
+    for (var got : sent) {
+      items.add(
+          EngineFixture.item(
+              got, items.size() == count - 1 ? last : AckStatus.COMPLETED, got.leaseId()));
+    }
+    (endsSpan ? batch.messages() : sent).forEach(ledger::letGo);
+    ending.forEach(ledger::completing);
+    history.call(
+        () -> history.engine().startAck(tenant, batch.group(), items),
+        outcomes -> {
+          history.note(outcomes.toString());
+          for (int i = 0; i < ending.size(); i++) {
+            if (!AckOutcome.FLUSH_FAILED.equals(outcomes.get(i).error())) {
+              ledger.completed(ending.get(i), outcomes.get(i).success());
+            }
+          }
+          if (!rest.isEmpty() && !endsSpan && outcomes.stream().allMatch(AckOutcome::success)) {
+            batches.add(new Batch(batch.group(), ledger, rest));
+          }
+        });
+  }
+
+  /** A consumer renews its lease, which must work for as long as the lease runs. */
+  void renew() {
+    if (batches.isEmpty()) {
+      return;
+    }
+    var batch = pick(batches);
+    var first = batch.messages().getFirst();
+    long askedMs = history.nowMs();
+    int renewed = history.engine().extend(tenant, first.leaseId(), LEASE_SECONDS).renewed();
+    assertFalse(
+        renewed == 0 && batch.ledger().holds(first, history.nowMs()), "a running lease was lost");
+    batch.messages().forEach(got -> batch.ledger().renewed(got, askedMs, LEASE_MS));
+  }
+
+  /** Takes and completes what there is, with an engine that answers at once. */
+  void drain() {
+    batches.clear();
+    for (var group : GROUPS) {
+      for (pop(group, null, 100, 0); !batches.isEmpty(); pop(group, null, 100, 0)) {
+        while (!batches.isEmpty()) {
+          var batch = batches.removeLast();
+          ack(batch, batch.messages().size(), AckStatus.COMPLETED);
+        }
+      }
+    }
+  }
+
+  /** Messages that some group has not completed, by the engine's own count. */
+  long pending() {
+    return GROUPS.stream()
+        .mapToLong(group -> history.engine().queue(tenant, QUEUE, group).orElseThrow().pending())
+        .sum();
+  }
+
+  /** Every answered push has reached every group. */
+  void checkDrained() {
+    assertEquals(0, pending(), "left in the queue");
+    stored.forEach(
+        (partition, texts) ->
+            GROUPS.forEach(group -> ledgers.get(group + partition).checkDrained(texts)));
+  }
+
+  /** The broker has died, and the open pops with it. */
+  void disconnected() {
+    openPops.clear();
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}

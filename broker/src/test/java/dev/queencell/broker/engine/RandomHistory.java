@@ -1,0 +1,237 @@
+package dev.queencell.broker.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.journal.FaultyStorage.Fault;
+import dev.queencell.broker.writer.PlantedFault;
+import dev.queencell.broker.writer.Simulation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * One history of a simulated broker: two tenants' {@link RandomClients} send overlapping requests,
+ * while commits fail, the broker restarts or dies, the database goes away and the clocks jump. At
+ * the end the faults stop, and the clients drain their queues.
+ */
+final class RandomHistory implements Simulation.Listener {
+  private static final int EVENTS = 200;
+  private static final List<Fault> FAULTS = List.of(Fault.values());
+  private static final int DRAIN_ROUNDS_MAX = 200;
+
+  /** What happens next, and how often it is drawn. */
+  private enum Event {
+    PUSH(14),
+    POP(18),
+    ACK(18),
+    LEAVE(2),
+    RENEW(2),
+    STEP(40),
+    TICK(8),
+    WAIT(4),
+    FAULT(5),
+    RESTART(1),
+    KILL(1),
+    OUTAGE(1),
+    JUMP(1);
+
+    private static final List<Event> DRAWN =
+        Arrays.stream(values())
+            .flatMap(event -> Collections.nCopies(event.weight, event).stream())
+            .toList();
+
+    private final int weight;
+
+    Event(int weight) {
+      this.weight = weight;
+    }
+  }
+
+  private final SplittableRandom random;
+  private final Simulation simulation;
+  private final long startNanos;
+  private final List<RandomClients> tenants = new ArrayList<>();
+  private final List<String> answers = new ArrayList<>();
+
+  /** The requests that the broker has not answered. */
+  private final IdentityHashMap<Object, Boolean> open = new IdentityHashMap<>();
+
+  /** How far the wall clock has jumped forward in all. A new term takes that time as passed. */
+  private long jumpedMs;
+
+  private long skippedMs;
+  private long lastCommitMs;
+  private boolean faulty = true;
+  private Throwable failure;
+
+  private RandomHistory(long seed) {
+    random = new SplittableRandom(seed);
+    long memoryBytes = random.nextBoolean() ? 600 : 1 << 20;
+    simulation = new Simulation(random.nextLong(), memoryBytes, memoryBytes, config -> config);
+    startNanos = simulation.clock().nanoTime();
+  }
+
+  /** Runs the history of a seed on queues with this {@code delivery}, and returns all answers. */
+  static List<String> run(long seed, String delivery, PlantedFault planted) {
+    var history = new RandomHistory(seed);
+    try (var simulation = history.simulation) {
+      simulation.listen(history);
+      simulation.plant(planted);
+      for (int tenant = 1; tenant <= 2; tenant++) {
+        history.tenants.add(
+            new RandomClients(history, history.random, new UUID(1, tenant), delivery));
+      }
+      for (int i = 0; i < EVENTS; i++) {
+        simulation.hold();
+        history.happen(Event.DRAWN.get(history.random.nextInt(Event.DRAWN.size())));
+        history.rethrow();
+      }
+      history.drain();
+    }
+    return history.answers;
+  }
+
+  private void happen(Event event) {
+    // Most of the work is one tenant's, so that its requests meet each other.
+    var clients = tenants.get(random.nextInt(4) == 0 ? 1 : 0);
+    switch (event) {
+      case PUSH -> clients.push();
+      case POP -> clients.pop();
+      case ACK -> clients.ack();
+      case LEAVE -> clients.leave();
+      case RENEW -> {
+        endFaults();
+        clients.renew();
+      }
+      case STEP -> simulation.step();
+      case TICK -> simulation.clock().advance(random.nextLong(1, 1_500) * 1_000_000);
+      case WAIT -> {
+        endFaults();
+        simulation.pass(Duration.ofMillis(random.nextLong(1, 4_000)));
+      }
+      case FAULT -> simulation.failNextCommit(FAULTS.get(random.nextInt(FAULTS.size())));
+      case RESTART -> simulation.restart();
+      case KILL -> simulation.kill();
+      case OUTAGE -> simulation.loseDatabase(Duration.ofSeconds(random.nextBoolean() ? 1 : 30));
+      case JUMP -> {
+        long byMs = random.nextLong(-20_000, 20_000);
+        jumpedMs += Math.max(0, byMs);
+        simulation.jumpWallClock(Duration.ofMillis(byMs), true);
+      }
+    }
+  }
+
+  /** Works off what waits. A call that blocks would wait for ever for a killed broker. */
+  private void endFaults() {
+    simulation.release();
+    simulation.failNextCommit(null);
+  }
+
+  private void drain() {
+    faulty = false;
+    endFaults();
+    simulation.pass(Duration.ofSeconds(30));
+    for (int round = 0; round < DRAIN_ROUNDS_MAX; round++) {
+      tenants.forEach(RandomClients::drain);
+      rethrow();
+      if (tenants.stream().allMatch(clients -> clients.pending() == 0)) {
+        break;
+      }
+      simulation.pass(Duration.ofSeconds(3));
+    }
+    assertEquals(0, open.size(), "requests without an answer");
+    tenants.forEach(RandomClients::checkDrained);
+  }
+
+  /** Sends a request. A refusal tells the client nothing that the ledger needs. */
+  <T> void call(Supplier<CompletableFuture<T>> request, Consumer<T> answered) {
+    CompletableFuture<T> answer;
+    try {
+      answer = request.get();
+    } catch (EngineUnavailableException _) {
+      return;
+    }
+    open.put(answer, true);
+    var _ =
+        answer
+            .whenComplete(
+                (value, refusal) -> {
+                  if (open.remove(answer) != null && refusal == null) {
+                    answered.accept(value);
+                  }
+                })
+            .whenComplete((_, thrown) -> keep(thrown));
+  }
+
+  /** The client takes no answer to this request any more. */
+  void abandon(CompletableFuture<?> answer) {
+    open.remove(answer);
+  }
+
+  /** Keeps the first failure of a check for the test's own stack: a future would swallow it. */
+  private void keep(Throwable thrown) {
+    var cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    boolean refusal =
+        cause instanceof EngineUnavailableException || cause instanceof CancellationException;
+    if (failure == null && !refusal) {
+      failure = cause;
+    }
+  }
+
+  private void rethrow() {
+    if (failure != null) {
+      var last = answers.subList(Math.max(0, answers.size() - 30), answers.size());
+      throw new AssertionError(
+          failure.getMessage() + ", after\n" + String.join("\n", last), failure);
+    }
+  }
+
+  Engine engine() {
+    return simulation.engine();
+  }
+
+  boolean hasFaults() {
+    return faulty;
+  }
+
+  void note(String answer) {
+    answers.add(nowMs() + " ms: " + answer);
+  }
+
+  /** The most time that the engine may take as passed. */
+  long nowMs() {
+    return (simulation.clock().nanoTime() - startNanos) / 1_000_000 + skippedMs;
+  }
+
+  /** When the last commit was decided; an answer in doubt comes later than that. */
+  long lastCommitMs() {
+    return lastCommitMs;
+  }
+
+  @Override
+  public void committed() {
+    lastCommitMs = nowMs();
+  }
+
+  @Override
+  public void termBegan() {
+    skippedMs = jumpedMs;
+    note("a new term");
+  }
+
+  @Override
+  public void killed() {
+    open.clear();
+    tenants.forEach(RandomClients::disconnected);
+  }
+}

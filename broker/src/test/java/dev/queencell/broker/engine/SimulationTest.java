@@ -1,0 +1,65 @@
+package dev.queencell.broker.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.writer.PlantedFault;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Random histories of overlapping requests and faults, see {@link RandomHistory}. */
+class SimulationTest {
+  private static final int HISTORIES = 200;
+
+  /** A planted fault must show in so many histories. */
+  private static final int SEARCHED_SEEDS = 200;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span"})
+  void everyPromiseHoldsThroughFaultsRestartsAndJumpsOfTime(String delivery) {
+    Seeds.run(delivery, HISTORIES, seed -> RandomHistory.run(seed, delivery, PlantedFault.NONE));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span"})
+  void aSeedRepeatsEveryAnswerWithItsIdsAndItsTime(String delivery) {
+    Seeds.run(
+        delivery + " twice",
+        10,
+        seed -> {
+          var answers = RandomHistory.run(seed, delivery, PlantedFault.NONE);
+          assertEquals(answers, RandomHistory.run(seed, delivery, PlantedFault.NONE));
+          assertNotEquals(answers, RandomHistory.run(~seed, delivery, PlantedFault.NONE));
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CURSOR_SKIPS, span, skipped",
+    "LEASE_GIVEN_TWICE, span, held by two consumers",
+    "ANSWER_BEFORE_COMMIT, span, delivered after its acknowledgement"
+  })
+  void aPlantedFaultIsFoundWithASeedThatRepeatsIt(
+      PlantedFault fault, String delivery, String finding) {
+    long seed = 0;
+    while (!failure(seed, delivery, fault).startsWith(finding)) {
+      seed++;
+      assertTrue(seed < SEARCHED_SEEDS, "no history has found " + fault);
+    }
+    System.out.printf("%s on %s: found by seed %d%n", fault, delivery, seed);
+    assertEquals(failure(seed, delivery, fault), failure(seed, delivery, fault));
+    assertEquals("", failure(seed, delivery, PlantedFault.NONE));
+  }
+
+  /** What is wrong in a history; empty when nothing is. */
+  private static String failure(long seed, String delivery, PlantedFault fault) {
+    try {
+      RandomHistory.run(seed, delivery, fault);
+      return "";
+    } catch (AssertionError e) {
+      return e.getMessage();
+    }
+  }
+}

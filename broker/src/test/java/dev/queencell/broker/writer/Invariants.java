@@ -1,0 +1,146 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** What holds for the writer's memory between any two passes. */
+final class Invariants {
+  private final Writer writer;
+  private final Map<Long, Contents> storedPartitions = new HashMap<>();
+  private final Map<List<Long>, CursorRow> storedCursors = new HashMap<>();
+  private final Map<Long, Long> storedDeadLetters = new HashMap<>();
+
+  private Invariants(Writer writer, Snapshot durable) throws SQLException {
+    this.writer = writer;
+    durable.partitions(stored -> storedPartitions.put(stored.row().id(), stored.contents()));
+    durable.cursors(
+        Long.MAX_VALUE, row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row));
+    durable.deadLetterSums().forEach(sum -> storedDeadLetters.put(sum.partitionId(), sum.count()));
+  }
+
+  /** Checks the memory in itself, and against what the next term would load. */
+  static void check(Writer writer, Snapshot durable) throws SQLException {
+    var invariants = new Invariants(writer, durable);
+    writer.directory.queues().forEach(invariants::check);
+    invariants.checkCounts();
+  }
+
+  /** Checks a writer that has no work, no read under way and no alarm that is due. */
+  static void checkAtRest(Writer writer) {
+    for (var pop : writer.delivery.pops.allParked()) {
+      if (pop.group == null || pop.isOver() || writer.delivery.rooms.holds(pop)) {
+        continue;
+      }
+      var pinned = pop.request.partition();
+      for (var partition : pop.group.queue.partitions.values()) {
+        var cursor = partition.cursor(pop.group);
+        boolean wanted =
+            pinned == null
+                ? partition.queue.options.minPopWaitTime() == 0
+                : pinned.equals(partition.name);
+        require(
+            !wanted || cursor == null || !isReady(cursor),
+            "no pop waits beside a ready partition",
+            partition);
+      }
+    }
+  }
+
+  private void check(Queue queue) {
+    long deadLetters = 0;
+    for (var partition : queue.partitions.values()) {
+      check(partition);
+      deadLetters += partition.deadLetters;
+    }
+    require(deadLetters == queue.deadLetters.get(), "a queue's dead letters add up", queue.key);
+    for (var group : queue.groups.values()) {
+      int fetching = 0;
+      for (var partition : queue.partitions.values()) {
+        var cursor = partition.cursor(group);
+        fetching += cursor != null && cursor.fetching ? 1 : 0;
+      }
+      require(fetching == group.fetching, "a group counts the reads of its cursors", group.name);
+    }
+  }
+
+  private void check(Partition partition) {
+    require(partition.open == null, "no segment stays open", partition);
+    require(partition.firstOffset <= partition.nextOffset, "offsets are in order", partition);
+    var stored = storedPartitions.get(partition.id);
+    require(
+        stored != null
+            && stored.firstOffset() == partition.firstOffset
+            && stored.nextOffset() == partition.nextOffset,
+        "a partition's offsets are durable",
+        partition);
+    require(
+        stored.segments() == partition.segmentCount && stored.bytes() == partition.retainedBytes,
+        "a partition's segments and bytes add up",
+        partition);
+    require(
+        partition.deadLetters == storedDeadLetters.getOrDefault(partition.id, 0L),
+        "a partition's dead letters are durable",
+        partition);
+    for (var cursor : partition.cursors()) {
+      check(cursor, partition);
+    }
+  }
+
+  private void check(GroupCursor cursor, Partition partition) {
+    var row = cursor.toRow(writer.clock.nanoTime());
+    require(row.committed() < partition.nextOffset, "a cursor is below the next offset", row);
+    require(row.leaseEnd() < partition.nextOffset, "a lease ends below the next offset", row);
+    require(row.leaseMs() == 0 || row.leaseEnd() > row.committed(), "a lease holds something", row);
+    require(
+        Collections.frequency(cursor.group.ready, cursor) == (cursor.inReady ? 1 : 0),
+        "a partition is listed as ready at most once",
+        partition);
+    require(cursor.inReady || !isReady(cursor), "a ready partition is listed as ready", partition);
+    require(!cursor.dirty, "no change of a cursor waits for a later commit", row);
+    var stored = storedCursors.get(List.of(partition.id, cursor.group.id));
+    require(row.revision() == (stored == null ? 0 : stored.revision()), "revisions agree", row);
+    require(stored == null || stored.committed() == row.committed(), "a cursor is durable", row);
+    if (row.leaseMs() > 0 && !partition.queue.options.relaxesLeases()) {
+      require(
+          stored != null
+              && stored.leaseHigh() == row.leaseHigh()
+              && stored.leaseLow() == row.leaseLow()
+              && stored.leaseEnd() == row.leaseEnd(),
+          "a span has one lease, in memory and in the database",
+          row);
+    }
+  }
+
+  private static boolean isReady(GroupCursor cursor) {
+    return !cursor.isHeld() && cursor.hasPending();
+  }
+
+  private void checkCounts() {
+    long parked = writer.delivery.counters.parked.sum();
+    require(parked == writer.delivery.pops.allParked().size(), "parked pops add up", parked);
+    long partitions =
+        writer.directory.queues().stream().mapToLong(queue -> queue.partitions.size()).sum();
+    require(partitions == writer.partitionCount, "partitions add up", partitions);
+    require(
+        writer.cacheBytes >= 0 && writer.inbox.bytes() >= 0,
+        "no budget is overpaid",
+        writer.cacheBytes);
+    require(
+        !writer.inbox.isEmpty() || writer.inbox.bytes() == 0, "an empty inbox holds no bytes", "");
+  }
+
+  private static void require(boolean holds, String invariant, Object subject) {
+    if (!holds) {
+      var where =
+          subject instanceof Partition p ? p.queue.key + " " + p.name : Objects.toString(subject);
+      throw new AssertionError("broken invariant: " + invariant + ", at " + where);
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dev.queencell.broker.writer;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * A defect that a {@link Simulation} puts into the writer's memory from outside, to show that its
+ * checks find it. Each leaves the memory consistent in itself, and hurts only in some histories.
+ */
+public enum PlantedFault {
+  NONE,
+
+  /** A cursor that has completed seven messages passes the eighth too. */
+  CURSOR_SKIPS {
+    @Override
+    void afterPass(Term term) {
+      if (cursors(term.writer).stream().anyMatch(PlantedFault::skips)) {
+        var _ =
+            term.tell(
+                null,
+                writer ->
+                    cursors(writer).stream()
+                        .filter(PlantedFault::skips)
+                        .forEach(cursor -> writer.delivery.move(cursor, cursor.committed + 1)));
+      }
+    }
+  },
+
+  /** A new term forgets the leases that it has loaded, and so gives them again. */
+  LEASE_GIVEN_TWICE {
+    @Override
+    void afterLoad(Term term) {
+      for (var cursor : cursors(term.writer)) {
+        if (cursor.processing() > 0) {
+          term.writer.delivery.move(cursor, cursor.committed);
+        }
+      }
+    }
+  },
+
+  /** Acknowledgements are answered when their commit is sent, not when it is durable. */
+  ANSWER_BEFORE_COMMIT {
+    @Override
+    void beforeCommit(Writer writer) {
+      writer.commit.answers.stream().filter(AckWork.class::isInstance).forEach(Work::answer);
+    }
+  };
+
+  void afterLoad(Term term) {}
+
+  void beforeCommit(Writer writer) {}
+
+  void afterPass(Term term) {}
+
+  private static boolean skips(GroupCursor cursor) {
+    return cursor.committed == 6 && cursor.processing() == 0 && cursor.hasPending();
+  }
+
+  private static List<GroupCursor> cursors(Writer writer) {
+    return writer.directory.queues().stream()
+        .flatMap(queue -> queue.partitions.values().stream())
+        .flatMap(partition -> Arrays.stream(partition.cursors()))
+        .toList();
+  }
+}

@@ -1,0 +1,89 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Host;
+import dev.queencell.broker.engine.VirtualClock;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** Time, threads and chance of a {@link Simulation}, all from one seed. */
+final class SimulatedHost implements Host {
+  /** 15 January 2027, on the full minute. */
+  private static final long START_MICROS = 1_800_000_000_000_000L;
+
+  final SplittableRandom random;
+
+  /** The cold reads that the term has started, and that have not run yet. */
+  final ArrayDeque<Runnable> reads = new ArrayDeque<>();
+
+  private final VirtualClock clock;
+  private final Runnable onWork;
+
+  SimulatedHost(long seed, Runnable onWork) {
+    this.random = new SplittableRandom(seed);
+    this.onWork = onWork;
+    // Monotonic time begins anywhere, often just before it wraps around or passes zero.
+    long[] origins = {random.nextLong(), Long.MAX_VALUE, 0};
+    long nanoTime = origins[random.nextInt(origins.length)] - random.nextLong(60_000_000_000L);
+    this.clock = new VirtualClock(nanoTime, START_MICROS);
+  }
+
+  @Override
+  public VirtualClock clock() {
+    return clock;
+  }
+
+  @Override
+  public long randomSeed() {
+    return random.nextLong();
+  }
+
+  @Override
+  public void workArrived() {
+    onWork.run();
+  }
+
+  @Override
+  public ExecutorService newReadExecutor() {
+    return new AbstractExecutorService() {
+      private boolean shutdown;
+
+      @Override
+      public void execute(Runnable read) {
+        if (!shutdown) {
+          reads.add(read);
+        }
+      }
+
+      @Override
+      public void shutdown() {
+        shutdown = true;
+        reads.clear();
+      }
+
+      @Override
+      public List<Runnable> shutdownNow() {
+        shutdown();
+        return List.of();
+      }
+
+      @Override
+      public boolean isShutdown() {
+        return shutdown;
+      }
+
+      @Override
+      public boolean isTerminated() {
+        return shutdown;
+      }
+
+      @Override
+      public boolean awaitTermination(long timeout, TimeUnit unit) {
+        return shutdown;
+      }
+    };
+  }
+}

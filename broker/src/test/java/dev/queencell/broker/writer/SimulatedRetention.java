@@ -1,0 +1,42 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.journal.MemoryStorage;
+import dev.queencell.broker.writer.RetentionDue.Head;
+import dev.queencell.broker.writer.RetentionDue.Start;
+import java.util.HashMap;
+import java.util.List;
+
+/** Does for the storage in memory what retention's thread does in SQL. The writer decides. */
+final class SimulatedRetention {
+  private static final int PARTITIONS_MAX = 100;
+
+  /** Few, so that a long partition takes several rounds. */
+  private static final int HEADS_MAX = 4;
+
+  private SimulatedRetention() {}
+
+  static void run(Term term, MemoryStorage storage) {
+    var retention = term.writer.retention;
+    while (retention.nextMicros() != Long.MAX_VALUE) {
+      var due = term.ask(null, _ -> retention.take(PARTITIONS_MAX)).join();
+      if (due.isEmpty()) {
+        break;
+      }
+      var heads = new HashMap<Long, List<Head>>();
+      due.forEach(
+          partition -> heads.put(partition.id, heads(storage, RetentionDue.start(partition))));
+      var dead = term.ask(null, _ -> retention.expire(due, heads)).join();
+      for (var each : dead) {
+        storage.segmentsOf(each.start().partitionId()).headMap(each.start().firstOffset()).clear();
+      }
+      term.tell(null, _ -> retention.swept(dead)).join();
+    }
+  }
+
+  private static List<Head> heads(MemoryStorage storage, Start start) {
+    return storage.segmentsOf(start.partitionId()).tailMap(start.firstOffset()).values().stream()
+        .limit(HEADS_MAX)
+        .map(row -> new Head(row.base() + row.count(), row.createdAtMicros(), row.frames().length))
+        .toList();
+  }
+}

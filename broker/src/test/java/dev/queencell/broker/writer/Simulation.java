@@ -1,0 +1,299 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.VirtualClock;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.journal.FaultyStorage;
+import dev.queencell.broker.journal.FaultyStorage.Fault;
+import dev.queencell.broker.journal.MemoryStorage;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.owner.SteppedOwner;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Ring;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.function.UnaryOperator;
+
+/**
+ * The real engine on the caller's thread, with its storage in memory and a clock that the test
+ * moves. A seed decides all that is left to chance, so a run repeats exactly. The {@link
+ * Invariants} are checked after every pass of the writer, and an exception in the writer fails the
+ * test.
+ *
+ * <p>A request is worked off before its call returns, so blocking calls work as in a broker. After
+ * {@link #hold}, requests gather and the test takes each {@link #step} itself. What a broker reads
+ * on a request's thread (lists of dead letters, a seek to an instant, browsing) needs PostgreSQL,
+ * and is not simulated. Thread-safe.
+ */
+public final class Simulation implements AutoCloseable {
+  /** Never connected to. */
+  private static final Database NO_DATABASE =
+      new Database("jdbc:postgresql://127.0.0.1:0/none", "", "");
+
+  /** More steps without an end are a loop. */
+  private static final int SETTLE_STEPS_MAX = 100_000;
+
+  /** Hears of what no client sees. */
+  public interface Listener {
+    /** A term has loaded, and has answered the requests whose commit was in doubt. */
+    default void termBegan() {}
+
+    /** The broker is dead: none of its open requests will be answered. */
+    default void killed() {}
+
+    /** A commit has become durable. */
+    default void committed() {}
+  }
+
+  public final MemoryStorage storage;
+
+  private final SimulatedHost host;
+  private final VirtualClock clock;
+  private final FaultyStorage faults;
+  private final UnaryOperator<EngineConfig> settings;
+  private final long tailCacheBytes;
+  private final long dedupBytes;
+  private Listener listener = new Listener() {};
+  private PlantedFault planted = PlantedFault.NONE;
+  private volatile SteppedOwner broker;
+
+  /** Null between two terms. */
+  private Term term;
+
+  /** How far the broker's wall clock is ahead of the database's. */
+  private long skewNanos;
+
+  private long databaseBackNanos;
+  private boolean held;
+  private boolean stepping;
+
+  public Simulation(
+      long seed, long tailCacheBytes, long dedupBytes, UnaryOperator<EngineConfig> settings) {
+    this.tailCacheBytes = tailCacheBytes;
+    this.dedupBytes = dedupBytes;
+    this.settings = settings;
+    host = new SimulatedHost(seed, this::workArrived);
+    clock = host.clock();
+    storage = new MemoryStorage(() -> clock.wallMicros() - skewNanos / 1_000);
+    faults =
+        new FaultyStorage(
+            storage,
+            new CommitWatch() {
+              @Override
+              public void beforeSend(Commit commit) {
+                planted.beforeCommit(term.writer);
+              }
+
+              @Override
+              public void afterCommit(Commit commit) {
+                listener.committed();
+              }
+            });
+    startBroker();
+    settle();
+  }
+
+  /** The engine of the broker that runs now; another one after a restart or a kill. */
+  public OwnerEngine engine() {
+    return broker.engine;
+  }
+
+  public VirtualClock clock() {
+    return clock;
+  }
+
+  public synchronized void listen(Listener other) {
+    listener = other;
+  }
+
+  public synchronized void plant(PlantedFault fault) {
+    planted = fault;
+  }
+
+  /** Has the next commit fail; null: none. */
+  public synchronized void failNextCommit(Fault fault) {
+    faults.failNextCommit(fault);
+  }
+
+  /** Lets requests gather until {@link #step} or {@link #release}. No call may block meanwhile. */
+  public synchronized void hold() {
+    held = true;
+  }
+
+  /** Works off what has gathered, and each later request at once. */
+  public synchronized void release() {
+    held = false;
+    settle();
+  }
+
+  private synchronized void workArrived() {
+    if (!held && !stepping) {
+      settle();
+    }
+  }
+
+  /** Steps until a term serves and has nothing to do; waits for the database if that is away. */
+  private void settle() {
+    for (int steps = 0; step() || term == null; steps++) {
+      assertTrue(steps < SETTLE_STEPS_MAX, "the writer comes to rest");
+      if (term == null) {
+        clock.advance(Math.max(0, databaseBackNanos - clock.nanoTime()));
+      }
+    }
+  }
+
+  /**
+   * Does one thing: loads a term, or runs a cold read or a pass. False when nothing can be done.
+   */
+  public synchronized boolean step() {
+    stepping = true;
+    try {
+      if (term == null) {
+        return beginTerm();
+      }
+      boolean writerHasWork = term.writer.idleNanos() == 0;
+      if (!host.reads.isEmpty() && (!writerHasWork || host.random.nextBoolean())) {
+        host.reads.remove().run();
+        assertFalse(term.isOver(), "a cold read has failed; the log has the cause");
+      } else if (writerHasWork) {
+        stepWriter();
+      } else {
+        Invariants.checkAtRest(term.writer);
+        return false;
+      }
+      return true;
+    } finally {
+      stepping = false;
+    }
+  }
+
+  private boolean beginTerm() {
+    if (clock.nanoTime() - databaseBackNanos < 0) {
+      broker.missDatabase();
+      return false;
+    }
+    try {
+      term = broker.begin(storage.takeOver(), faults);
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
+    for (var ring : Ring.values()) {
+      term.writer.slots.moveOn(ring, ring.firstSlot);
+    }
+    planted.afterLoad(term);
+    listener.termBegan();
+    return true;
+  }
+
+  private void stepWriter() {
+    try {
+      try {
+        if (term.writer.step(false)) {
+          Invariants.check(term.writer, storage.view());
+          planted.afterPass(term);
+        } else {
+          endTerm(null);
+        }
+      } catch (SQLException e) {
+        endTerm(e);
+      } catch (FaultyStorage.Killed _) {
+        die();
+      }
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private void endTerm(SQLException failure) throws InterruptedException {
+    broker.end(failure);
+    term = null;
+    databaseBackNanos = clock.nanoTime();
+  }
+
+  private void die() {
+    listener.killed();
+    host.reads.clear();
+    startBroker();
+  }
+
+  private void startBroker() {
+    var config = new EngineConfig(NO_DATABASE, "http://127.0.0.1:1", tailCacheBytes, dedupBytes);
+    // Reads take no time, so that no tenant's reads are paced by a timer's thread.
+    var shares = new Shares(Shares.ANSWER_BYTES, () -> 0);
+    broker = new SteppedOwner(settings.apply(config.with(host).with(shares)));
+    term = null;
+    databaseBackNanos = clock.nanoTime();
+  }
+
+  /** Has the writer make its last commit, which may be the one that fails. */
+  private void stopWriter() {
+    if (term != null) {
+      stepping = true;
+      try {
+        term.writer.stop();
+        stepWriter();
+      } finally {
+        stepping = false;
+      }
+    }
+  }
+
+  /** Stops the broker in order, and starts another. */
+  public synchronized void restart() {
+    close();
+    startBroker();
+    workArrived();
+  }
+
+  /** Kills the broker between two passes, and starts another. */
+  public synchronized void kill() {
+    var dead = broker;
+    // Runs the writer into the kill, which frees its native memory.
+    listener.killed();
+    faults.failNextCommit(Fault.KILLED_BEFORE_COMMIT);
+    stopWriter();
+    faults.failNextCommit(null);
+    if (broker == dead) {
+      startBroker();
+    }
+    workArrived();
+  }
+
+  /** The database ends the term's sessions, unless the term is over, and stays away for a time. */
+  public synchronized void loseDatabase(Duration away) {
+    faults.failNextCommit(Fault.LOST_BEFORE_COMMIT);
+    stopWriter();
+    faults.failNextCommit(null);
+    databaseBackNanos = clock.nanoTime() + away.toNanos();
+    workArrived();
+  }
+
+  /**
+   * Lets time pass. Each alarm of the writer rings at its instant, and retention runs at the end.
+   */
+  public synchronized void pass(Duration time) {
+    release();
+    long end = clock.nanoTime() + time.toNanos();
+    while (end - clock.nanoTime() > 0) {
+      clock.advance(Math.min(end - clock.nanoTime(), term.writer.idleNanos()));
+      settle();
+    }
+    SimulatedRetention.run(term, storage);
+  }
+
+  /** Sets the wall clock of the broker, and perhaps that of the database, forward or back. */
+  public synchronized void jumpWallClock(Duration by, boolean ofDatabaseToo) {
+    clock.jumpWall(by.toNanos());
+    skewNanos += ofDatabaseToo ? 0 : by.toNanos();
+  }
+
+  @Override
+  public synchronized void close() {
+    stopWriter();
+    broker.exit();
+  }
+}
