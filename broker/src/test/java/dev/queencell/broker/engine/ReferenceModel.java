@@ -8,10 +8,11 @@ import java.util.Map;
 
 /**
  * What one queue should do, in as few words as possible: lists and loops, no memory budget, no
- * database, no threads, no clock. Partitions are popped by name; a group starts at the beginning.
+ * database, no threads. Partitions are popped by name; a group starts at the beginning.
  */
 final class ReferenceModel {
   private final Map<String, Partition> partitions = new LinkedHashMap<>();
+  private long nowMs;
   int retryLimit = 3;
   boolean deadLetters = true;
 
@@ -32,6 +33,7 @@ final class ReferenceModel {
     int committed;
     String lease = "";
     int leaseEnd = -1;
+    long deadlineMs;
     int attempts;
     int attemptBase = -1;
     int retries;
@@ -67,6 +69,11 @@ final class ReferenceModel {
     if (stored == null || !cursor(group, partition).lease.isEmpty()) {
       return List.of();
     }
+    if (stored.first == stored.messages.size()
+        && cursor(group, partition).committed + 1 < stored.first) {
+      // Retention has taken all that was left.
+      giveUp(stored, cursor(group, partition), stored.first - 1, false);
+    }
     int from = Math.max(cursor(group, partition).committed + 1, stored.first);
     int most = !autoAck && from <= cursor(group, partition).singlyUpTo ? 1 : batch;
     return List.copyOf(
@@ -90,6 +97,7 @@ final class ReferenceModel {
     cursor.unanswered = cursor.attemptBase == from ? cursor.unanswered : 0;
     cursor.attemptBase = from;
     cursor.lease = lease;
+    cursor.deadlineMs = nowMs;
     cursor.leaseEnd = from + count - 1;
     return cursor.attempts;
   }
@@ -123,10 +131,26 @@ final class ReferenceModel {
     cursor.attempts--;
   }
 
-  /** The lease has ended without a word. */
-  void expire(String group, String partition) {
-    var stored = partitions.get(partition);
+  /** The lease, if there is one, runs for at least so long from now. */
+  void renew(String group, String partition, int seconds) {
     var cursor = cursor(group, partition);
+    cursor.deadlineMs = Math.max(cursor.deadlineMs, nowMs + seconds * 1_000L);
+  }
+
+  /** Time passes. */
+  void pass(long millis) {
+    nowMs += millis;
+    for (var stored : partitions.values()) {
+      for (var cursor : stored.cursors.values()) {
+        if (!cursor.lease.isEmpty() && cursor.deadlineMs <= nowMs) {
+          expire(stored, cursor);
+        }
+      }
+    }
+  }
+
+  /** The lease has ended without a word. */
+  private void expire(Partition stored, Cursor cursor) {
     cursor.lease = "";
     boolean single = cursor.leaseEnd == Math.max(cursor.committed + 1, stored.first);
     boolean all = "deliveries".equals(counts);
@@ -231,6 +255,24 @@ final class ReferenceModel {
     } else if (charged || signal == AckStatus.DLQ) {
       giveUp(stored, cursor, signalAt, signal == AckStatus.DLQ || deadLetters);
     }
+  }
+
+  /** The options and one cursor, for whoever follows a history. */
+  String describe(String group, String partition) {
+    var stored = partitions.get(partition);
+    var cursor = stored == null ? null : stored.cursors.get(group);
+    var options = "%d ms, retryLimit %d of '%s'".formatted(nowMs, retryLimit, counts);
+    return cursor == null
+        ? options
+        : "%s, committed %d, lease '%s' up to %d until %d, %d retries, %d unanswered"
+            .formatted(
+                options,
+                cursor.committed,
+                cursor.lease,
+                cursor.leaseEnd,
+                cursor.deadlineMs,
+                cursor.retries,
+                cursor.unanswered);
   }
 
   List<String> deadLetters() {

@@ -1,0 +1,22 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.broker.writer.Simulation;
+import org.junit.jupiter.api.Test;
+
+/** Many histories of the model in simulation, see {@link ModelHistory}. */
+class EngineModelTest {
+  @Test
+  void theEngineDoesWhatTheModelSaysThroughFailingCommitsRestartsAndJumpsOfTime() {
+    Seeds.run(
+        "model",
+        200,
+        seed -> {
+          long dedupBytes = seed % 2 == 0 ? 1 << 20 : 500;
+          var simulation =
+              new Simulation(seed, ModelHistory.CACHE_BYTES, dedupBytes, config -> config);
+          try (var cell = EngineFixture.on(simulation)) {
+            new ModelHistory(cell, seed).run(100);
+          }
+        });
+  }
+}
