@@ -13,6 +13,7 @@ import java.util.UUID;
  * @param delaySeconds how long after it was written it may be delivered; 0 for at once. A partition
  *     waits for its head: what stands behind a delayed message waits with it.
  * @param headers the text of a JSON object of strings; null for none
+ * @param sqs the payload is an SQS message: its body and attributes
  */
 public record PushItem(
     String queue,
@@ -22,7 +23,12 @@ public record PushItem(
     Slice payload,
     UUID id,
     int delaySeconds,
-    Slice headers) {
+    Slice headers,
+    boolean sqs) {
+
+  public PushItem(String queue, String partition, Slice transactionId, Slice producer, Slice payload, UUID id, int delaySeconds, Slice headers) {
+    this(queue, partition, transactionId, producer, payload, id, delaySeconds, headers, false);
+  }
 
   public PushItem(
       String queue,
@@ -47,7 +53,7 @@ public record PushItem(
 
   /** The same message with these headers, which may be null. */
   public PushItem withHeaders(Slice json) {
-    return new PushItem(queue, partition, transactionId, producer, payload, id, delaySeconds, json);
+    return new PushItem(queue, partition, transactionId, producer, payload, id, delaySeconds, json, sqs);
   }
 
   /** The bytes of payload and headers. */

@@ -77,6 +77,11 @@ public final class DueEntries implements AutoCloseable {
         calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), EntryRemoval::new);
   }
 
+  /** Starts the thread that prunes the expired entries of SQS. */
+  public static DueEntries sqsPruning(WriterCalls calls) {
+    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, EntryRemoval::new);
+  }
+
   private void run() {
     long epoch = 0;
     try {
@@ -100,7 +105,7 @@ public final class DueEntries implements AutoCloseable {
   }
 
   private long lateMicros() {
-    return kind == EntryKey.Kind.KV ? PRUNE_LATE_MICROS : 0;
+    return kind == EntryKey.Kind.TIMER ? 0 : PRUNE_LATE_MICROS;
   }
 
   /** Works off some due entries of each tenant, and names when to look at the tenant again. */

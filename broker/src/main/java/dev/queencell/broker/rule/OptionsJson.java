@@ -3,6 +3,7 @@ package dev.queencell.broker.rule;
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.http.Json;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -101,6 +102,19 @@ public final class OptionsJson {
   public static QueueOptions delaying(QueueOptions options) {
     ObjectNode result = Json.mapper().valueToTree(options);
     return Json.mapper().treeToValue(result.put("delaysMessages", true), QueueOptions.class);
+  }
+
+  /** The options of a new SQS queue: the defaults, changed as by a configure call. */
+  public static QueueOptions ofNewSqsQueue(ObjectNode changes, SqsOptions sqs) {
+    ObjectNode first = OptionTable.defaults().set("delivery", changes.get("delivery"));
+    return apply(withSqs(Json.mapper().treeToValue(first, QueueOptions.class), sqs), changes, false);
+  }
+
+  /** The same options with another part of SQS. */
+  public static QueueOptions withSqs(QueueOptions options, SqsOptions sqs) {
+    ObjectNode result = Json.mapper().valueToTree(options);
+    result.set("sqs", Json.mapper().valueToTree(sqs));
+    return Json.mapper().treeToValue(result, QueueOptions.class);
   }
 
   /** The same options with {@code encryptionEnabled}. */

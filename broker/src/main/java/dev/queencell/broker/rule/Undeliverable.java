@@ -26,7 +26,8 @@ final class Undeliverable {
     boolean sent = changes.hasNonNull("delayedProcessing");
     boolean retentionSent =
         changes.hasNonNull("retentionSeconds") || changes.hasNonNull("retentionEnabled");
-    if (options.retentionEnabled() && (sent || retentionSent)) {
+    // SQS accepts a delay beyond the retention.
+    if (options.retentionEnabled() && options.sqs() == null && (sent || retentionSent)) {
       checkDelay(delay, "retentionSeconds", options.retentionSeconds());
     }
     if (sent || changes.hasNonNull("maxWaitTimeSeconds")) {

@@ -21,7 +21,9 @@ public record EntryKey(UUID tenant, Kind kind, String space, String key)
     KV,
     TIMER,
     QUERY,
-    STREAM;
+    STREAM,
+    /** A deduplication id of a FIFO queue, or the name of a queue that was just deleted. */
+    SQS;
 
     private final String word = name().toLowerCase(Locale.ROOT);
 

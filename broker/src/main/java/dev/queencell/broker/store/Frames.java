@@ -14,7 +14,8 @@ import java.util.UUID;
  * <pre>
  * u32  length of the rest of the frame
  * u8   flags: 1 = the transaction id is the message id's text, 2 = trace id, 4 = producer,
- *             8 = delay, 16 = in the segment's first frame: some frame has a delay, 32 = headers
+ *             8 = delay, 16 = in the segment's first frame: some frame has a delay, 32 = headers,
+ *             64 = the payload is an SQS message: its body and attributes
  * 16   message id
  * [u16 length, bytes]  transaction id, unless flag 1
  * [16]                 trace id, with flag 2
@@ -44,6 +45,7 @@ public final class Frames {
   private static final int FLAG_DELAY = 8;
   private static final int FLAG_SOME_DELAY = 16;
   private static final int FLAG_HEADERS = 32;
+  private static final int FLAG_SQS = 64;
   private static final int FLAGS_AT = 4;
   private static final int FIXED_BYTES = 4 + 1 + 16;
 
@@ -90,6 +92,7 @@ public final class Frames {
   /** Grows a buffer of frames. Not thread-safe. */
   public static final class Writer {
     private ByteBuffer out;
+    private int lastAt;
 
     public Writer(int capacityBytes) {
       out = ByteBuffer.allocate(capacityBytes);
@@ -126,6 +129,7 @@ public final class Frames {
               | (producer == null ? 0 : FLAG_PRODUCER)
               | (delaySeconds > 0 ? FLAG_DELAY : 0)
               | (headers == null ? 0 : FLAG_HEADERS);
+      lastAt = out.position();
       out.putInt(length - 4).put((byte) flags);
       putId(id);
       putText(transactionId);
@@ -137,6 +141,11 @@ public final class Frames {
       }
       putText(headers);
       out.put(payload.array(), payload.offset(), payload.length());
+    }
+
+    /** Marks the frame that was added last as an SQS message. */
+    public void markSqs() {
+      out.array()[lastAt + FLAGS_AT] |= FLAG_SQS;
     }
 
     /** The frames so far, in an array of their exact size. */
@@ -261,6 +270,11 @@ public final class Frames {
       return (flags & FLAG_PRODUCER) == 0
           ? null
           : new Slice(frames, producerAt + 2, shortAt(producerAt));
+    }
+
+    /** Whether the payload is an SQS message, and not the JSON of a native push. */
+    public boolean isSqs() {
+      return (flags & FLAG_SQS) != 0;
     }
 
     /** How long after the segment's time it may be delivered; 0 for at once. */

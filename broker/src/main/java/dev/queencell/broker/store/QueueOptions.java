@@ -16,6 +16,7 @@ import dev.queencell.http.Json;
  * @param retryLimitAsked a configure call sent {@code retryLimit}
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
+ * @param sqs what an SQS queue has beside; null for a native queue
  */
 public record QueueOptions(
     @Option(byDefault = "300", unit = "s") int leaseTime,
@@ -54,7 +55,8 @@ public record QueueOptions(
     boolean retryDelayEnforced,
     boolean retryLimitAsked,
     boolean delaysMessages,
-    Pauser pauser) {
+    Pauser pauser,
+    SqsOptions sqs) {
 
   /**
    * Who paused a queue; see {@link Caller.Shown}.

@@ -37,6 +37,9 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
         frame.payload(),
         frame.delaySeconds(),
         frame.headers());
+    if (frame.isSqs()) {
+      alone.markSqs();
+    }
     return new Segment(offset, 1, createdAtMicros, alone.toBytes());
   }
 

@@ -53,7 +53,7 @@ public final class Entries {
   }
 
   private static boolean isWorkedOff(EntryKey.Kind kind) {
-    return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER;
+    return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */

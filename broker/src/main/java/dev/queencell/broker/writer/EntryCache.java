@@ -5,11 +5,13 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * The entries that the writer knows, and the keys that it knows to be absent, under one byte
@@ -38,6 +40,9 @@ final class EntryCache {
   /** All keys of the works whose read is under way. */
   private final Set<EntryKey> pinned = new HashSet<>();
 
+  /** For each tenant: how many of its entries of the kind {@code SQS} are here. */
+  private final Map<UUID, Long> sqsEntries = new HashMap<>();
+
   private long bytes;
   private volatile long bytesAtCommit;
 
@@ -57,6 +62,23 @@ final class EntryCache {
     return all;
   }
 
+  /**
+   * Takes keys of the kind {@code SQS} for absent, if all such entries of their tenant are here.
+   * Nearly every deduplication id is new, and would cost a read.
+   *
+   * @param stored the number of the tenant's entries of that kind
+   */
+  void inferAbsent(UUID tenant, List<EntryKey> keys, long stored) {
+    if (sqsEntries.getOrDefault(tenant, 0L) == stored) {
+      for (var key : keys) {
+        // A read under way would overwrite what is changed meanwhile.
+        if (!known.containsKey(key) && !pinned.contains(key)) {
+          put(key, null);
+        }
+      }
+    }
+  }
+
   /** The entry of a known key; null when it has none. */
   Entry get(EntryKey key) {
     var entry = known.get(key);
@@ -70,11 +92,18 @@ final class EntryCache {
   void put(EntryKey key, Entry entry) {
     var kept = entry == null || key.kind() == EntryKey.Kind.KV ? entry : entry.withoutValue();
     if (known.containsKey(key)) {
-      bytes -= weight(key, known.remove(key));
+      count(key, known.remove(key), -1);
     }
-    bytes += weight(key, kept);
+    count(key, kept, 1);
     // The map and the entry share one copy of the key's texts.
     known.put(kept == null ? key : kept.key(), kept);
+  }
+
+  private void count(EntryKey key, Entry entry, long sign) {
+    bytes += sign * weight(key, entry);
+    if (entry != null && key.kind() == EntryKey.Kind.SQS) {
+      sqsEntries.merge(key.tenant(), sign, (sum, more) -> sum + more == 0 ? null : sum + more);
+    }
   }
 
   private static long weight(EntryKey key, Entry entry) {
@@ -103,7 +132,7 @@ final class EntryCache {
     while (bytes > share.bytes() && oldest.hasNext()) {
       var next = oldest.next();
       if (!pinned.contains(next.getKey())) {
-        bytes -= weight(next.getKey(), next.getValue());
+        count(next.getKey(), next.getValue(), -1);
         oldest.remove();
       }
     }

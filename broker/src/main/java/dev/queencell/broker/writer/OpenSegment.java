@@ -66,6 +66,9 @@ final class OpenSegment {
           item.payload(),
           item.delaySeconds(),
           item.headers());
+      if (item.sqs()) {
+        writer.markSqs();
+      }
     }
     return new Segment(base, messages.size(), createdAtMicros, writer.toBytes());
   }

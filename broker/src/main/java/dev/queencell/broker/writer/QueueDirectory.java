@@ -170,6 +170,7 @@ public final class QueueDirectory {
   /** Puts a queue's row, as it is now, into the open commit. */
   void write(Queue queue) {
     commit.rows().queues.add(queue.toRow());
+    all.publish(queue);
   }
 
   /** Takes a stored queue into memory. */

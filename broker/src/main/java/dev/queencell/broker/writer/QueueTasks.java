@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.QueueOptions;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -36,7 +37,14 @@ public final class QueueTasks {
       queue = writer.directory.create(tenant, name, newNamespace, newTask, options);
       writer.delivery.discovery.look(queue);
     } else {
-      queue.change(newNamespace, newTask, options);
+      change(writer, queue, newNamespace, newTask, options);
+    }
+    return view(queue, null, false);
+  }
+
+  /** Gives a queue that exists other options. */
+  static void change(Writer writer, Queue queue, String namespace, String task, QueueOptions options) {
+      queue.change(namespace, task, options);
       writer.directory.write(queue);
       // What the options of before hid may show now.
       for (var partition : queue.partitions.values()) {
@@ -47,9 +55,7 @@ public final class QueueTasks {
         }
       }
       // It may be another namespace's now.
-      writer.delivery.discovery.touch(tenant);
-    }
-    return view(queue, null, false);
+      writer.delivery.discovery.touch(queue.key.tenant());
   }
 
   private static String sentOr(String sent, String fallback) {

@@ -55,7 +55,8 @@ public final class Sealing {
         sealed(item.payload()),
         item.id(),
         item.delaySeconds(),
-        item.headers() == null ? null : sealed(item.headers()));
+        item.headers() == null ? null : sealed(item.headers()),
+        item.sqs());
   }
 
   /**

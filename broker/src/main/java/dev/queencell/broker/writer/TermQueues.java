@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.Rows.HighestIds;
 import java.util.Collection;
 import java.util.Map;
@@ -18,6 +19,8 @@ public final class TermQueues {
   public final TenantSums sums = new TenantSums();
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
+  private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();
+  private final Map<Queue.Key, SqsQueue> sqsWithRunningMove = new ConcurrentHashMap<>();
   private long queueId;
   private long partitionId;
   private long groupId;
@@ -45,10 +48,32 @@ public final class TermQueues {
 
   void add(Queue queue) {
     byId.put(queue.id, queue);
+    publish(queue);
   }
 
   void remove(Queue queue) {
     byId.remove(queue.id);
+    sqs.remove(queue.key);
+    sqsWithRunningMove.remove(queue.key);
+  }
+
+  /** An SQS queue by name, or null. */
+  SqsQueue sqs(UUID tenant, String name) {
+    return sqs.get(new Queue.Key(tenant, name));
+  }
+
+  Collection<SqsQueue> sqsWithRunningMove() {
+    return sqsWithRunningMove.values();
+  }
+
+  /** Shows other threads the options of an SQS queue, which every send and receive needs first. */
+  void publish(Queue queue) {
+    if (queue.options.sqs() != null) {
+      var key = queue.key;
+      var view = new SqsQueue(key.tenant(), queue.id, key.name(), queue.createdAtMicros, queue.options);
+      sqs.put(key, view);
+      sqsWithRunningMove.compute(key, (_, _) -> view.sqs().runningMove() == null ? null : view);
+    }
   }
 
   /**

@@ -43,7 +43,7 @@ FROM (
   FROM unnest(?::uuid[]) AS asked (id),
   LATERAL (
     SELECT * FROM queen.entries
-    WHERE tenant = asked.id AND kind = ? AND kind IN ('kv', 'timer') AND due_at_micros <= ?
+    WHERE tenant = asked.id AND kind = ? AND kind IN ('kv', 'timer', 'sqs') AND due_at_micros <= ?
     ORDER BY due_at_micros
     LIMIT ?) found) counted
 WHERE before < ?
@@ -55,7 +55,7 @@ SELECT asked.id AS tenant, due_at_micros
 FROM unnest(?::uuid[]) AS asked (id),
 LATERAL (
   SELECT due_at_micros FROM queen.entries
-  WHERE tenant = asked.id AND kind = ? AND kind IN ('kv', 'timer') AND due_at_micros IS NOT NULL
+  WHERE tenant = asked.id AND kind = ? AND kind IN ('kv', 'timer', 'sqs') AND due_at_micros IS NOT NULL
   ORDER BY due_at_micros
   LIMIT 1) first
 

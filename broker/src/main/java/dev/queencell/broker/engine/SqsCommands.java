@@ -1,0 +1,87 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.http.Json;
+import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The requests and outcomes of what only the SQS front asks of the writer. */
+public interface SqsCommands {
+  /** How long a deduplication id is remembered after its first send. */
+  long DEDUPLICATION_MICROS = 300_000_000L;
+
+  /** How long a deleted queue's name stays taken, and how long a purge blocks the next one. */
+  long COOL_DOWN_MICROS = 60_000_000L;
+
+  /** The end of every FIFO queue's name. */
+  String FIFO_SUFFIX = ".fifo";
+
+  /** Begins the name of a standard queue's partition whose messages all have one delay. */
+  String DELAY_PARTITION_PREFIX = "delay-";
+
+  /**
+   * An SQS queue as the writer last decided it. Immutable.
+   *
+   * @param id tells the queue from an earlier or later one of its name
+   */
+  record SqsQueue(UUID tenant, long id, String name, long createdAtMicros, QueueOptions options) {
+    public SqsOptions sqs() {
+      return options.sqs();
+    }
+
+    public boolean isFifo() {
+      return name.endsWith(FIFO_SUFFIX);
+    }
+  }
+
+  /**
+   * The new options of a queue.
+   *
+   * @param options the native ones that change, as a configure call names them
+   */
+  record Change(ObjectNode options, SqsOptions sqs) {
+    public static Change of(SqsOptions sqs) {
+      return new Change(Json.object(), sqs);
+    }
+  }
+
+  /** What became of the creation of a queue. */
+  enum Creation {
+    CREATED,
+    /** An SQS queue or a native one has the name. */
+    NAME_TAKEN,
+    DELETED_RECENTLY,
+    TOO_MANY_QUEUES
+  }
+
+  /**
+   * A message to append.
+   *
+   * @param deduplicationKey unique in its queue for {@link #DEDUPLICATION_MICROS}; null for none
+   */
+  record Send(PushItem item, String deduplicationKey) {}
+
+  /** Why a queue takes no message of a send. */
+  enum Obstacle {
+    NO_QUEUE,
+    PAUSED,
+    FULL,
+    NO_ENCRYPTION_KEY,
+    TOO_MANY_GROUPS
+  }
+
+  /**
+   * The stored message of a send; for a duplicate, that of the first send.
+   *
+   * @param obstacle null when the message is stored; else the other components are empty
+   */
+  record Sent(UUID id, long atMicros, long offset, boolean duplicate, Obstacle obstacle) {
+    public static Sent refused(Obstacle obstacle) {
+      return new Sent(null, 0, 0, false, obstacle);
+    }
+  }
+
+  /** The messages of a queue that are not deleted. */
+  record Counts(long visible, long inFlight, long delayed) {}
+}

@@ -1,0 +1,134 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.SqsCommands.Change;
+import dev.queencell.broker.engine.SqsCommands.Counts;
+import dev.queencell.broker.engine.SqsCommands.Creation;
+import dev.queencell.broker.engine.SqsCommands.Send;
+import dev.queencell.broker.engine.SqsCommands.Sent;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.rule.OptionsJson;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * What the SQS front asks of the writer, beside pops. A method that returns a future does not
+ * block; the others block until their change is durable. All wait between terms, and throw like the
+ * {@code Engine}. Native queues don't exist here. Thread-safe.
+ */
+public record SqsCalls(WriterCalls calls) {
+  /** A queue as it is now. While a term serves, this asks neither writer nor database. */
+  public CompletableFuture<Optional<SqsQueue>> find(UUID tenant, String name) {
+    return calls.start(
+        tenant,
+        term ->
+            CompletableFuture.completedFuture(Optional.ofNullable(term.queues.sqs(tenant, name))));
+  }
+
+  /** A tenant's queues, in no order. */
+  public List<SqsQueue> list(UUID tenant) {
+    return calls.onWriter(
+        tenant,
+        writer ->
+            writer.directory.queuesOf(tenant).stream()
+                .filter(queue -> queue.options.sqs() != null)
+                .map(queue -> writer.queues.sqs(tenant, queue.key.name()))
+                .toList());
+  }
+
+  /** The queues of all tenants that have a running move task; none between terms. Does not wait. */
+  public List<SqsQueue> withRunningMove() {
+    var term = calls.termNow();
+    return term == null
+        ? List.of()
+        : term.queues.sqsWithRunningMove().stream()
+            .filter(queue -> term.moving.refusal(queue.tenant()) == null)
+            .toList();
+  }
+
+  /** The time by which messages are stamped. */
+  public long nowMicros() {
+    return calls.term().writer.entries.nowMicros();
+  }
+
+  /**
+   * Creates a queue.
+   *
+   * @param queuesMax the queues that the tenant may have, native ones included
+   */
+  public Creation create(UUID tenant, String name, Change change, int queuesMax) {
+    var options = OptionsJson.ofNewSqsQueue(change.options(), change.sqs());
+    return await(tenant, () -> new SqsNameWork.Create(tenant, name, options, queuesMax));
+  }
+
+  /** Changes a queue's options; false when they have changed since it was found, or it is gone. */
+  public boolean change(SqsQueue seen, Change change) {
+    return calls.onWriter(
+        seen.tenant(),
+        writer -> {
+          var queue = find(writer, seen);
+          if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
+            return false;
+          }
+          var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
+          if (change.options().isEmpty()) {
+            queue.options = withSqs;
+            writer.directory.write(queue);
+          } else {
+            var options = OptionsJson.apply(withSqs, change.options(), false);
+            QueueTasks.change(writer, queue, queue.namespace, queue.task, options);
+          }
+          return true;
+        });
+  }
+
+  /** Deletes a queue with its messages, and keeps its name taken for a while. */
+  public void delete(SqsQueue queue) {
+    var tenant = queue.tenant();
+    await(tenant, () -> new SqsNameWork.Reserve(tenant, queue.name()));
+    calls.onWriter(
+        tenant,
+        writer -> find(writer, queue) != null && QueueTasks.delete(writer, tenant, queue.name()));
+  }
+
+  /** Deletes all messages of a queue, those in flight and the delayed ones too. */
+  public void purge(SqsQueue queue) {
+    var _ = new QueuePurge(calls).purge(queue.tenant(), queue.name(), null);
+  }
+
+  public Counts count(SqsQueue queue) {
+    return calls
+        .onWriter(
+            queue.tenant(),
+            writer -> new SqsCounts(find(writer, queue), writer.commit.createdAtMicros()))
+        .finish(calls);
+  }
+
+  /**
+   * Appends messages; one outcome for each, in order.
+   *
+   * @param groupsMax the partitions that the tenant's FIFO queues may have together
+   */
+  public CompletableFuture<List<Sent>> send(SqsQueue queue, List<Send> sends, int groupsMax) {
+    return calls.start(
+        queue.tenant(),
+        term -> {
+          term.counters.pushRequests.increment();
+          term.counters.pushMessages.add(sends.size());
+          return term.start(new SqsSendWork(queue, sends, groupsMax));
+        });
+  }
+
+  private <T> T await(UUID tenant, Supplier<WriterWork<T>> work) {
+    return Answers.await(calls.start(tenant, term -> term.start(work.get())));
+  }
+
+  /** The queue that was found before, on the writer's thread; null when it is gone. */
+  static Queue find(Writer writer, SqsQueue seen) {
+    var queue = writer.directory.find(seen.tenant(), seen.name());
+    return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;
+  }
+}

@@ -1,0 +1,174 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.Obstacle;
+import dev.queencell.broker.engine.SqsCommands.Send;
+import dev.queencell.broker.engine.SqsCommands.Sent;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Appends the messages of one SQS send. Unlike a push, a send creates no queue, and deduplicates
+ * over the whole queue: an entry with the first message's id and offset is written by the commit of
+ * the append.
+ */
+final class SqsSendWork extends WriterWork<List<Sent>> {
+  private static final int MESSAGE_OVERHEAD_BYTES = 128;
+  private static final byte[] NO_VALUE = {};
+
+  private final SqsQueue addressed;
+  private final List<Send> sends;
+  private final int groupsMax;
+  private final List<EntryKey> keys = new ArrayList<>(0);
+  private long bytes;
+
+  /**
+   * Prepares a send.
+   *
+   * @param groupsMax the partitions that the tenant's FIFO queues may have together
+   */
+  SqsSendWork(SqsQueue queue, List<Send> sends, int groupsMax) {
+    super(queue.tenant());
+    this.addressed = queue;
+    this.sends = sends;
+    this.groupsMax = groupsMax;
+    for (var send : sends) {
+      bytes += send.item().contentBytes() + MESSAGE_OVERHEAD_BYTES;
+      if (send.deduplicationKey() != null) {
+        keys.add(keyOf(send));
+      }
+    }
+  }
+
+  private EntryKey keyOf(Send send) {
+    return new EntryKey(tenant, EntryKey.Kind.SQS, addressed.name(), send.deduplicationKey());
+  }
+
+  @Override
+  long bytes() {
+    return bytes;
+  }
+
+  @Override
+  WorkKind kind() {
+    return WorkKind.PUSH;
+  }
+
+  @Override
+  int messages() {
+    return sends.size();
+  }
+
+  @Override
+  void process(Writer writer) {
+    if (!keys.isEmpty() && !knowsEntries(writer, this, keys)) {
+      return;
+    }
+    var queue = SqsCalls.find(writer, addressed);
+    var outcomes = new ArrayList<Sent>(sends.size());
+    for (var send : sends) {
+      outcomes.add(queue == null ? Sent.refused(Obstacle.NO_QUEUE) : send(writer, queue, send));
+    }
+    if (queue != null) {
+      writer.history.pushed(queue, sends.size());
+    }
+    finish(writer, outcomes);
+  }
+
+  /** Whether the writer knows some entries of SQS; if not, the work is processed after a read. */
+  static boolean knowsEntries(Writer writer, WriterWork<?> work, List<EntryKey> keys) {
+    long stored = writer.entries.sums.of(work.tenant, EntryKey.Kind.SQS).entries();
+    writer.entries.cache.inferAbsent(work.tenant, keys, stored);
+    boolean known = writer.entries.cache.knows(keys, () -> writer.resume(work));
+    if (!known) {
+      writer.hold(work);
+    }
+    return known;
+  }
+
+  private Sent send(Writer writer, Queue queue, Send send) {
+    long now = writer.commit.createdAtMicros();
+    var key = send.deduplicationKey() == null ? null : keyOf(send);
+    var first = key == null ? null : writer.entries.get(key);
+    if (first != null && isInForce(first, queue, now)) {
+      return original(first);
+    }
+    var obstacle = obstacle(writer, queue);
+    if (obstacle == null && lacksRoomForGroup(writer, queue, send.item().partition(), groupsMax)) {
+      obstacle = Obstacle.TOO_MANY_GROUPS;
+    }
+    if (obstacle != null) {
+      return Sent.refused(obstacle);
+    }
+    var id = writer.commit.mint();
+    long offset = append(writer, queue, send.item(), id);
+    if (key != null) {
+      var attributes = "[\"" + id + "\"," + offset + "]";
+      writer.entries.put(key, now + SqsCommands.DEDUPLICATION_MICROS, attributes, NO_VALUE);
+    }
+    return new Sent(id, now, offset, false, null);
+  }
+
+  /** Appends a message to an SQS queue, and returns its offset. */
+  static long append(Writer writer, Queue queue, PushItem item, UUID id) {
+    if (item.delaySeconds() > 0) {
+      writer.directory.delaysMessages(queue);
+    }
+    var partition =
+        writer.directory.partition(queue.key.tenant(), queue.key.name(), item.partition(), null);
+    long offset = partition.nextOffset;
+    writer.append(partition, id, item, null, null);
+    writer.commit.messagesAppended++;
+    return offset;
+  }
+
+  /** A purge and a deletion end all deduplication ids at once, without touching their entries. */
+  private static boolean isInForce(Entry entry, Queue queue, long nowMicros) {
+    return !entry.isDue(nowMicros)
+        && entry.updatedAtMicros() >= queue.createdAtMicros
+        && entry.updatedAtMicros() > queue.options.sqs().purgedAtMicros();
+  }
+
+  private static Sent original(Entry entry) {
+    var text = entry.attributes();
+    int comma = text.indexOf(',');
+    var id = UUID.fromString(text.substring(2, comma - 1));
+    long offset = Long.parseLong(text, comma + 1, text.length() - 1, 10);
+    return new Sent(id, entry.updatedAtMicros(), offset, true, null);
+  }
+
+  /** Why a queue takes no message now; null when it does. */
+  static Obstacle obstacle(Writer writer, Queue queue) {
+    if (writer.commit.sealing.refusal(queue.options) != null) {
+      return Obstacle.NO_ENCRYPTION_KEY;
+    }
+    if (queue.options.paused().pushes()) {
+      return Obstacle.PAUSED;
+    }
+    return queue.size.hasRoom(writer.clock) ? null : Obstacle.FULL;
+  }
+
+  /** Whether a message would give its tenant's FIFO queues more partitions than they may have. */
+  static boolean lacksRoomForGroup(Writer writer, Queue queue, String partition, int groupsMax) {
+    if (!isFifo(queue)
+        || writer.directory.partitionCount() < groupsMax
+        || queue.partitions.containsKey(partition)) {
+      return false;
+    }
+    long groups = 0;
+    for (var own : writer.directory.queuesOf(queue.key.tenant())) {
+      groups += isFifo(own) ? own.partitions.size() : 0;
+    }
+    return groups >= groupsMax;
+  }
+
+  private static boolean isFifo(Queue queue) {
+    return queue.options.sqs() != null && queue.key.name().endsWith(SqsCommands.FIFO_SUFFIX);
+  }
+}
