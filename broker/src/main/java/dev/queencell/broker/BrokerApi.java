@@ -47,6 +47,8 @@ import dev.queencell.broker.queues.InventoryRoutes;
 import dev.queencell.broker.queues.QueueRemovals;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.retention.TraceRemoval;
+import dev.queencell.broker.sqs.Actions;
+import dev.queencell.broker.sqs.SqsFront;
 import dev.queencell.broker.streams.StreamRoutes;
 import dev.queencell.broker.system.ApiDocument;
 import dev.queencell.broker.system.MetricsPages;
@@ -58,6 +60,7 @@ import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueuePurge;
+import dev.queencell.broker.writer.SqsCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Json;
@@ -112,6 +115,7 @@ public final class BrokerApi implements AutoCloseable {
     var store = new EntryStore(calls, gates.cipher());
     var firing = new TimerFiring(calls, gates.cipher(), gates.maintenance());
     var pruning = DueEntries.pruning(calls, gates.maintenance());
+    var sqsPruning = DueEntries.sqsPruning(calls);
     var replays = new ReplayRunner(calls, gates.maintenance());
     var metrics =
         new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
@@ -127,9 +131,11 @@ public final class BrokerApi implements AutoCloseable {
     firing.measure(meters);
     ephemeral.measure(meters);
     var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
+    var actions = new Actions(engine, new SqsCalls(calls), gates.maintenance(), gates.cipher());
+    var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
     Consumer<RoutesConfig> all =
         routes -> {
-          beforeEveryRoute(routes, config, gates.access());
+          beforeEveryRoute(routes, config, gates.access(), sqs);
           // Routes are tried in this order: the busiest stand first.
           new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
           new PopRoutes(engine, pops, tenancy).register(routes);
@@ -148,7 +154,7 @@ public final class BrokerApi implements AutoCloseable {
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
-    var threadless = gated(async, config, gates.access());
+    var threadless = gated(async, config, gates.access(), sqs);
     var listener = new Listener(socket, null, config.probes());
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
     Routing.requireRows(server.routes());
@@ -156,17 +162,20 @@ public final class BrokerApi implements AutoCloseable {
     return new BrokerApi(
         server,
         pops::close,
+        actions::close,
         ephemeral::close,
         replays::close,
         firing::close,
         pruning::close,
+        sqsPruning::close,
         analytics::close);
   }
 
-  /** In this order: foreign pages, the console, tokens, and paths without a row. */
+  /** In this order: foreign pages, SQS, the console, tokens, and paths without a row. */
   private static void beforeEveryRoute(
-      RoutesConfig routes, ApiConfig config, AccessControl access) {
+      RoutesConfig routes, ApiConfig config, AccessControl access, SqsFront sqs) {
     browserGate(config, access).register(routes);
+    sqs.register(routes);
     console(routes, access);
     new AccessGate(access).register(routes);
     Routing.refuseUnlisted(routes);
@@ -174,9 +183,9 @@ public final class BrokerApi implements AutoCloseable {
 
   /** The same gates before the routes that take no thread, over HTTP and over links. */
   private static HttpServer.Async gated(
-      AsyncRoutes<AsyncExchange> routes, ApiConfig config, AccessControl access) {
+      AsyncRoutes<AsyncExchange> routes, ApiConfig config, AccessControl access, SqsFront sqs) {
     var browsers = browserGate(config, access);
-    var authorized = new AccessGate(access).before(routes);
+    var authorized = sqs.beside(new AccessGate(access).before(routes));
     return new HttpServer.Async(browsers.before(authorized), browsers.withCors(authorized), null);
   }
 

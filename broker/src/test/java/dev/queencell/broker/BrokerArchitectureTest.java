@@ -51,6 +51,17 @@ class BrokerArchitectureTest {
               Map.entry("kv", ON_ENTRIES),
               Map.entry("timers", ON_ENTRIES),
               Map.entry("streams", ON_ENTRIES),
+              Map.entry(
+                  "sqs",
+                  List.of(
+                      "http",
+                      "json",
+                      "auth",
+                      "maintenance",
+                      "writer",
+                      "engine",
+                      "crypto",
+                      "store")),
               Map.entry("spool", List.of("engine", "crypto", "store")),
               Map.entry("maintenance", List.of("store")),
               Map.entry("engine", List.of("store")),

@@ -102,8 +102,30 @@ public final class AccessControl implements AutoCloseable {
     if (authorization == null) {
       return List.of(AccessLevel.PUBLIC);
     }
-    var bearer = verifier.verify(token(authorization));
-    return Stream.of(AccessLevel.values()).filter(bearer::may).toList();
+    return holderOf(authorization).levels();
+  }
+
+  /** The subject of a token, which may be null, and the levels that its roles allow. */
+  public record Holder(String subject, List<AccessLevel> levels) {
+    private static Holder of(TokenVerifier.Bearer bearer) {
+      var levels = Stream.of(AccessLevel.values()).filter(bearer::may).toList();
+      return new Holder(bearer.subject(), levels);
+    }
+  }
+
+  /**
+   * Who holds a token, for a call whose level does not follow from its path. Only while enabled.
+   *
+   * @throws HttpProblem 401 without a good token
+   */
+  public Holder holderOf(String authorization) {
+    return Holder.of(verifier.verify(token(authorization)));
+  }
+
+  /** The same without blocking; null for a token that has not been verified before. */
+  public Holder cachedHolderOf(String authorization) {
+    var bearer = verifier.cached(withoutScheme(authorization));
+    return bearer == null ? null : Holder.of(bearer);
   }
 
   /**

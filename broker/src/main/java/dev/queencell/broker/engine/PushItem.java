@@ -26,7 +26,15 @@ public record PushItem(
     Slice headers,
     boolean sqs) {
 
-  public PushItem(String queue, String partition, Slice transactionId, Slice producer, Slice payload, UUID id, int delaySeconds, Slice headers) {
+  public PushItem(
+      String queue,
+      String partition,
+      Slice transactionId,
+      Slice producer,
+      Slice payload,
+      UUID id,
+      int delaySeconds,
+      Slice headers) {
     this(queue, partition, transactionId, producer, payload, id, delaySeconds, headers, false);
   }
 
@@ -53,7 +61,8 @@ public record PushItem(
 
   /** The same message with these headers, which may be null. */
   public PushItem withHeaders(Slice json) {
-    return new PushItem(queue, partition, transactionId, producer, payload, id, delaySeconds, json, sqs);
+    return new PushItem(
+        queue, partition, transactionId, producer, payload, id, delaySeconds, json, sqs);
   }
 
   /** The bytes of payload and headers. */

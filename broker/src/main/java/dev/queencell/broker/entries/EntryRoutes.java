@@ -32,7 +32,12 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<U
    * Timers go first, since they make queues; queries go before the state that their cycles write.
    */
   private static final List<EntryKey.Kind> DELETION_ORDER =
-      List.of(EntryKey.Kind.TIMER, EntryKey.Kind.QUERY, EntryKey.Kind.STREAM, EntryKey.Kind.KV, EntryKey.Kind.SQS);
+      List.of(
+          EntryKey.Kind.TIMER,
+          EntryKey.Kind.QUERY,
+          EntryKey.Kind.STREAM,
+          EntryKey.Kind.KV,
+          EntryKey.Kind.SQS);
 
   private static final Map<String, Switches.Kind> SWITCHES =
       new TreeMap<>(

@@ -12,6 +12,7 @@ import dev.queencell.http.Json;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.sqs.SqsHeaders;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,12 +25,14 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -70,7 +73,14 @@ public record OwnerForward(
           "Retry-After",
           "WWW-Authenticate",
           "ETag",
-          HttpProblem.DONE_HEADER);
+          HttpProblem.DONE_HEADER,
+          SqsHeaders.REQUEST_ID,
+          SqsHeaders.QUERY_ERROR,
+          SqsHeaders.MESSAGES,
+          SqsHeaders.LIMIT,
+          SqsHeaders.DELETED);
+
+  private static final String MORE_HEADERS = "queencell.forwarded-headers";
 
   /** A little before published clients stop waiting. */
   private static final long WAIT_MS_MAX = 28_000;
@@ -84,6 +94,11 @@ public record OwnerForward(
   private static final long FETCH_WAIT_MS_MAX = 30_000;
 
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
+
+  /** Names more header fields that the owner needs, should the request be handed to it. */
+  public static void alsoSend(Context ctx, Supplier<Map<String, String>> headers) {
+    ctx.attribute(MORE_HEADERS, headers);
+  }
 
   /** Whether another broker has handed this request on. */
   static boolean isForwarded(Context ctx) {
@@ -272,6 +287,10 @@ public record OwnerForward(
         if (value != null) {
           request.header(name, value);
         }
+      }
+      Supplier<Map<String, String>> more = ctx.attribute(MORE_HEADERS);
+      if (more != null) {
+        more.get().forEach((name, value) -> request.setHeader(name, ascii(value)));
       }
       return request.build();
     }

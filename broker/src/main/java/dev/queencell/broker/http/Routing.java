@@ -28,6 +28,11 @@ public final class Routing {
     return route;
   }
 
+  /** Gives a request the row that follows from its action, where its path does not tell. */
+  public static void assign(Context ctx, Route route) {
+    ctx.attribute(ROUTE, route);
+  }
+
   /** Answers 404 to every request without a row, but for a browser's preflight. */
   public static void refuseUnlisted(RoutesConfig routes) {
     routes.before(

@@ -107,7 +107,8 @@ public final class OptionsJson {
   /** The options of a new SQS queue: the defaults, changed as by a configure call. */
   public static QueueOptions ofNewSqsQueue(ObjectNode changes, SqsOptions sqs) {
     ObjectNode first = OptionTable.defaults().set("delivery", changes.get("delivery"));
-    return apply(withSqs(Json.mapper().treeToValue(first, QueueOptions.class), sqs), changes, false);
+    return apply(
+        withSqs(Json.mapper().treeToValue(first, QueueOptions.class), sqs), changes, false);
   }
 
   /** The same options with another part of SQS. */

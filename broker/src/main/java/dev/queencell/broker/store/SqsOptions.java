@@ -61,7 +61,15 @@ public record SqsOptions(
     /** The same task at a later point. */
     public MoveTask with(MoveStatus newStatus, long newMoved, String newFailure) {
       return new MoveTask(
-          id, destination, perSecond, groupsMax, toMove, startedAtMicros, newStatus, newMoved, newFailure);
+          id,
+          destination,
+          perSecond,
+          groupsMax,
+          toMove,
+          startedAtMicros,
+          newStatus,
+          newMoved,
+          newFailure);
     }
   }
 

@@ -43,19 +43,20 @@ public final class QueueTasks {
   }
 
   /** Gives a queue that exists other options. */
-  static void change(Writer writer, Queue queue, String namespace, String task, QueueOptions options) {
-      queue.change(namespace, task, options);
-      writer.directory.write(queue);
-      // What the options of before hid may show now.
-      for (var partition : queue.partitions.values()) {
-        writer.retention.watchAnew(partition);
-        for (var cursor : partition.cursors()) {
-          writer.delivery.endRest(cursor);
-          writer.delivery.ready(cursor);
-        }
+  static void change(
+      Writer writer, Queue queue, String namespace, String task, QueueOptions options) {
+    queue.change(namespace, task, options);
+    writer.directory.write(queue);
+    // What the options of before hid may show now.
+    for (var partition : queue.partitions.values()) {
+      writer.retention.watchAnew(partition);
+      for (var cursor : partition.cursors()) {
+        writer.delivery.endRest(cursor);
+        writer.delivery.ready(cursor);
       }
-      // It may be another namespace's now.
-      writer.delivery.discovery.touch(queue.key.tenant());
+    }
+    // It may be another namespace's now.
+    writer.delivery.discovery.touch(queue.key.tenant());
   }
 
   private static String sentOr(String sent, String fallback) {

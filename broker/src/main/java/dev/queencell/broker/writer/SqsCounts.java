@@ -61,7 +61,8 @@ final class SqsCounts {
       return ofQueue;
     }
     var named = DELAY_PARTITION.matcher(partition.name);
-    return Math.max(ofQueue, named.matches() ? Long.parseLong(named.group(1)) * MICROS_PER_SECOND : 0);
+    return Math.max(
+        ofQueue, named.matches() ? Long.parseLong(named.group(1)) * MICROS_PER_SECOND : 0);
   }
 
   private void addDelayed(Partition partition, long from, long sinceMicros) {
@@ -81,7 +82,10 @@ final class SqsCounts {
   Counts finish(WriterCalls calls) {
     long allDelayed = delayed;
     for (var tail : tails) {
-      allDelayed += tail.to - calls.readSegments(reader -> reader.firstSince(tail.source, tail.from, tail.to, tail.sinceMicros));
+      allDelayed +=
+          tail.to
+              - calls.readSegments(
+                  reader -> reader.firstSince(tail.source, tail.from, tail.to, tail.sinceMicros));
     }
     return new Counts(waiting - allDelayed, inFlight, allDelayed);
   }

@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
 import dev.queencell.broker.engine.SqsCommands.Send;
 import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;

@@ -70,7 +70,8 @@ public final class TermQueues {
   void publish(Queue queue) {
     if (queue.options.sqs() != null) {
       var key = queue.key;
-      var view = new SqsQueue(key.tenant(), queue.id, key.name(), queue.createdAtMicros, queue.options);
+      var view =
+          new SqsQueue(key.tenant(), queue.id, key.name(), queue.createdAtMicros, queue.options);
       sqs.put(key, view);
       sqsWithRunningMove.compute(key, (_, _) -> view.sqs().runningMove() == null ? null : view);
     }

@@ -1,0 +1,67 @@
+package dev.queencell.broker.sqs;
+
+import static dev.queencell.http.sqs.SqsError.INVALID_ACTION;
+import static dev.queencell.http.sqs.SqsError.UNSUPPORTED_OPERATION;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsProtocol;
+import java.util.function.Consumer;
+
+/**
+ * Gives each action to the class that does it. Actions on messages never block, and answer later;
+ * all others block their request's thread until they are durable. Thread-safe.
+ */
+public final class Actions implements AutoCloseable {
+  private final SqsCalls calls;
+  private final Queues queues;
+  private final Sends sends;
+
+  /** Starts the threads that end waits and run move tasks. */
+  public Actions(Engine engine, SqsCalls calls, Maintenance maintenance, PayloadCipher cipher) {
+    this.calls = calls;
+    this.queues = new Queues(calls, new QueueAttributes(calls, cipher.loaded()));
+    this.sends = new Sends(calls, maintenance);
+  }
+
+  /** Begins a call; throws its refusal, or sees to its answer. */
+  void start(Call call, Parameters parameters) {
+    boolean namesNoQueue =
+        call.action == SqsAction.CREATE_QUEUE || call.action == SqsAction.LIST_QUEUES;
+    if (namesNoQueue && call.isAtQueue() && call.protocol == SqsProtocol.QUERY) {
+      throw INVALID_ACTION.because(call.action.wireName() + " is called at /, not at a queue.");
+    }
+    switch (call.action) {
+      case SEND_MESSAGE, SEND_MESSAGE_BATCH ->
+          onQueue(call, parameters, queue -> sends.send(call, queue, parameters));
+      case CREATE_QUEUE -> call.answer(queues.create(call, parameters));
+      case GET_QUEUE_URL -> call.answer(queues.url(call, parameters));
+      case LIST_QUEUES -> call.answer(queues.list(call, parameters));
+      case LIST_DEAD_LETTER_SOURCE_QUEUES -> call.answer(queues.listSources(call, parameters));
+      case GET_QUEUE_ATTRIBUTES -> call.answer(queues.attributes(call, parameters));
+      case SET_QUEUE_ATTRIBUTES -> call.answer(queues.setAttributes(call, parameters));
+      case LIST_QUEUE_TAGS -> call.answer(queues.tags(call, parameters));
+      case TAG_QUEUE -> call.answer(queues.tag(call, parameters));
+      case UNTAG_QUEUE -> call.answer(queues.untag(call, parameters));
+      case PURGE_QUEUE -> call.answer(queues.purge(call, parameters));
+      case DELETE_QUEUE -> call.answer(queues.delete(call, parameters));
+      default ->
+          throw UNSUPPORTED_OPERATION.because(
+              call.action.wireName() + " is not supported: the scopes of a key grant access.");
+    }
+  }
+
+  private void onQueue(Call call, Parameters parameters, Consumer<SqsQueue> action) {
+    var name = call.queueName(parameters);
+    call.then(
+        calls.find(call.tenant, name),
+        found -> action.accept(found.orElseThrow(() -> Call.noSuchQueue(name))));
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,217 @@
+package dev.queencell.broker.sqs;
+
+import static dev.queencell.http.sqs.SqsError.QUEUE_DOES_NOT_EXIST;
+
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsError;
+import dev.queencell.http.sqs.SqsException;
+import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.http.sqs.SqsProtocol;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One call of an action: whose it is, what the proxy has said about it, how queues are named to its
+ * client, and its answer or refusal in its protocol. Holds neither body nor parameters, so a
+ * receive that waits keeps none of them. Used by the thread of its {@link Exchange}.
+ */
+final class Call {
+  /** The account in every URL and ARN. A tenant is told by its key, never by the account. */
+  static final String ACCOUNT = "000000000000";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+  private static final String DEFAULT_REGION = "us-east-1";
+  private static final Pattern SIGNED_REGION =
+      Pattern.compile("Credential=[^/]*/\\d{8}/([\\w-]{1,64})/");
+  private static final int RESULT_BYTES = 512;
+
+  final Exchange exchange;
+  final SqsProtocol protocol;
+
+  /** Known once the request has been admitted. */
+  UUID tenant;
+
+  /** Known once the request has been admitted. */
+  SqsAction action;
+
+  private final Engine engine;
+  private final String path;
+  private final String requestId = SqsProtocol.requestId();
+
+  Call(Exchange exchange, String path, Engine engine) {
+    this.exchange = exchange;
+    this.protocol = SqsProtocol.of(exchange::header);
+    this.path = path;
+    this.engine = engine;
+  }
+
+  /** Whether the request's path names a queue. */
+  boolean isAtQueue() {
+    return path.length() > 1;
+  }
+
+  /** The queue that {@code QueueUrl} names, or else the path. Only a URL's last segment counts. */
+  String queueName(Parameters parameters) {
+    var url =
+        isAtQueue() && parameters.text("QueueUrl") == null ? path : parameters.required("QueueUrl");
+    int end = url.indexOf('?') < 0 ? url.length() : url.indexOf('?');
+    if (url.startsWith("/", end - 1)) {
+      end--;
+    }
+    return url.substring(url.lastIndexOf('/', end - 1) + 1, end);
+  }
+
+  /** The queue that an ARN names; null when the text is no ARN of a queue. */
+  static String queueNameOfArn(String arn) {
+    var parts = arn.split(":", 7);
+    return parts.length == 6 && parts[0].equals("arn") && parts[2].equals("sqs") ? parts[5] : null;
+  }
+
+  static SqsException noSuchQueue(String name) {
+    return QUEUE_DOES_NOT_EXIST.because("The queue " + Texts.quoted(name) + " does not exist.");
+  }
+
+  String url(String queueName) {
+    return origin() + "/" + ACCOUNT + "/" + queueName;
+  }
+
+  /** The scheme and host that the client has used. */
+  String origin() {
+    var origin = exchange.header(SqsHeaders.ORIGIN);
+    if (origin == null) {
+      var scheme = "https".equals(exchange.header("X-Forwarded-Proto")) ? "https://" : "http://";
+      origin = scheme + Objects.requireNonNullElse(exchange.header("Host"), "localhost");
+    }
+    return origin;
+  }
+
+  String arn(String queueName) {
+    return "arn:aws:sqs:" + region() + ":" + ACCOUNT + ":" + queueName;
+  }
+
+  private String region() {
+    var region = exchange.header(SqsHeaders.REGION);
+    if (region != null) {
+      return region;
+    }
+    var signed =
+        SIGNED_REGION.matcher(Objects.requireNonNullElse(exchange.header("Authorization"), ""));
+    return signed.find() ? signed.group(1) : DEFAULT_REGION;
+  }
+
+  /** A limit that the proxy names in a header field; {@link Integer#MAX_VALUE} without one. */
+  int limit(String header) {
+    var text = exchange.header(header);
+    long limit = text == null ? -1 : Parameters.wholeNumber(text);
+    return limit < 0 ? Integer.MAX_VALUE : (int) Math.min(limit, Integer.MAX_VALUE);
+  }
+
+  /** Tells the proxy how many messages to meter. */
+  void count(long messages) {
+    if (messages > 0) {
+      exchange.answerHeader(SqsHeaders.MESSAGES, Long.toString(messages));
+    }
+  }
+
+  /** Goes on with a future's value on the exchange's thread; any failure is the call's refusal. */
+  <T> void then(CompletableFuture<T> future, Consumer<T> step) {
+    then(future, step, this::refuse);
+  }
+
+  /** The same with another handling of failures. */
+  <T> void then(CompletableFuture<T> future, Consumer<T> step, Consumer<RuntimeException> failed) {
+    Runnable next =
+        () -> {
+          try {
+            step.accept(future.join());
+          } catch (CompletionException e) {
+            failed.accept(e.getCause() instanceof RuntimeException cause ? cause : e);
+          } catch (RuntimeException e) {
+            failed.accept(e);
+          }
+        };
+    if (future.isDone()) {
+      next.run();
+    } else {
+      var _ = future.whenComplete((_, _) -> exchange.execute(next));
+    }
+  }
+
+  Result result() {
+    return result(RESULT_BYTES);
+  }
+
+  Result result(int capacityBytes) {
+    return protocol == SqsProtocol.JSON
+        ? new JsonResult(capacityBytes)
+        : new XmlResult(action, requestId, capacityBytes);
+  }
+
+  void answer(Result result) {
+    answer(result, engine.shares().answers.open(tenant), () -> {});
+  }
+
+  /** Answers under a share of the heap that is open already, see {@link Exchange#send}. */
+  void answer(Result result, Share share, Runnable onFailed) {
+    var body = result.end();
+    exchange.answerHeader("Content-Type", protocol.contentType());
+    exchange.answerHeader(SqsHeaders.REQUEST_ID, requestId);
+    exchange.send(body, share, onFailed);
+  }
+
+  /** Whether a proxy, or this standby, will try again when the broker can't serve the call now. */
+  boolean isRetriedForClient() {
+    return exchange.header(SqsHeaders.ACTION) != null
+        || (exchange instanceof ThreadExchange && engine.role() == Engine.Role.STANDBY);
+  }
+
+  static boolean isTemporary(RuntimeException failure) {
+    return failure instanceof EngineUnavailableException
+        || (failure instanceof HttpProblem problem
+            && (problem.status() == 429 || problem.status() == 503));
+  }
+
+  /** Answers with the error of SQS that stands for a failure. */
+  void refuse(RuntimeException failure) {
+    if (isTemporary(failure) && isRetriedForClient()) {
+      exchange.passOn(failure);
+      return;
+    }
+    var refusal =
+        switch (failure) {
+          case SqsException own -> own;
+          case HttpProblem problem -> errorOf(problem.status()).because(problem.getMessage());
+          case EngineUnavailableException e -> SqsError.SERVICE_UNAVAILABLE.because(e.getMessage());
+          default -> {
+            LOG.error("the SQS action {} failed", action, failure);
+            yield SqsError.INTERNAL_FAILURE.because("The broker has failed, and logged the cause.");
+          }
+        };
+    refusal.headers(protocol, requestId, exchange::answerHeader);
+    exchange.refuse(refusal.error().status(), refusal.body(protocol, requestId));
+  }
+
+  private SqsError errorOf(int status) {
+    return switch (status) {
+      case 401 -> SqsError.INVALID_CLIENT_TOKEN_ID;
+      case 403 -> SqsError.ACCESS_DENIED;
+      case 413 ->
+          action == SqsAction.SEND_MESSAGE_BATCH
+              ? SqsError.BATCH_REQUEST_TOO_LONG
+              : SqsError.INVALID_PARAMETER_VALUE;
+      case 429 -> SqsError.REQUEST_THROTTLED;
+      case 503 -> SqsError.SERVICE_UNAVAILABLE;
+      default -> status < 500 ? SqsError.INVALID_PARAMETER_VALUE : SqsError.INTERNAL_FAILURE;
+    };
+  }
+}

@@ -1,0 +1,209 @@
+package dev.queencell.broker.sqs;
+
+import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.http.sqs.SqsError.MISSING_PARAMETER;
+
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.sqs.SqsException;
+import dev.queencell.http.sqs.SqsProtocol;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The parameters of a call, or one structure among them, whichever protocol brought them. Both
+ * protocols yield the same small tree, whose leaves are well-formed UTF-8: slices of the request's
+ * body, unless they had escapes. Only lists and maps are spelled differently, see {@link Plural}.
+ *
+ * <p>An accessor returns null for an absent parameter, and throws {@link SqsException} for one of
+ * the wrong shape. Not thread-safe.
+ */
+final class Parameters {
+  /** Nodes of one request. Ten messages with ten attributes each take up to 700. */
+  static final int NODES_MAX = 1_000;
+
+  /** Levels of one request. The value of a message attribute in a batch is on the sixth. */
+  static final int DEPTH_MAX = 8;
+
+  private static final Comparator<String> BY_NUMBER =
+      Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
+  private final Tree tree;
+  private final int depth;
+  private Slice value;
+
+  /** The elements of a list stand under their numbers. Null until there is a member. */
+  private Map<String, Parameters> members;
+
+  private static final class Tree {
+    final SqsProtocol protocol;
+    int nodes;
+
+    Tree(SqsProtocol protocol) {
+      this.protocol = protocol;
+    }
+  }
+
+  /** The root of a request, without parameters yet. */
+  Parameters(SqsProtocol protocol) {
+    this(new Tree(protocol), 0);
+  }
+
+  private Parameters(Tree tree, int depth) {
+    this.tree = tree;
+    this.depth = depth;
+  }
+
+  /**
+   * The member of a name, which a reader adds if it is new; refuses a request that is too large.
+   */
+  Parameters member(String name) {
+    var member = find(name);
+    if (member == null) {
+      if (++tree.nodes > NODES_MAX || depth == DEPTH_MAX) {
+        throw INVALID_PARAMETER_VALUE.because(
+            "The request has more than %d parameters, or more than %d levels of them."
+                .formatted(NODES_MAX, DEPTH_MAX));
+      }
+      if (members == null) {
+        members = LinkedHashMap.newLinkedHashMap(4);
+      }
+      member = new Parameters(tree, depth + 1);
+      members.put(name, member);
+    }
+    return member;
+  }
+
+  void set(Slice utf8) {
+    value = utf8;
+  }
+
+  private Parameters find(String name) {
+    return members == null ? null : members.get(name);
+  }
+
+  Slice bytes(String name) {
+    var member = find(name);
+    return member == null ? null : member.leaf(name);
+  }
+
+  private Slice leaf(String name) {
+    if (value == null) {
+      throw INVALID_PARAMETER_VALUE.because(name + " must be a single value.");
+    }
+    return value;
+  }
+
+  String text(String name) {
+    var bytes = bytes(name);
+    return bytes == null ? null : bytes.text();
+  }
+
+  /** A parameter that must be there, and not be empty. */
+  String required(String name) {
+    var text = text(name);
+    if (text == null || text.isEmpty()) {
+      throw missing(name);
+    }
+    return text;
+  }
+
+  static SqsException missing(String name) {
+    return MISSING_PARAMETER.because("The parameter " + name + " is required.");
+  }
+
+  /** A whole number within bounds; {@code absent} when the parameter is not there. */
+  int number(String name, int min, int max, int absent) {
+    var text = text(name);
+    if (text == null) {
+      return absent;
+    }
+    long number = wholeNumber(text);
+    if (number < min || number > max) {
+      throw INVALID_PARAMETER_VALUE.because(
+          "%s must be a whole number from %d to %d, not %s."
+              .formatted(name, min, max, Texts.quoted(text)));
+    }
+    return (int) number;
+  }
+
+  /** The value of 1 to 18 ASCII digits; -1 for any other text. */
+  static long wholeNumber(String text) {
+    long number = text.isEmpty() || text.length() > 18 ? -1 : 0;
+    for (int i = 0; i < text.length() && number >= 0; i++) {
+      char c = text.charAt(i);
+      number = c < '0' || c > '9' ? -1 : 10 * number + (c - '0');
+    }
+    return number;
+  }
+
+  /** A list of structures; empty when it is absent. */
+  List<Parameters> structures(Plural name) {
+    boolean isJson = tree.protocol == SqsProtocol.JSON;
+    var list = find(isJson ? name.json() : name.query());
+    if (list == null) {
+      return List.of();
+    }
+    if (isJson) {
+      return List.copyOf(list.container(name).values());
+    }
+    // A form may leave the number of a single element out, and spells an empty list "Name=".
+    var elements = new ArrayList<Parameters>();
+    var numbers = list.members == null ? List.<String>of() : list.members.keySet();
+    if ((list.value != null && list.value.length() > 0)
+        || numbers.stream().anyMatch(number -> wholeNumber(number) < 0)) {
+      elements.add(list);
+    }
+    numbers.stream()
+        .filter(number -> wholeNumber(number) >= 0)
+        .sorted(BY_NUMBER)
+        .forEach(number -> elements.add(list.members.get(number)));
+    return elements;
+  }
+
+  private Map<String, Parameters> container(Plural name) {
+    if (value != null) {
+      throw INVALID_PARAMETER_VALUE.because(name.json() + " must be a list or a map.");
+    }
+    return members == null ? Map.of() : members;
+  }
+
+  /** A list of texts; empty when it is absent. */
+  List<String> texts(Plural name) {
+    return structures(name).stream().map(element -> element.leaf(name.query()).text()).toList();
+  }
+
+  /** A map of structures; empty when it is absent. */
+  Map<String, Parameters> structureMap(Plural name) {
+    if (tree.protocol == SqsProtocol.JSON) {
+      var map = find(name.json());
+      return map == null ? Map.of() : map.container(name);
+    }
+    var map = new LinkedHashMap<String, Parameters>();
+    for (var pair : structures(name)) {
+      var key = pair.text(name.key());
+      if (key == null) {
+        throw missing(name.query() + ".N." + name.key());
+      }
+      var element = pair.find("Value");
+      if (element == null) {
+        element = new Parameters(tree, depth);
+        element.value = Slice.utf8("");
+      }
+      if (map.put(key, element) != null) {
+        throw INVALID_PARAMETER_VALUE.because(
+            "%s has %s twice.".formatted(name.json(), Texts.quoted(key)));
+      }
+    }
+    return map;
+  }
+
+  /** A map of texts; empty when it is absent. */
+  Map<String, String> textMap(Plural name) {
+    var map = new LinkedHashMap<String, String>();
+    structureMap(name).forEach((key, element) -> map.put(key, element.leaf(name.query()).text()));
+    return map;
+  }
+}

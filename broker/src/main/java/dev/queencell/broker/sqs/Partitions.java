@@ -1,0 +1,35 @@
+package dev.queencell.broker.sqs;
+
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.http.Names;
+
+/** Which partition of its queue a message goes to. Pure. */
+final class Partitions {
+  /** Partitions take turns, so a message group with a backlog delays only one 64th of the rest. */
+  private static final int FAIR_PARTITIONS = 64;
+
+  /** No group id holds this character, since group ids are ASCII. */
+  private static final char ESCAPED_DOT = '·';
+
+  private Partitions() {}
+
+  /**
+   * The partition of a message.
+   *
+   * @param groupId null for none, which only a standard queue allows
+   * @param delaySeconds of a standard queue's message. Messages of one delay fall due in their
+   *     order, so the head of their partition hides none that is due
+   */
+  static String of(boolean fifo, String groupId, int delaySeconds) {
+    if (fifo) {
+      // ".." is a group id, but no name that the native API could put into a path.
+      return Names.problemOf(groupId) == null ? groupId : groupId.replace('.', ESCAPED_DOT);
+    }
+    if (delaySeconds > 0) {
+      return SqsCommands.DELAY_PARTITION_PREFIX + delaySeconds;
+    }
+    return groupId == null
+        ? Names.DEFAULT_PARTITION
+        : "group-" + Math.floorMod(groupId.hashCode(), FAIR_PARTITIONS);
+  }
+}

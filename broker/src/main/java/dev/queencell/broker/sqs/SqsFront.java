@@ -1,0 +1,287 @@
+package dev.queencell.broker.sqs;
+
+import static dev.queencell.http.sqs.SqsError.ACCESS_DENIED;
+import static dev.queencell.http.sqs.SqsError.INVALID_ACTION;
+import static dev.queencell.http.sqs.SqsError.MISSING_AUTHENTICATION_TOKEN;
+import static dev.queencell.http.sqs.SqsError.UNKNOWN_OPERATION;
+
+import dev.queencell.broker.auth.AccessControl;
+import dev.queencell.broker.auth.AccessControl.Holder;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.Routing;
+import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.share.Payer;
+import dev.queencell.http.route.AccessLevel;
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Repeat;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteClass;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.server.BrowserHeaders;
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.http.sqs.SqsProtocol;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+/**
+ * Takes in the requests of SQS: finds tenant, protocol and action, checks the token where the
+ * broker checks tokens, reads the body within the {@link BodyBudget}, and hands the parameters to
+ * {@link Actions}. All actions share two paths, so {@link SqsAction} is their table of routes.
+ *
+ * <p>An action on messages whose name stands in a header field takes no thread, like a native push.
+ * Every other request is served on a virtual thread. Thread-safe.
+ */
+public record SqsFront(
+    Engine engine,
+    Actions actions,
+    AccessControl access,
+    Tenancy tenancy,
+    BodyBudget bodies,
+    Refusals refusals) {
+
+  /** Reading more than this takes the selector's thread away from the others for too long. */
+  private static final long SELECTOR_BODY_BYTES_MAX = 256 * 1024;
+
+  /** SDKs can't send a bearer token, but send their session token in this field. */
+  private static final String SESSION_TOKEN = "X-Amz-Security-Token";
+
+  private static final List<String> FORWARDED =
+      List.of(
+          SESSION_TOKEN,
+          SqsHeaders.TARGET,
+          SqsHeaders.TRACE_ID,
+          SqsHeaders.REGION,
+          SqsHeaders.SENDER,
+          SqsHeaders.BATCH_MAX,
+          SqsHeaders.WAIT_MS_MAX,
+          SqsHeaders.QUEUES_MAX,
+          SqsHeaders.PAYLOAD_BYTES_MAX,
+          SqsHeaders.RETENTION_SECONDS_MAX,
+          SqsHeaders.MESSAGE_GROUPS_MAX,
+          SqsHeaders.OPEN_MESSAGES_MAX);
+
+  /** The routes without a thread: those of the native API, and then those of SQS. */
+  public AsyncRoutes<AsyncExchange> beside(AsyncRoutes<AsyncExchange> nativeRoutes) {
+    return new AsyncRoutes<>() {
+      @Override
+      public boolean begin(AsyncExchange request) {
+        return nativeRoutes.begin(request) || beginOnSelector(request);
+      }
+
+      @Override
+      public Runnable burst() {
+        return nativeRoutes.burst();
+      }
+    };
+  }
+
+  private boolean beginOnSelector(AsyncExchange request) {
+    var path = request.path();
+    var query = request.query();
+    if (engine.role() == Engine.Role.STANDBY
+        || !SqsProtocol.claims(request.method(), path, query)) {
+      return false;
+    }
+    var action =
+        SqsAction.named(request.header(SqsHeaders.ACTION))
+            .or(() -> SqsAction.ofTarget(request.header(SqsHeaders.TARGET)))
+            .filter(SqsAction::isFrequent);
+    long bytes = request.bodyBytes();
+    boolean fits = action.isPresent() && bytes >= 0 && bytes <= SELECTOR_BODY_BYTES_MAX;
+    var share = fits && admitsCached(request, action.get()) ? bodies.tryTake(request, bytes) : null;
+    if (share == null) {
+      return false;
+    }
+    var call = new Call(new SelectorExchange(request, share, refusals), path, engine);
+    call.action = action.get();
+    request.readBody(
+        (int) bytes,
+        body -> {
+          try {
+            call.tenant = tenancy.of(request);
+            actions.start(call, parameters(call, query, body));
+          } catch (RuntimeException failure) {
+            call.refuse(failure);
+          }
+        },
+        () -> call.refuse(HttpServer.brokenBody()));
+    return true;
+  }
+
+  /** A token that is new, or has to be refused, is left to a thread. */
+  private boolean admitsCached(AsyncExchange request, SqsAction action) {
+    if (!access.enabled()) {
+      return true;
+    }
+    var holder = access.cachedHolderOf(token(request::header));
+    if (holder == null || !holder.levels().contains(level(action))) {
+      return false;
+    }
+    request.authenticatedAs(holder.subject());
+    return true;
+  }
+
+  /** Serves the requests with a thread, before the routes of the native API are looked at. */
+  public void register(RoutesConfig routes) {
+    routes.before(
+        ctx -> {
+          var request = ctx.req();
+          if (SqsProtocol.claims(
+              request.getMethod(), request.getRequestURI(), request.getQueryString())) {
+            ctx.skipRemainingHandlers();
+            serve(ctx);
+          }
+        });
+  }
+
+  private void serve(Context ctx) throws InterruptedException {
+    var exchange = new ThreadExchange(ctx);
+    var call = new Call(exchange, ctx.req().getRequestURI(), engine);
+    BodyBudget.Body body = null;
+    try {
+      call.action = actionInHeaders(call);
+      refuseForeignPage(ctx);
+      // No body is read for a stranger, though the action and its level may stand in the body.
+      var bearer = bearer(ctx);
+      Routing.assign(ctx, route(ctx, call.action));
+      body = bodies.read(ctx);
+      var parameters = parameters(call, ctx.req().getQueryString(), body.bytes());
+      if (call.action == null) {
+        call.action = action(parameters.text("Action"));
+        Routing.assign(ctx, route(ctx, call.action));
+      }
+      admit(bearer, call.action, exchange);
+      call.tenant = tenancy.of(ctx);
+      OwnerForward.alsoSend(ctx, () -> forwardedHeaders(call));
+      Payer.as(
+          call.tenant,
+          () -> {
+            actions.start(call, parameters);
+            return call;
+          });
+    } catch (RuntimeException failure) {
+      call.refuse(failure);
+    }
+    try (var _ = body) {
+      exchange.awaitAnswer();
+    }
+  }
+
+  /** The action that a proxy or the JSON protocol names; null when the parameters name it. */
+  private static SqsAction actionInHeaders(Call call) {
+    var checked = call.exchange.header(SqsHeaders.ACTION);
+    if (checked != null) {
+      return action(checked);
+    }
+    if (call.protocol == SqsProtocol.QUERY) {
+      return null;
+    }
+    var target = call.exchange.header(SqsHeaders.TARGET);
+    return SqsAction.ofTarget(target).orElseThrow(() -> noSuchAction(target));
+  }
+
+  private static SqsAction action(String name) {
+    return SqsAction.named(name).orElseThrow(() -> noSuchAction(name));
+  }
+
+  private static RuntimeException noSuchAction(String name) {
+    return name == null
+        ? UNKNOWN_OPERATION.because("The request names no action.")
+        : INVALID_ACTION.because(Texts.quoted(name) + " is no action of SQS.");
+  }
+
+  private static Parameters parameters(Call call, String query, byte[] body) {
+    return call.protocol == SqsProtocol.JSON ? JsonReader.read(body) : FormReader.read(query, body);
+  }
+
+  /** A link or an image on any web page could otherwise delete a queue by a GET. */
+  private static void refuseForeignPage(Context ctx) {
+    if (ctx.req().getMethod().equals("GET") && new BrowserHeaders(ctx::header).isForeign(true)) {
+      throw ACCESS_DENIED.because("A page of another origin asked for this action.");
+    }
+  }
+
+  /** Whose token the request has; null when the broker checks none. */
+  private Holder bearer(Context ctx) {
+    if (!access.enabled()) {
+      return null;
+    }
+    var token = token(ctx::header);
+    if (token == null) {
+      throw MISSING_AUTHENTICATION_TOKEN.because(
+          "This broker checks tokens: send one as a bearer, or as the session token of the SDK.");
+    }
+    return access.holderOf(token);
+  }
+
+  private static String token(UnaryOperator<String> header) {
+    var sent = header.apply("Authorization");
+    return sent == null || sent.startsWith("AWS4-") ? header.apply(SESSION_TOKEN) : sent;
+  }
+
+  /** What a standby tells the owner, so that the owner answers as this broker would. */
+  private static Map<String, String> forwardedHeaders(Call call) {
+    var headers = new HashMap<String, String>();
+    for (var name : FORWARDED) {
+      headers.compute(name, (_, _) -> call.exchange.header(name));
+    }
+    headers.put(SqsHeaders.ACTION, call.action.wireName());
+    headers.put(SqsHeaders.ORIGIN, call.origin());
+    return headers;
+  }
+
+  private static void admit(Holder bearer, SqsAction action, ThreadExchange exchange) {
+    if (bearer != null) {
+      if (!bearer.levels().contains(level(action))) {
+        throw ACCESS_DENIED.because("The token's roles don't allow " + action.wireName() + ".");
+      }
+      exchange.admitted(bearer.subject());
+    }
+  }
+
+  /** The level of the native call that does the same; a producer may look its queue up. */
+  private static AccessLevel level(SqsAction action) {
+    return switch (action) {
+      case DELETE_QUEUE, PURGE_QUEUE, START_MESSAGE_MOVE_TASK, CANCEL_MESSAGE_MOVE_TASK ->
+          AccessLevel.ADMIN;
+      case GET_QUEUE_URL -> AccessLevel.PUBLIC;
+      default ->
+          switch (action.access()) {
+            case ANY -> AccessLevel.READ_ONLY;
+            case PRODUCE -> AccessLevel.WRITE_ONLY;
+            case WRITE, CONSUME, ADMIN -> AccessLevel.READ_WRITE;
+          };
+    };
+  }
+
+  /**
+   * The row by which the body is bounded and a standby forwards the request.
+   *
+   * @param action null while it is unknown
+   */
+  private static Route route(Context ctx, SqsAction action) {
+    return new Route(
+        ctx.req().getMethod(),
+        "/",
+        action == null ? AccessLevel.ADMIN : level(action),
+        RouteClass.BLOCKED,
+        null,
+        action == null ? Route.Billing.READ : action.billing(),
+        action == null ? Repeat.NEVER : action.repeat(),
+        action == SqsAction.RECEIVE_MESSAGE ? Route.Waiting.BODY : Route.Waiting.NONE,
+        SqsProtocol.BODY_BYTES_MAX,
+        0,
+        Operation.NONE,
+        null);
+  }
+}

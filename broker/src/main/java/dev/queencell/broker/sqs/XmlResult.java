@@ -1,0 +1,135 @@
+package dev.queencell.broker.sqs;
+
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsProtocol;
+import java.io.BufferedWriter;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStreamWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Map;
+import java.util.function.Consumer;
+import javax.xml.stream.XMLOutputFactory;
+import javax.xml.stream.XMLStreamException;
+import javax.xml.stream.XMLStreamWriter;
+
+/** A {@link Result} in the Query protocol, written by the JDK's StAX. */
+final class XmlResult implements Result {
+  private static final int BUFFER_CHARS = 1024;
+
+  private final ByteArrayOutputStream bytes;
+  private final String requestId;
+  private final XMLStreamWriter xml;
+
+  private interface Step {
+    void write() throws XMLStreamException;
+  }
+
+  XmlResult(SqsAction action, String requestId, int capacityBytes) {
+    this.bytes = new ByteArrayOutputStream(capacityBytes);
+    this.requestId = requestId;
+    var text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8);
+    try {
+      xml =
+          XMLOutputFactory.newDefaultFactory()
+              .createXMLStreamWriter(new BufferedWriter(text, BUFFER_CHARS));
+      xml.writeStartDocument();
+      xml.writeStartElement(action.wireName() + "Response");
+      xml.writeDefaultNamespace(SqsProtocol.XML_NAMESPACE);
+      xml.writeStartElement(action.wireName() + "Result");
+    } catch (XMLStreamException e) {
+      throw failed(e);
+    }
+  }
+
+  @Override
+  public Result text(String name, Slice utf8) {
+    return text(name, utf8.text());
+  }
+
+  @Override
+  public Result text(String name, String text) {
+    return text == null ? this : element(name, () -> characters(text));
+  }
+
+  /** A reader of XML turns a literal CR into LF, which would change the body and its digest. */
+  private void characters(String text) throws XMLStreamException {
+    int from = 0;
+    for (int cr = text.indexOf('\r'); cr >= 0; cr = text.indexOf('\r', from)) {
+      xml.writeCharacters(text.substring(from, cr));
+      xml.writeEntityRef("#xD");
+      from = cr + 1;
+    }
+    xml.writeCharacters(text.substring(from));
+  }
+
+  @Override
+  public Result number(String name, long number) {
+    return text(name, Long.toString(number));
+  }
+
+  @Override
+  public Result flag(String name, boolean flag) {
+    return text(name, Boolean.toString(flag));
+  }
+
+  @Override
+  public Result texts(Plural name, Collection<String> texts) {
+    texts.forEach(text -> text(name.query(), text));
+    return this;
+  }
+
+  @Override
+  public <T> Result structures(Plural name, Collection<T> elements, Consumer<T> members) {
+    elements.forEach(element -> element(name.query(), () -> members.accept(element)));
+    return this;
+  }
+
+  @Override
+  public Result textMap(Plural name, Map<String, String> map) {
+    return structures(
+        name,
+        map.entrySet(),
+        pair -> text(name.key(), pair.getKey()).text("Value", pair.getValue()));
+  }
+
+  @Override
+  public <T> Result structureMap(Plural name, Map<String, T> map, Consumer<T> members) {
+    return structures(
+        name,
+        map.entrySet(),
+        pair -> {
+          text(name.key(), pair.getKey());
+          element("Value", () -> members.accept(pair.getValue()));
+        });
+  }
+
+  @Override
+  public Slice end() {
+    try {
+      xml.writeEndElement();
+      element("ResponseMetadata", () -> text("RequestId", requestId));
+      xml.writeEndDocument();
+      xml.flush();
+    } catch (XMLStreamException e) {
+      throw failed(e);
+    }
+    return Slice.of(bytes.toByteArray());
+  }
+
+  private Result element(String name, Step content) {
+    try {
+      xml.writeStartElement(name);
+      content.write();
+      xml.writeEndElement();
+      return this;
+    } catch (XMLStreamException e) {
+      throw failed(e);
+    }
+  }
+
+  private static IllegalStateException failed(XMLStreamException cause) {
+    return new IllegalStateException("writing XML to memory failed", cause);
+  }
+}

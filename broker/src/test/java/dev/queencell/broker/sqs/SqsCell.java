@@ -1,0 +1,125 @@
+package dev.queencell.broker.sqs;
+
+import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.GatesFixture;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.Host;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.http.Waits;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A broker with an encryption key, whose clock runs by itself and can be put forward. */
+final class SqsCell implements AutoCloseable {
+  static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
+
+  final OwnerEngine engine;
+  final ApiFixture api;
+  private final TestDatabase database;
+  private final FastClock clock = new FastClock();
+
+  private static final class FastClock implements Clock, Host {
+    private final Host system = Host.system();
+    final AtomicLong aheadNanos = new AtomicLong();
+
+    @Override
+    public Clock clock() {
+      return this;
+    }
+
+    @Override
+    public long randomSeed() {
+      return system.randomSeed();
+    }
+
+    @Override
+    public ExecutorService newReadExecutor() {
+      return system.newReadExecutor();
+    }
+
+    @Override
+    public long nanoTime() {
+      return System.nanoTime() + aheadNanos.get();
+    }
+
+    @Override
+    public Instant instant() {
+      return Instant.now().plusNanos(aheadNanos.get());
+    }
+
+    @Override
+    public void poll(Waits.Wait wait) {
+      // A leap is not held against the calls that are under way.
+      long aheadAtStart = aheadNanos.get();
+      Clock.system().poll(nanoTime -> wait.check(nanoTime + aheadAtStart));
+    }
+  }
+
+  SqsCell(TestDatabase database) {
+    this.database = database;
+    engine = OwnerEngine.open(config(ApiFixture.OWN_URL));
+    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
+    api =
+        new ApiFixture(
+            engine,
+            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, CIPHER));
+  }
+
+  EngineConfig config(String ownUrl) {
+    var address = new Database(database.jdbcUrl(), database.user(), database.password());
+    return new EngineConfig(address, ownUrl, 8 << 20, 8 << 20)
+        .with(CIPHER)
+        .with(clock)
+        .with(new RetentionConfig(100, 1_000, 30, 30));
+  }
+
+  /** Lets time pass, and wakes the writer so that it notices. */
+  void pass(long seconds) {
+    clock.aheadNanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
+    engine.queues(new UUID(1, 1));
+  }
+
+  long nowMs() {
+    return clock.instant().toEpochMilli();
+  }
+
+  /** Cuts all sessions, so that the engine forgets its memory and loads it anew. */
+  void reload() {
+    long takeovers = engine.stats().takeovers();
+    count(
+        "pg_stat_activity WHERE CASE WHEN datname = current_database()"
+            + " AND pid <> pg_backend_pid() THEN pg_terminate_backend(pid) END");
+    Await.until(
+        "the engine owns its database again",
+        () -> engine.stats().takeovers() > takeovers && engine.role() == Engine.Role.OWNER);
+  }
+
+  long count(String from) {
+    try (var connection = database.connect();
+        var statement = connection.createStatement();
+        var row = statement.executeQuery("SELECT count(*) FROM " + from)) {
+      row.next();
+      return row.getLong(1);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    engine.close();
+    api.close();
+  }
+}
