@@ -24,10 +24,11 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's own;
                                     --clear drops all overrides first
   override CLUSTER FEATURE=on|off|plan …
-                                    grant or withhold kv, timers, ephemeral, streams, traces
+                                    grant or withhold kv, timers, ephemeral, streams, traces, sqs
   grace | suspend | resume SLUG     a tenant's status: no pushes, nothing, everything
   block | unblock CLUSTER           pushes of one cluster
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]
+                                    one more key, with its pair for SQS programs
   keys CLUSTER                      keys and their lives
   rotate KEY-ID [--overlap SECONDS] a new key; the old one works through the overlap (a day)
   revoke KEY-ID                     takes effect at once
@@ -81,5 +82,7 @@ if [[ ! -r $jar ]]; then jar=$(jar_path state-db); fi
 if [[ ! -r $jar ]]; then die "no state-db.jar in the cell, and none is built" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up)"; fi
 token=$(secret_file admin-token)
 if [[ ! -r $token ]]; then die "can't read $token; only the user that the cell runs as, and root, can"; fi
+# The address in the SQS command that is printed with a new key.
+export QUEENCELL_PROXY_URL
 exec "$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m -cp "$jar" dev.queencell.state.cli.TenantCommand \
   --state-url "$QUEENCELL_STATE_URL" --admin-token-file "$token" "${words[@]}"

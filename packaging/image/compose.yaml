@@ -44,6 +44,7 @@ services:
       QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/containers.md}
       QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/containers.md}
       QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/containers.md}
+      QUEENCELL_SQS_SECRET: ${SQS_SECRET:-}
       QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEENCELL_STATE_CELL: main

@@ -73,6 +73,8 @@ spec:
             - { name: QUEENCELL_ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: ADMIN_TOKEN } } }
             - { name: QUEENCELL_EDGE_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: EDGE_TOKEN } } }
             - { name: QUEEN_PROXY_JWT_SECRET, valueFrom: { secretKeyRef: { name: queen-cell, key: SESSION_SECRET } } }
+            - name: QUEENCELL_SQS_SECRET
+              valueFrom: { secretKeyRef: { name: queen-cell, key: SQS_SECRET, optional: true } }
             - { name: QUEENCELL_OPERATOR_PASSWORD, valueFrom: { secretKeyRef: { name: queen-cell, key: OPERATOR_PASSWORD } } }
           ports: [{ name: http, containerPort: 6720 }]
           resources: { requests: { cpu: 100m }, limits: { cpu: "1", memory: 512Mi } }

@@ -1,5 +1,6 @@
 package dev.queencell.state;
 
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.http.Settings;
 import dev.queencell.http.sql.DatabaseAddress;
 import dev.queencell.state.http.StateApi;
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param database where the tenant state lives
  * @param usage sums and warnings
  * @param sessions how people log in
+ * @param sqsPairs derives the SQS pairs of keys
  * @param history what is sampled for the console
  * @param points the folder of measured points, or null
  * @param home the cell's home, or null
@@ -25,6 +27,7 @@ record StateConfig(
     DatabaseAddress database,
     Usage usage,
     Sessions.Rules sessions,
+    SqsPairs sqsPairs,
     CellHistory.Sources history,
     Path points,
     Path home) {
@@ -67,6 +70,10 @@ record StateConfig(
             settings.integer("QUEEN_PROXY_QUOTA_WARN_PERCENT", 80, 1, 100));
     var cookieDomain = Optional.ofNullable(settings.text("QUEEN_PROXY_COOKIE_DOMAIN", null));
     var sessions = SessionSettings.read(settings);
+    var sqsSecret = settings.secret("QUEENCELL_SQS_SECRET");
+    if (sqsSecret != null) {
+      checkLength(settings, "QUEENCELL_SQS_SECRET", sqsSecret);
+    }
     var history =
         new CellHistory.Sources(
             settings.text("QUEENCELL_STATE_CELL", null),
@@ -81,6 +88,7 @@ record StateConfig(
         database,
         usage,
         sessions,
+        new SqsPairs(sqsSecret),
         history,
         points == null ? null : Path.of(points),
         home == null ? null : Path.of(home));
@@ -94,9 +102,13 @@ record StateConfig(
               .formatted(name, TOKEN_CHARS_MIN, name));
       return "";
     }
-    if (token.length() < TOKEN_CHARS_MIN) {
+    checkLength(settings, name, token);
+    return token;
+  }
+
+  private static void checkLength(Settings settings, String name, String secret) {
+    if (secret.length() < TOKEN_CHARS_MIN) {
       settings.problem("%s is shorter than %d characters".formatted(name, TOKEN_CHARS_MIN));
     }
-    return token;
   }
 }

@@ -45,7 +45,7 @@ public final class StateMain implements AutoCloseable {
 
   private StateMain(StateConfig config, Database database) {
     this.database = database;
-    feed = new ChangeFeed(database);
+    feed = new ChangeFeed(database, config.sqsPairs());
     var ledger = new Ledger(database, feed::committed);
     var quotas = new MonthlyQuotas(ledger, config.usage().warnPercent());
     var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
@@ -53,7 +53,7 @@ public final class StateMain implements AutoCloseable {
     var points = new MeasuredPoints(config.points());
     var processes =
         new CellProcesses(config.history(), config.home(), ledger, InstantSource.system());
-    var parts = new StateApi.Parts(feed, quotas, sessions, history, points, processes);
+    var parts = new StateApi.Parts(feed, quotas, sessions, history, points, processes, config.sqsPairs());
     server = StateApi.start(config.access(), database, ledger, parts);
     Runnable addUp = () -> RollUp.run(database, config.usage().keepDays());
     Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));

@@ -62,6 +62,12 @@ final class RunningState implements AutoCloseable {
     open();
   }
 
+  /** The same with one setting changed. */
+  void restartWith(String name, String value) {
+    environment.put(name, value);
+    restart();
+  }
+
   @Override
   public void close() {
     client.close();

@@ -28,7 +28,9 @@ public enum PlanLimit {
   MONTHLY_MSGS_QUOTA(Type.QUOTA, "messages", 0),
   MAX_GROUPS(Type.CAP, "groups", 0),
   MAX_CONNECTIONS(Type.CAP, "connections", 0),
-  MAX_BYTES_PER_SEC(Type.RATE, "bytes", 1);
+  MAX_BYTES_PER_SEC(Type.RATE, "bytes", 1),
+  MAX_MESSAGE_GROUPS(Type.CAP, "groups", 0),
+  MAX_OPEN_MESSAGES(Type.CAP, "messages", 0);
 
   /** How a limit counts. Sizes and quotas always refuse; the others only while enforced. */
   public enum Type {

@@ -8,7 +8,8 @@ public enum Feature {
   TRACES,
   KV,
   TIMERS,
-  EPHEMERAL;
+  EPHEMERAL,
+  SQS;
 
   /** The name in a plan's features. */
   public String wireName() {

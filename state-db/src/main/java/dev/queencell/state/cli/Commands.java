@@ -39,6 +39,8 @@ final class Commands {
 
   @Mixin ControlPlane plane;
 
+  @Mixin private SqsHint sqs;
+
   /** Prints the answer as it is instead of a text. */
   @Option(names = "--json", scope = ScopeType.INHERIT)
   private boolean json;
@@ -76,7 +78,7 @@ final class Commands {
                 text(answer, "plan_code"),
                 text(answer, "cluster_id"),
                 text(answer, "key_id"),
-                keyText(answer)));
+                keyText(answer)) + sqs.text(answer));
   }
 
   @Command
@@ -196,7 +198,7 @@ final class Commands {
             .put("name", name)
             .putPOJO("scopes", scopes);
     var answer = plane.post("/keys", body);
-    print(answer, "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer)));
+    print(answer, "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer)) + sqs.text(answer));
   }
 
   @Command
@@ -222,7 +224,7 @@ final class Commands {
     print(
         answer,
         "key id  %s\nkey     %s\nthe old one works until %s"
-            .formatted(text(answer, "id"), keyText(answer), text(answer, "old_expires_at")));
+            .formatted(text(answer, "id"), keyText(answer), text(answer, "old_expires_at")) + sqs.text(answer));
   }
 
   @Command

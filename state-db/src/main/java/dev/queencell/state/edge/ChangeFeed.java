@@ -1,5 +1,6 @@
 package dev.queencell.state.edge;
 
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Mutation;
@@ -45,6 +46,7 @@ public final class ChangeFeed implements AutoCloseable {
   private static final long GATHER_MS = 200;
 
   private final Database database;
+  private final SqsPairs sqsPairs;
   private final Followers followers = new Followers();
 
   /** Opened and replaced by each wake. */
@@ -53,7 +55,8 @@ public final class ChangeFeed implements AutoCloseable {
 
   private volatile boolean closed;
 
-  public ChangeFeed(Database database) {
+  public ChangeFeed(Database database, SqsPairs sqsPairs) {
+    this.sqsPairs = sqsPairs;
     this.database = database;
   }
 
@@ -132,14 +135,15 @@ public final class ChangeFeed implements AutoCloseable {
   private Page look(Tx tx, UUID epoch, long seq) throws SQLException {
     boolean complete = database.primary().unwritable() == null;
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
-    if (!now.epoch().equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(now.epoch(), now.lastSeq(), true, List.of(), complete);
+    var current = sqsPairs.feedEpoch(now.epoch());
+    if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
+      return new Page(current, now.lastSeq(), true, List.of(), complete);
     }
     if (seq == now.lastSeq()) {
-      return new Page(now.epoch(), seq, false, List.of(), complete);
+      return new Page(current, seq, false, List.of(), complete);
     }
     var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
     long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(now.epoch(), next, false, changes, complete);
+    return new Page(current, next, false, changes, complete);
   }
 }

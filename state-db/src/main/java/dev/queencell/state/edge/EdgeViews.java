@@ -42,7 +42,13 @@ public final class EdgeViews {
             .orElseThrow(() -> Refusal.keyUnknown("of that hash"));
     var clusterId = UUID.fromString(key.get("cluster_id").stringValue());
     key.set("cluster", clusterById(tx, clusterId));
-    return key.retain("id", "cluster_id", "name", "scopes", "cluster");
+    return key.retain("id", "cluster_id", "name", "scopes", "cluster").put("hash", hash);
+  }
+
+  /** The same by the key's id. */
+  public static ObjectNode keyById(Tx tx, UUID id) throws SQLException {
+    var hash = tx.one("keys/hash_by_id", String.class, id);
+    return key(tx, hash.orElseThrow(() -> Refusal.keyUnknown(id.toString())));
   }
 
   /** The next page of clusters, by slug, each with what it has used of its quotas. */

@@ -1,5 +1,6 @@
 package dev.queencell.state.http;
 
+import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
@@ -31,7 +32,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and the settings of
  * the edge.
  */
-record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
+record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, SqsPairs sqsPairs) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
   /** The most keys or clusters in one question. */
@@ -211,10 +212,10 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker) {
     return issued(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 
-  private static ObjectNode issued(Context ctx, Keys.Issued key) {
+  private ObjectNode issued(Context ctx, Keys.Issued key) {
     ctx.status(key.existed() ? 200 : 201);
     var answer = Json.object().put("id", key.id().toString()).put("existed", key.existed());
-    return key.text() == null ? answer : answer.put("api_key", key.text());
+    return key.text() == null ? answer : sqsPairs.withPair(answer.put("api_key", key.text()), key);
   }
 
   private Object revokeKey(Context ctx) {

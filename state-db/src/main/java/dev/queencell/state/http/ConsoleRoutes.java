@@ -1,5 +1,6 @@
 package dev.queencell.state.http;
 
+import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.HttpProblem;
@@ -34,7 +35,7 @@ import tools.jackson.databind.node.ObjectNode;
  * themselves. Always checked in one order: which cluster, whether there are sessions, who asks,
  * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
  */
-record ConsoleRoutes(Ledger ledger, Sessions sessions) {
+record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs) {
   /** Audit rows stay for ever, so a program in a loop must not write them without end. */
   private static final int KEY_CALLS_PER_DAY_MAX = 1_000;
 
@@ -148,9 +149,10 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions) {
         .orElseThrow(() -> Refusal.notFound("no such key"));
   }
 
-  private static ObjectNode shown(Context ctx, Keys.Issued key) {
+  private ObjectNode shown(Context ctx, Keys.Issued key) {
     ctx.status(key.existed() ? 200 : 201).header("Cache-Control", "no-store");
-    return Json.object().put("id", key.id().toString()).put("key", key.text());
+    var answer = Json.object().put("id", key.id().toString()).put("key", key.text());
+ return sqsPairs.withPair(answer, key);
   }
 
   /** {@code /api/edge/sessions/verify}: who a session is on a broker's route. */

@@ -1,5 +1,6 @@
 package dev.queencell.state.http;
 
+import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.Numbers;
@@ -33,7 +34,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/edge}: what the proxy asks about clusters and keys, what it must forget, and what it
  * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
  */
-record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas) {
+record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas, SqsPairs sqsPairs) {
   private static final int QUOTAS_MAX = 200;
   private static final int KEYS_USED_MAX = 1000;
   private static final long SECONDS_PER_MINUTE = 60;
@@ -47,6 +48,7 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
     routes.get("/api/edge/clusters/by-slug/{slug}", json(this::clusterBySlug));
     routes.get("/api/edge/clusters/by-id/{id}", json(this::clusterById));
     routes.get("/api/edge/keys/{hash}", json(this::key));
+    routes.get("/api/edge/keys/by-id/{id}", json(this::keyById));
     routes.post("/api/edge/keys/used", json(this::markUsed));
     routes.get("/api/edge/changes", json(this::changes));
     routes.delete("/api/edge/followers/{id}", json(this::leave));
@@ -81,7 +83,12 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
 
   private Object key(Context ctx) {
     var hash = Field.path(ctx, "hash", "hash").keyHash();
-    return ledger.read(tx -> EdgeViews.key(tx, hash));
+    return sqsPairs.withSecret(ledger.read(tx -> EdgeViews.key(tx, hash)));
+  }
+
+  private Object keyById(Context ctx) {
+    var id = Field.path(ctx, "id", "id").uuid();
+    return sqsPairs.withSecret(ledger.read(tx -> EdgeViews.keyById(tx, id)));
   }
 
   private Object markUsed(Context ctx) {
@@ -109,7 +116,7 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
   private Object directoryPage(Context ctx) {
     var afterSlug = Answers.after(ctx);
     var afterHash = Objects.requireNonNullElse(Field.query(ctx, "after_key").keyHash(), "");
-    return ledger.read(tx -> Listings.page(tx, afterSlug, afterHash));
+    return withSqsSecrets(ledger.read(tx -> Listings.page(tx, afterSlug, afterHash)));
   }
 
   /** A slug or hash that can't exist is unknown, and does not fail the other names of its call. */
@@ -118,7 +125,12 @@ record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuot
     var ids = body.required("ids").list(Listings.ROWS_MAX, "ids", Field::uuid);
     var slugs = names(body.required("slugs"));
     var hashes = names(body.required("key_hashes"));
-    return ledger.read(tx -> Listings.named(tx, ids, slugs, hashes));
+    return withSqsSecrets(ledger.read(tx -> Listings.named(tx, ids, slugs, hashes)));
+  }
+
+  private ObjectNode withSqsSecrets(ObjectNode listing) {
+    listing.get("keys").forEach(key -> sqsPairs.withSecret((ObjectNode) key));
+    return listing;
   }
 
   private static List<String> names(Field list) {

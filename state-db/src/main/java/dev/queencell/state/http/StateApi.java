@@ -1,5 +1,6 @@
 package dev.queencell.state.http;
 
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
@@ -43,7 +44,7 @@ public final class StateApi {
       Sessions sessions,
       CellHistory history,
       MeasuredPoints points,
-      CellProcesses processes) {}
+      CellProcesses processes, SqsPairs sqsPairs) {}
 
   /** Below the ten seconds that a service has for stopping. */
   private static final long STOP_TIMEOUT_MS = 5_000;
@@ -72,12 +73,12 @@ public final class StateApi {
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
           routes.beforeMatched(Answers.worded(new DestructiveCalls()));
-          new TenantRoutes(ledger).addTo(routes);
+          new TenantRoutes(ledger, parts.sqsPairs()).addTo(routes);
           new CellRoutes(ledger).addTo(routes);
-          new ClusterRoutes(ledger, parts.quotas(), broker).addTo(routes);
-          new EdgeRoutes(ledger, database, parts.feed(), parts.quotas()).addTo(routes);
+          new ClusterRoutes(ledger, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
+          new EdgeRoutes(ledger, database, parts.feed(), parts.quotas(), parts.sqsPairs()).addTo(routes);
           new FrontRoutes(parts.sessions(), access.cookieDomain()).addTo(routes);
-          new ConsoleRoutes(ledger, parts.sessions()).addTo(routes);
+          new ConsoleRoutes(ledger, parts.sessions(), parts.sqsPairs()).addTo(routes);
           new OperatorRoutes(ledger, broker, parts.history(), parts.points(), parts.processes())
               .addTo(routes);
           new StandingRoutes(ledger, new Backlogs(broker, InstantSource.system())).addTo(routes);

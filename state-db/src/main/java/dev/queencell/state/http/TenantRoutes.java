@@ -1,5 +1,6 @@
 package dev.queencell.state.http;
 
+import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
@@ -23,7 +24,7 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/cp}: a tenant's life: its making, people, usage, audit trail and end. */
-record TenantRoutes(Ledger ledger) {
+record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
   private static final int AUDIT_ROWS_DEFAULT = 100;
   private static final int OUTBOX_ROWS_MAX = 100;
 
@@ -72,7 +73,7 @@ record TenantRoutes(Ledger ledger) {
               }
               return done;
             });
-    return answer(made)
+    return sqsPairs.withPair(answer(made), made.key())
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
         .put("can_login", made.user().canLogin());

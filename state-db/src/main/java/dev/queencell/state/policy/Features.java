@@ -8,7 +8,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** The families of routes that a plan grants, and that an override switches for one cluster. */
 public final class Features {
   public static final List<String> NAMES =
-      List.of("streams", "traces", "kv", "timers", "ephemeral");
+      List.of("streams", "traces", "kv", "timers", "ephemeral", "sqs");
 
   private Features() {}
 

@@ -16,6 +16,10 @@ SELECT id, cluster_id, name, scopes,
 FROM queen_proxy.api_keys
 WHERE key_hash = ?;
 
+-- name: hash_by_id
+-- The primary key.
+SELECT key_hash FROM queen_proxy.api_keys WHERE id = ?;
+
 -- name: lock_by_id
 SELECT k.id, k.name, k.key_hash, k.scopes, k.revoked_at IS NOT NULL AS revoked,
        k.replaced_by, c.id AS cluster_id, c.tenant_id,

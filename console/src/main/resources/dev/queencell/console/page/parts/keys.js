@@ -1,6 +1,6 @@
 // @ts-nocheck
 // The keys of one cluster. `calls` are { cluster, list, make, rotate, revoke }: an admin's go to
-// /api/console, an operator's to /api/cp.
+// /api/console, an operator's to /api/cp. `make` and `rotate` give the API's answer.
 import {
   Badge,
   Code,
@@ -40,13 +40,26 @@ function firstCall(cluster, scopes) {
   return curl(`/api/v1/${path}`, null, cluster);
 }
 
-export const showKey = (key, cluster, scopes = Object.keys(SCOPES)) =>
+/** A call of the AWS CLI that works as printed, with any scope. */
+const firstSqsCall = (pair) => `export AWS_ACCESS_KEY_ID=${pair.access_key_id}
+export AWS_SECRET_ACCESS_KEY=${pair.secret_access_key}
+aws sqs list-queues --region us-east-1 --endpoint-url '${location.origin}'`;
+
+const keyOf = (answer) => answer.key ?? answer.api_key;
+
+export const showKey = (answer, cluster, scopes = Object.keys(SCOPES)) =>
   openDialog(html`
     <${Dialog} title="The new key of ${cluster}">
       <${Strip} tone="warn" title="Copy the key now">It is shown this once. The cell keeps only its hash.<//>
-      <${Code} text=${key} />
+      <${Code} text=${keyOf(answer)} />
       <p>A first call, with the key in <code>KEY</code>:</p>
       <${Code} text=${firstCall(cluster, scopes)} />
+      ${
+        answer.sqs &&
+        html`
+          <p>The same key for programs that speak Amazon SQS:</p>
+          <${Code} text=${firstSqsCall(answer.sqs)} />`
+      }
     <//>`);
 
 export function MakeKey({ calls }) {
@@ -67,9 +80,9 @@ export function MakeKey({ calls }) {
 
 function Rotate({ calls, row }) {
   async function rotate({ overlap }) {
-    const key = await calls.rotate(row.id, { overlap_seconds: Number(overlap) });
-    if (!key) return "The key was rotated before. Rotate its successor for a new one.";
-    showKey(key, calls.cluster, row.scopes);
+    const answer = await calls.rotate(row.id, { overlap_seconds: Number(overlap) });
+    if (!keyOf(answer)) return "The key was rotated before. Rotate its successor for a new one.";
+    showKey(answer, calls.cluster, row.scopes);
   }
   return html`
     <${Dialog} title="Rotate ${row.name}" action="Rotate key" onSubmit=${rotate}>

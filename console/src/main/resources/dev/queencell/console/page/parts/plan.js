@@ -14,6 +14,8 @@ export const LIMITS = {
   msgs_burst: ["Messages in a burst", count],
   max_parked_pops: ["Waiting consumers", count],
   max_groups: ["Consumer groups", count],
+  max_message_groups: ["Groups of FIFO queues", count],
+  max_open_messages: ["Open messages", count],
   max_connections: ["Connections", count],
   max_bytes_per_sec: ["Data a second", bytes, "bytes"],
   max_payload_bytes: ["Size of a payload", bytes, "bytes"],
@@ -27,6 +29,7 @@ export const FEATURES = {
   ephemeral: "Ephemeral queues",
   streams: "Streams",
   traces: "Traces",
+  sqs: "SQS",
 };
 
 /** The terms of a plan are its limits and its features. */

@@ -51,7 +51,7 @@ export function Create({ plans, cells, tenant }) {
     if (known) throw new Error(`The slug ${known.slug} is taken.`);
     const made = await post("/api/cp/bootstrap", body);
     await rereadClusters();
-    if (made.api_key) showKey(made.api_key, body.cluster_slug ?? body.tenant_slug);
+    if (made.api_key) showKey(made, body.cluster_slug ?? body.tenant_slug);
   }
   const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
   return html`

@@ -9,8 +9,8 @@ export default function Keys() {
   const calls = {
     cluster: session.cluster,
     list: () => get(KEYS),
-    make: async (body) => (await post(KEYS, body)).key,
-    rotate: async (id, body) => (await post(`${KEYS}/${id}/rotate`, body)).key,
+    make: (body) => post(KEYS, body),
+    rotate: (id, body) => post(`${KEYS}/${id}/rotate`, body),
     revoke: (id) => del(`${KEYS}/${id}`),
   };
   return html`

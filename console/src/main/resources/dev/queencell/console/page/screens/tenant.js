@@ -78,8 +78,8 @@ function Keys({ cluster }) {
   const calls = {
     cluster: cluster.slug,
     list: () => get(`/api/cp/clusters/${cluster.id}/keys`),
-    make: async (body) => (await post("/api/cp/keys", { ...body, cluster_id: cluster.id })).api_key,
-    rotate: async (id, body) => (await post(`/api/cp/keys/${id}/rotate`, body)).api_key,
+    make: (body) => post("/api/cp/keys", { ...body, cluster_id: cluster.id }),
+    rotate: (id, body) => post(`/api/cp/keys/${id}/rotate`, body),
     revoke: (id) => del(`/api/cp/keys/${id}`),
   };
   return html`

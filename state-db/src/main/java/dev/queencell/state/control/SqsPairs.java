@@ -1,0 +1,63 @@
+package dev.queencell.state.control;
+
+import dev.queencell.http.sqs.AccessKeyId;
+import dev.queencell.http.token.Sha256;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The SQS key pair of every API key. Whoever checks a signature needs its secret, so the secret is
+ * an HMAC of the key's id and hash under the service's own secret. The database holds nothing of it,
+ * and a dump alone yields no pair. A service without a secret of its own has no pairs.
+ *
+ * <p>Immutable.
+ */
+public final class SqsPairs {
+  private final byte[] serviceSecret;
+
+  /**
+   * @param serviceSecret null for none
+   */
+  public SqsPairs(String serviceSecret) {
+    this.serviceSecret =
+        serviceSecret == null ? null : serviceSecret.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Adds {@code sqs_secret} to the edge's view of a key, which has {@code id} and {@code hash}. */
+  public ObjectNode withSecret(ObjectNode key) {
+    return serviceSecret == null
+        ? key
+        : key.put("sqs_secret", secret(key.get("id").stringValue(), key.get("hash").stringValue()));
+  }
+
+  /** Adds the pair as {@code sqs} to an answer that shows the text of a new key. */
+  public ObjectNode withPair(ObjectNode answer, Keys.Issued key) {
+    if (serviceSecret != null && key.text() != null) {
+      answer
+          .putObject("sqs")
+          .put("access_key_id", AccessKeyId.of(key.id()))
+          .put("secret_access_key", secret(key.id().toString(), Sha256.hex(key.text())));
+    }
+    return answer;
+  }
+
+  /**
+   * The epoch of the change feed as proxies see it. It changes with the service's secret, so that
+   * every proxy loads all keys anew and forgets the former pairs.
+   */
+  public UUID feedEpoch(UUID stored) {
+    if (serviceSecret == null) {
+      return stored;
+    }
+    var mixed = ByteBuffer.wrap(Sha256.hmac(serviceSecret, "feed\n" + stored));
+    return new UUID(mixed.getLong(), mixed.getLong());
+  }
+
+  /** In hex, because Celery puts the secret into a URL. */
+  private String secret(String keyId, String keyHash) {
+    return HexFormat.of().formatHex(Sha256.hmac(serviceSecret, "sqs\n" + keyId + "\n" + keyHash));
+  }
+}
