@@ -52,6 +52,8 @@
     <skipTests>false</skipTests>
 
     <archunit.version>1.5.1</archunit.version>
+    <!-- For tests: the proxy's check of signatures is held to this SDK's signer. -->
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <bucket4j.version>8.19.0</bucket4j.version>
     <caffeine.version>3.3.1</caffeine.version>
@@ -176,6 +178,11 @@
         <version>${jetty.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>http-auth-aws</artifactId>
+        <version>${aws-sdk.version}</version>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId>

@@ -65,6 +65,11 @@
           <artifactId>test-support</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>http-auth-aws</artifactId>
+          <scope>test</scope>
+        </dependency>
         <!-- Both are run as processes by the integration tests. -->
         <dependency>
           <groupId>dev.queencell</groupId>

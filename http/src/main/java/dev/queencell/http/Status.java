@@ -4,7 +4,6 @@ package dev.queencell.http;
 public final class Status {
   public static final int OK = 200;
   public static final int NO_CONTENT = 204;
-  public static final int BAD_GATEWAY = 502;
 
   private Status() {}
 

@@ -42,12 +42,17 @@ final class TenantState implements AutoCloseable {
   }
 
   static TenantState start(TestDatabase database, int port) {
+    return start(database, port, "sqs-secret-of-the-test");
+  }
+
+  static TenantState start(TestDatabase database, int port, String sqsSecret) {
     return new TenantState(
         JavaProcess.ofClass("dev.queencell.state.StateMain")
             .env("QUEENCELL_STATE_PORT", Integer.toString(port))
             .env("QUEENCELL_ADMIN_TOKEN", ADMIN_TOKEN)
             .env("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN)
             .env("QUEEN_PROXY_JWT_SECRET", "a secret of the test that is long enough for HS256")
+            .env("QUEENCELL_SQS_SECRET", sqsSecret)
             .env("QUEEN_PROXY_OPERATOR_ENABLED", "true")
             .env("PXDB_HOST", database.host())
             .env("PXDB_PORT", Integer.toString(database.port()))

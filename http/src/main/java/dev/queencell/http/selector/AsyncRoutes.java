@@ -1,5 +1,6 @@
 package dev.queencell.http.selector;
 
+import dev.queencell.http.HttpProblem;
 import java.util.function.Predicate;
 
 /**
@@ -26,6 +27,11 @@ public interface AsyncRoutes<E extends AsyncExchange> {
    */
   default boolean serve(E exchange) {
     return false;
+  }
+
+  /** Refuses a request that came while the server stops, in the words of its protocol. */
+  default void refuse(E exchange, HttpProblem problem) {
+    exchange.send(problem);
   }
 
   /**

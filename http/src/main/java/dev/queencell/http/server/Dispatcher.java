@@ -88,9 +88,13 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     var exchange = new HttpExchange(request, response, counted);
     if (stopping) {
       // Refused untouched: a request that began now might be cut off before its answer.
-      exchange
-          .answerHeader("Connection", "close")
-          .send(HttpProblem.unavailable("the server is stopping", "stopping", undone));
+      exchange.answerHeader("Connection", "close");
+      var problem = HttpProblem.unavailable("the server is stopping", "stopping", undone);
+      if (overHttp == null) {
+        exchange.send(problem);
+      } else {
+        overHttp.refuse(exchange, problem);
+      }
       return true;
     }
     try {

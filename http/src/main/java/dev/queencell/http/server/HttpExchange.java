@@ -263,6 +263,11 @@ public final class HttpExchange implements AsyncExchange {
     return remote instanceof InetSocketAddress socket ? socket.getAddress() : null;
   }
 
+  /** True when the connection has TLS. */
+  public boolean isSecure() {
+    return request.getConnectionMetaData().isSecure();
+  }
+
   /** All header fields of the request. */
   public Headers headers() {
     return new Headers(request.getHeaders());

@@ -127,6 +127,8 @@ public record Listener(
     factory.setInputBufferSize(
         heapBytes < SMALL_HEAP_BYTES ? INPUT_BUFFER_SMALL_HEAP_BYTES : INPUT_BUFFER_BYTES);
     http.setHeaderCacheSize(HEADER_CACHE_BYTES);
+    // A signature covers the values of headers as they were sent, not as the cache spells them.
+    http.setHeaderCacheCaseSensitive(true);
     http.setUseInputDirectByteBuffers(false);
     http.setUseOutputDirectByteBuffers(false);
     // Names are in the paths, in whatever spelling: see RequestPath.

@@ -7,6 +7,12 @@ package dev.queencell.proxy.body;
  * <p>Not thread-safe; one use.
  */
 public interface AnswerCount {
+  /** The count of an answer that states it in a header, and whose body need not be read. */
+  record Stated(long count) implements AnswerCount {
+    @Override
+    public void feed(byte[] bytes, int offset, int length) {}
+  }
+
   /** Looks at the next piece of the answer. */
   void feed(byte[] bytes, int offset, int length);
 

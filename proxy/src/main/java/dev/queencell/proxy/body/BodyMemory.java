@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class BodyMemory {
   /** A body up to this size is not counted: the heap per connection allows for it. */
-  private static final int UNCOUNTED_BYTES_MAX = 2 * 1024;
+  public static final int UNCOUNTED_BYTES_MAX = 2 * 1024;
 
   private static final int FIRST_BYTES = 16 * 1024;
 
@@ -70,7 +70,7 @@ public final class BodyMemory {
 
   /** The memory of one request; for one thread at a time. */
   public final class Share implements AutoCloseable {
-    private final String tenant;
+    private String tenant;
     private long heldBytes;
     private boolean uncounted;
 
@@ -85,6 +85,15 @@ public final class BodyMemory {
      */
     public boolean tryTake(long bytes) {
       return bytes <= UNCOUNTED_BYTES_MAX || grant(this, bytes);
+    }
+
+    /** Counts what is held for another tenant from now on. */
+    public void passTo(String owner) {
+      if (heldBytes == 0 && !uncounted) {
+        tenant = owner;
+      } else {
+        recount(this, owner);
+      }
     }
 
     /** Whether this is the one body that goes on uncounted; other bodies may wait for its end. */
@@ -175,6 +184,18 @@ public final class BodyMemory {
       if (waiting.containsKey(share.tenant)) {
         waiting.putLast(share.tenant, waiting.get(share.tenant));
       }
+      notifyAll();
+    }
+  }
+
+  private synchronized void recount(Share share, String owner) {
+    long bytes = share.heldBytes;
+    if (bytes > 0) {
+      count(share, -bytes);
+    }
+    share.tenant = owner;
+    if (bytes > 0) {
+      count(share, bytes);
       notifyAll();
     }
   }

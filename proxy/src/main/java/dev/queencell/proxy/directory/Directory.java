@@ -1,5 +1,6 @@
 package dev.queencell.proxy.directory;
 
+import java.util.concurrent.CompletableFuture;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
@@ -34,7 +35,7 @@ public final class Directory {
   /** A first contact: a name, and the kind of name that it is. */
   private record Question(Function<Names, Set<String>> kind, String name) {}
 
-  /** A cluster with two keys takes 1.3 KB, so a full directory takes under half of the heap. */
+  /** A cluster with two keys takes 1.7 KB, so a full directory takes a good half of the heap. */
   private static final long CLUSTERS_MAX = Runtime.getRuntime().maxMemory() / 3_000;
 
   private static final long KEYS_MAX = 2 * CLUSTERS_MAX;
@@ -50,6 +51,9 @@ public final class Directory {
 
   /** Up to where the feed is applied; null while that is not known. */
   volatile StateClient.Position position;
+
+  /** The hashes of keys by their ids. Whether a key is live is decided in {@link #keys} alone. */
+  private final Replica<String> keyHashes;
 
   private final Remembered<SessionView> sessions;
   private final StateClient service;
@@ -86,6 +90,13 @@ public final class Directory {
                 listener.changed("key", before.clusterId());
               }
             });
+    keyHashes =
+        new Replica<>(
+            KEYS_MAX,
+            freshness,
+            absence,
+            id -> CompletableFuture.supplyAsync(() -> service.keyHash(id), Thread::startVirtualThread),
+            (_, _) -> {});
     // Apart: what a session asks, and how that fails, is up to whoever sent it.
     sessions = new Remembered<>(times, SESSIONS_MAX, clock, new Absence(clock, times.retryMs()));
   }
@@ -101,6 +112,11 @@ public final class Directory {
   /** A live key, by the lower-case hex SHA-256 of the whole key. */
   public Optional<KeyView> keyByHash(String hash, boolean mayAsk) {
     return keys.get(hash, mayAsk);
+  }
+
+  /** The hash of the key with an id. The key may have ended: {@link #keyByHash} says so. */
+  public Optional<String> keyHashById(String id, boolean mayAsk) {
+    return keyHashes.get(id, mayAsk);
   }
 
   /** What a session may do, or why it may not. No answer outlives the session's own end. */
@@ -160,7 +176,10 @@ public final class Directory {
       bySlug.put(cluster.slug(), cluster, stamp);
       byId.put(cluster.id(), cluster, stamp);
     }
-    listing.keys().forEach((hash, key) -> keys.put(hash, key, stamp));
+    for (var key : listing.keys().entrySet()) {
+      keys.put(key.getKey(), key.getValue(), stamp);
+      keyHashes.put(key.getValue().id(), key.getKey(), stamp);
+    }
   }
 
   /**
@@ -211,7 +230,7 @@ public final class Directory {
 
   /** All clusters and keys have been loaded since the last doubt. */
   void renewed() {
-    List.of(bySlug, byId, keys).forEach(Replica::forgetOutdated);
+    List.of(bySlug, byId, keys, keyHashes).forEach(Replica::forgetOutdated);
     freshness.renewed();
   }
 

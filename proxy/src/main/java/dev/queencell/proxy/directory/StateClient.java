@@ -176,6 +176,12 @@ public final class StateClient {
     return found;
   }
 
+  /** The hash of the live key with an id. */
+  Optional<String> keyHash(String keyId) {
+    return ask("/api/edge/keys/by-id/" + encode(keyId))
+        .flatMap(key -> key.path("hash").stringValueOpt());
+  }
+
   /** What a session may do. */
   SessionView session(SessionQuestion question) {
     var answer = send("POST", "/api/edge/sessions/verify", question.body());

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import java.util.function.Function;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.plan.PlanLimit;
@@ -46,6 +47,15 @@ final class Admission {
     this.reply = new Reply(edge, exchange);
   }
 
+  /** Judges an SQS call, whose body was read for its signature. */
+  Admission(Edge edge, Exchange exchange, Reply reply, byte[] body) {
+    this.edge = edge;
+    this.http = exchange.http;
+    this.exchange = exchange;
+    this.reply = reply;
+    this.bodyRead = body;
+  }
+
   /** Serves a frequent request without a thread; false, and nothing taken, when it needs one. */
   boolean begin() {
     if (http.waitsForGoAhead()
@@ -65,7 +75,7 @@ final class Admission {
     enter(cluster);
     var purpose = purpose();
     boolean mayPause = purpose != Purpose.SETTLE && exchange.limits.use().bytesPauseMs() > 0;
-    if (mayPause || !exchange.share.tryTake(exchange.bodyLength)) {
+    if (mayPause || (bodyRead == null && !exchange.share.tryTake(exchange.bodyLength))) {
       return false;
     }
     edge.directRequests.increment();
@@ -74,12 +84,14 @@ final class Admission {
           claimConnection();
           long pauseMs = exchange.limits.takeRequest(purpose);
           exchange.limits.moved(exchange.bodyLength);
-          if (purpose != Purpose.SETTLE) {
-            readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
-          } else if (pauseMs > 0) {
-            exchange.after(pauseMs, () -> guarded(() -> forward(null)));
+          if (pauseMs > 0) {
+            exchange.after(pauseMs, () -> guarded(() -> forward(bodyRead)));
+          } else if (purpose == Purpose.SETTLE) {
+            forward(bodyRead);
+          } else if (bodyRead != null) {
+            forward(inspected());
           } else {
-            forward(null);
+            readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
           }
         });
     return true;
@@ -96,6 +108,18 @@ final class Admission {
           awaitReadTurn();
           return body;
         });
+  }
+
+  /** Serves a request that the proxy answers itself, on a thread of its own. */
+  void answer(Function<Credential, byte[]> answering) {
+    try {
+      enter(admitted());
+      claimConnection();
+      takeRequest();
+      reply.own(answering.apply(exchange.credential));
+    } catch (RuntimeException | Error e) {
+      http.execute(() -> reply.refuse(e));
+    }
   }
 
   private ClusterView admitted() {
@@ -117,7 +141,11 @@ final class Admission {
 
   private void enter(ClusterView cluster) {
     exchange.limits = new Allowance(edge.rules, cluster, edge.cell.ofRequest(cluster));
-    exchange.share = edge.memory.share(cluster.id());
+    if (exchange.share == null) {
+      exchange.share = edge.memory.share(cluster.id());
+    } else {
+      exchange.share.passTo(cluster.id());
+    }
   }
 
   /** A connection beyond the cluster's limit serves this request, and then ends. */
@@ -159,7 +187,7 @@ final class Admission {
     // Counted before the pause, or all large bodies that pause now would go on at the same instant.
     // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
     if (exchange.bodyLength <= bodyBytesMax()) {
-      limits.moved(Math.max(0, exchange.bodyLength));
+      limits.moved(Math.max(exchange.bytesIn, exchange.bodyLength));
     }
     pause(pauseMs);
     limits.resume();
@@ -244,18 +272,9 @@ final class Admission {
       return;
     }
     if (exchange.route.pops() && exchange.limits.limitsBatch()) {
-      limitBatch();
+      exchange.wire.limitBatch(exchange);
     }
     new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
-  }
-
-  /** Lowers the batch size of a pop to the tokens in the message bucket. */
-  private void limitBatch() {
-    long wanted = PopQuery.batch(exchange.query, exchange.route.is(Operation.EPHEMERAL_POP));
-    long allowed = exchange.limits.takeBatch(wanted);
-    if (allowed < wanted) {
-      exchange.query = PopQuery.withBatch(exchange.query, allowed);
-    }
   }
 
   private void readSmallBody(Consumer<byte[]> next, Supplier<HttpProblem> broken) {
@@ -275,8 +294,12 @@ final class Admission {
 
   /** Reads the body if a limit or the audit trail needs it; null otherwise. */
   private byte[] inspected() {
+    if (exchange.wire instanceof SqsWire sqs) {
+      sqs.admit(exchange);
+      return bodyRead;
+    }
     if (exchange.bodyLength > exchange.route.bodyBytesMax()) {
-      throw tooLarge(bodyBytesMax());
+      throw Refusals.bodyTooLarge(bodyBytesMax());
     }
     new Inspection(edge, exchange).check(this::body);
     if (SessionCalls.isAudited(exchange)) {
@@ -294,52 +317,15 @@ final class Admission {
     return bodyRead;
   }
 
-  /**
-   * The whole body, which stays in memory until the request is over.
-   *
-   * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no memory for it,
-   *     400 when it breaks off, 408 when it stands still
-   */
+  /** The whole body, which is read at the first call. */
   private byte[] body() {
-    if (bodyRead != null) {
-      return bodyRead;
+    if (bodyRead == null) {
+      bodyRead = exchange.readBody(edge);
     }
-    long announced = exchange.bodyLength;
-    long bytesMax = bodyBytesMax();
-    if (announced > bytesMax) {
-      throw tooLarge(bytesMax);
-    }
-    byte[] body;
-    try {
-      body =
-          announced == 0
-              ? new byte[0]
-              : edge.memory.read(http.body(), announced, bytesMax, exchange.share);
-    } catch (IOException e) {
-      throw HttpServer.brokenBody(e);
-    } finally {
-      http.restoreIdleTimeout();
-    }
-    if (announced < 0) {
-      exchange.limits.moved(body.length);
-    }
-    if (body.length > bytesMax) {
-      throw tooLarge(bytesMax);
-    }
-    if (body.length < announced) {
-      throw HttpServer.brokenBody();
-    }
-    exchange.bytesIn = body.length;
-    bodyRead = body;
-    return body;
+    return bodyRead;
   }
 
-  /** The bound of a body that is held in memory here. */
   private long bodyBytesMax() {
-    return Math.min(exchange.route.bodyBytesMax(), edge.policy.bodyBytesMax());
-  }
-
-  private static HttpProblem tooLarge(long bytesMax) {
-    return Refusals.tooLarge("body is larger than " + bytesMax + " bytes");
+    return exchange.bodyBytesMax(edge.policy);
   }
 }

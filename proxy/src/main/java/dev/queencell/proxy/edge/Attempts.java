@@ -1,5 +1,7 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.http.route.Repeat;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
@@ -115,7 +117,8 @@ final class Attempts {
   Call call(long timeoutMs, AnswerReceiver receiver) {
     owner = edge.owners.of(cell());
     tryHasBroken = false;
-    boolean repeatable = exchange.reads() && !uploads() && breaks == 0;
+    // In SQS a GET may send a message.
+    boolean repeatable = exchange.reads() && exchange.route.repeat() != Repeat.NEVER && !uploads() && breaks == 0;
     var call =
         edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
     if (uploads()) {
@@ -133,14 +136,12 @@ final class Attempts {
   private ByteBuffer request() {
     var inline = isBodyApart() ? NOTHING : body;
     var head = new RequestBytes(exchange.method, pathAndQuery(), owner, inline);
-    ForwardedHeaders.toBroker(exchange.headers, head);
+    exchange.wire.toBroker(exchange, head);
     cluster.identify(policy.tenantHeader(), head::header);
-    long groupsMax = cluster.limits().get(PlanLimit.MAX_GROUPS);
-    if (groupsMax != ClusterLimits.UNLIMITED && edge.enforcement.isOn()) {
-      // On every call: the broker knows which of them make a group.
-      head.header(ForwardedHeaders.GROUPS_MAX, Long.toString(groupsMax));
-    }
+    // On every call: the broker knows which of them make a group.
+    edge.tellLimit(cluster, PlanLimit.MAX_GROUPS, ForwardedHeaders.GROUPS_MAX, head);
     if (leaseId != null) {
+      edge.tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head);
       head.header(ForwardedHeaders.LEASE, leaseId);
     }
     // The broker shows who holds a lease, and who paused a queue.
@@ -229,7 +230,7 @@ final class Attempts {
     inDoubt |= trouble == Trouble.IN_DOUBT;
     // A broker whose database is away keeps pushes on its disk.
     boolean needsOwner = !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE;
-    long waitMs = sharesItsWait() ? popMs() : policy.brokerWaitMs();
+    long waitMs = sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
     long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
     return edge.room.enter(
         new WaitingRoom.Guest(
@@ -249,6 +250,6 @@ final class Attempts {
   }
 
   private long leftMs(long wholeMs) {
-    return wholeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startedNs);
+    return wholeMs - exchange.elapsedMs();
   }
 }

@@ -31,16 +31,19 @@ final class Bill {
   private long bytesUnmetered;
   private long answerBytes;
 
-  Bill(Edge edge, Exchange exchange, int status) {
+  /**
+   * @param counter null for an answer without messages
+   */
+  Bill(Edge edge, Exchange exchange, AnswerCount counter) {
     this.edge = edge;
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route);
-    this.counter = Status.isSuccess(status) ? counter(exchange) : null;
+    this.counter = counter;
   }
 
   /** Meters a request that the broker never answered: one request, and no messages. */
   static void unanswered(Edge edge, Exchange exchange) {
-    new Bill(edge, exchange, Status.BAD_GATEWAY).settle();
+    new Bill(edge, exchange, null).settle();
   }
 
   /** True when the count is known only at the end, so that the last piece has to wait for it. */
@@ -104,20 +107,6 @@ final class Bill {
     if (messages != 0 && exchange.route.pops()) {
       exchange.limits.debitDelivered(messages);
     }
-  }
-
-  private static AnswerCount counter(Exchange exchange) {
-    return switch (exchange.route.operation()) {
-      case PUSH -> new MemberCount(MemberCount.Of.PUSH);
-      case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());
-      case POP, EPHEMERAL_POP -> new DeliveryCount();
-      case STREAMS_CYCLE -> new MemberCount(MemberCount.Of.CYCLE);
-      case DLQ_REPLAY, DLQ_RETRY -> new MemberCount(MemberCount.Of.REPLAY);
-      case DLQ_REPLAY_JOB -> new MemberCount(MemberCount.Of.REPLAY_JOB);
-      case TIMERS_BATCH -> new MemberCount(MemberCount.Of.TIMERS);
-      case EPHEMERAL_PUSH -> new MemberCount(MemberCount.Of.EPHEMERAL_PUSH);
-      default -> null;
-    };
   }
 
   private static UsageClass usageClass(Route route) {

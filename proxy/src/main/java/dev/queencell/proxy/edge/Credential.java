@@ -13,7 +13,8 @@ import dev.queencell.proxy.route.RouteClassifier;
  * @param session the token of a person's session; null for none
  */
 record Credential(String keyHash, String session) {
-  private static final Credential NONE = new Credential(null, null);
+  static final Credential NONE = new Credential(null, null);
+
   private static final String SCHEME = "Bearer ";
   private static final String KEY_PREFIX = "qk_";
   private static final String COOKIE = "queen_session=";

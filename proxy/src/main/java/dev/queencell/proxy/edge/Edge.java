@@ -1,5 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import dev.queencell.proxy.upstream.RequestBytes;
+import dev.queencell.proxy.sqs.SigningKeys;
+import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.ConnectionShares;
 import dev.queencell.http.server.HttpExchange;
@@ -53,6 +59,8 @@ public final class Edge implements ChangeFollower.Listener {
   final ConnectionShares connections;
   final Visitors visitors = new Visitors(TimeMeter.SYSTEM_NANOTIME);
   final LongAdder heldRefusals = new LongAdder();
+  final AtomicInteger heldReceives = new AtomicInteger();
+  final SigningKeys signingKeys = new SigningKeys();
   final CallGate gate = new CallGate();
   final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
   final LongAdder directRequests = new LongAdder();
@@ -109,6 +117,15 @@ public final class Edge implements ChangeFollower.Listener {
     return policy.trustedProxies().client(http.peer(), http.headers());
   }
 
+  /** Tells a broker a limit that it applies, if the cluster has the limit and it is in force. */
+  void tellLimit(ClusterView cluster, PlanLimit limit, String header, RequestBytes head) {
+    long value = cluster.limits().get(limit);
+    if (value != ClusterLimits.UNLIMITED
+        && (limit.type() == PlanLimit.Type.SIZE || enforcement.isOn())) {
+      head.header(header, Long.toString(value));
+    }
+  }
+
   private void readSettings() {
     try {
       enforcement.decided(state.enforce());
@@ -123,6 +140,7 @@ public final class Edge implements ChangeFollower.Listener {
         "connections_max", "The most connections there may be", connections::connectionsMax);
     metrics.gauge("connections_closed", "Connections closed to make room", connections::closed);
     metrics.gauge("refusals_held", "Refusals that were answered slowly", heldRefusals::sum);
+    metrics.gauge("receives_held", "SQS receives held in place of a refusal", heldReceives::get);
     metrics.gauge("calls_running", "Calls at a broker, parked pops aside", gate::running);
     metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
     metrics.gauge("direct_requests", "Requests that took no thread", directRequests::sum);

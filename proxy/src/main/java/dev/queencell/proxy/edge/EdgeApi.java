@@ -1,5 +1,7 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
@@ -67,7 +69,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   public boolean begin(HttpExchange http) {
     var path = http.path();
     if (path == null || !path.startsWith("/api/v1/")) {
-      return false;
+      return isSqs(http) && new SqsAdmission(edge, http).begin();
     }
     var route = RouteClassifier.classify(http.method(), path);
     return route.operation().isFrequent() && new Admission(edge, http, route).begin();
@@ -81,8 +83,28 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
       }
       return false;
     }
-    new Admission(edge, http, RouteClassifier.classify(http.method(), http.path())).serve();
+    if (isSqs(http)) {
+      new SqsAdmission(edge, http).serve();
+    } else if (SqsCredentials.claims(http.method(), http.path())) {
+      new Admission(edge, http, SqsRoutes.UNREAD)
+          .answer(credential -> SqsCredentials.answer(edge.directory, credential));
+    } else {
+      new Admission(edge, http, RouteClassifier.classify(http.method(), http.path())).serve();
+    }
     return true;
+  }
+
+  @Override
+  public void refuse(HttpExchange http, HttpProblem problem) {
+    if (isSqs(http)) {
+      new SqsAdmission(edge, http).refuse(problem);
+    } else {
+      http.send(problem);
+    }
+  }
+
+  private static boolean isSqs(HttpExchange http) {
+    return SqsProtocol.claims(http.method(), http.path(), http.query());
   }
 
   /** Slows down a person's calls and attempts to sign in; refuses those beyond any pause. */

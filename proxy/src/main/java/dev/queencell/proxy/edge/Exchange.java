@@ -1,5 +1,8 @@
 package dev.queencell.proxy.edge;
 
+import java.io.IOException;
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Headers;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteClass;
@@ -19,9 +22,14 @@ final class Exchange {
   final HttpExchange http;
   final String method;
   final Headers headers;
-  final Route route;
-  final Credential credential;
+  final Wire wire;
   final long startedNs = System.nanoTime();
+
+  /** An SQS call gets its route when its action has been read. */
+  Route route;
+
+  /** An SQS call gets its credential when its signature has matched. */
+  Credential credential;
 
   /** The path as the client spelled it. */
   final String path;
@@ -63,6 +71,13 @@ final class Exchange {
   long bytesIn;
 
   Exchange(HttpExchange http, Route route) {
+    this(http, route, NativeWire.INSTANCE);
+    this.credential = Credential.of(headers, path, reads(), route.pops());
+  }
+
+  /** A request without a credential yet. */
+  Exchange(HttpExchange http, Route route, Wire wire) {
+    this.wire = wire;
     this.http = http;
     this.method = http.method();
     this.path = http.path();
@@ -70,7 +85,7 @@ final class Exchange {
     this.headers = http.headers();
     this.route = route;
     this.query = sentQuery;
-    this.credential = Credential.of(headers, path, reads(), route.pops());
+    this.credential = Credential.NONE;
     this.waiting =
         route.waiting() == Route.Waiting.QUERY ? PopQuery.of(sentQuery) : PopQuery.AT_ONCE;
     this.bodyLength = http.announcedBytes();
@@ -90,10 +105,51 @@ final class Exchange {
     return bodyLength >= 0 && bodyLength <= ONE_PIECE_BYTES_MAX;
   }
 
+  /** The bound of a body that is held in memory here. */
+  long bodyBytesMax(EdgePolicy policy) {
+    return Math.min(route.bodyBytesMax(), policy.bodyBytesMax());
+  }
+
+  /**
+   * Reads the whole body on the caller's thread. It stays in memory until the request is over.
+   *
+   * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no memory for it,
+   *     400 when it breaks off, 408 when it stands still
+   */
+  byte[] readBody(Edge edge) {
+    long bytesMax = bodyBytesMax(edge.policy);
+    if (bodyLength > bytesMax) {
+      throw Refusals.bodyTooLarge(bytesMax);
+    }
+    byte[] body;
+    try {
+      body = bodyLength == 0 ? new byte[0] : edge.memory.read(http.body(), bodyLength, bytesMax, share);
+    } catch (IOException e) {
+      throw HttpServer.brokenBody(e);
+    } finally {
+      http.restoreIdleTimeout();
+    }
+    if (bodyLength < 0 && limits != null) {
+      limits.moved(body.length);
+    }
+    if (body.length > bytesMax) {
+      throw Refusals.bodyTooLarge(bytesMax);
+    }
+    if (body.length < bodyLength) {
+      throw HttpServer.brokenBody();
+    }
+    bytesIn = body.length;
+    return body;
+  }
+
   /** True for a call that manages queues, groups or the cell. */
   boolean manages() {
     return route.routeClass() == RouteClass.QUEUE_ADMIN
         || route.routeClass() == RouteClass.OPERATOR;
+  }
+
+  long elapsedMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNs);
   }
 
   /** Runs a step on the selector's thread after a pause. */

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.Status;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AnswerReceiver;
@@ -206,9 +207,10 @@ final class Forwarding implements AnswerReceiver {
   @Override
   public void begins(int status, Headers headers, long lengthBytes) {
     leaveGate(Math.max(0, lengthBytes));
-    var bill = new Bill(edge, exchange, status);
+    var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, headers) : null;
+    var bill = new Bill(edge, exchange, counter);
     bill.scanned(headers);
-    answer = new Relay(exchange.http, status, headers, lengthBytes, bill);
+    answer = new Relay(exchange, status, headers, lengthBytes, bill);
     if (!answer.isInOnePiece()) {
       leave();
     }
@@ -226,7 +228,7 @@ final class Forwarding implements AnswerReceiver {
 
   @Override
   public void ends() {
-    if (answer.isInOnePiece() && BrokerRefusal.isOne(answer.status())) {
+    if (answer.isRefusal()) {
       guarded(this::refused);
     } else if (clientEnded && answer.isInOnePiece() && attempts.hasLeased(answer.status())) {
       // The broker leased the messages before it heard that the client has left.

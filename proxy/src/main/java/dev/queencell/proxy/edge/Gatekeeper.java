@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.sqs.SqsAction;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.route.Feature;
@@ -42,7 +43,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
    */
   ClusterView admit(Exchange exchange, boolean mayAsk) {
     try {
-      return check(exchange, mayAsk);
+      return exchange.wire instanceof SqsWire sqs ? checkSigned(exchange, sqs, mayAsk) : check(exchange, mayAsk);
     } catch (StateAwayException e) {
       throw Refusals.stateAway();
     }
@@ -154,6 +155,35 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
       return named;
     }
     exchange.callerName = principal.session().encodedName();
+    return cluster;
+  }
+
+  /** The same for an SQS call whose signature has matched. Its cluster is always the key's. */
+  private ClusterView checkSigned(Exchange exchange, SqsWire sqs, boolean mayAsk) {
+    var key =
+        directory
+            .keyByHash(exchange.credential.keyHash(), mayAsk)
+            .filter(sqs::isSignedBy)
+            .orElseThrow(SqsErrors::unknownPair);
+    var principal = new Principal(key, null);
+    var cluster = clusterOf(principal, mayAsk);
+    var host = HostName.whole(exchange.headers.get("Host"));
+    var label = HostName.isAddress(host) || policy.sharedHosts().contains(host) ? null : HostName.label(host);
+    if (label != null
+        && !label.equals(cluster.slug())
+        && directory.clusterBySlug(label, mayAsk).isPresent()) {
+      throw new HttpProblem(403, "the host names another cluster than the key's", "forbidden");
+    }
+    refuseByStatus(cluster, exchange.route);
+    refuseByRoute(cluster, exchange.route);
+    if (sqs.action().access() != SqsAction.Access.WRITE) {
+      authorize(principal, exchange.route.routeClass());
+    } else if (key.scopes().stream().allMatch(Scope.READ::equals)) {
+      throw Refusals.forbidden("the scope produce, consume or admin");
+    }
+    exchange.callerName = key.encodedName();
+    exchange.keyId = key.id();
+    usedKeys.note(key.id());
     return cluster;
   }
 

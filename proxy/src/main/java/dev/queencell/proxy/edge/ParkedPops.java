@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * The pops that wait at a broker. When something changes about their cluster or their key they are
  * judged again, and those that may no longer be there are cut and told why.
  *
- * <p>Thread-safe. Bounded by the parked slots.
+ * <p>Thread-safe. Bounded by the parked slots, and by the connections for held receives.
  */
 final class ParkedPops {
   private static final int STATE_AWAY = 502;

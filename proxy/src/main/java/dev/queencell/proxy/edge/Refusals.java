@@ -11,7 +11,7 @@ final class Refusals {
    * Published client libraries go on consuming after an error only if its text speaks of a timeout;
    * after any other one a program's consumption is over for good.
    */
-  private static final String TIMEOUT = "upstream timeout: ";
+  static final String TIMEOUT = "upstream timeout: ";
 
   private static final int RETRY_SECONDS = 1;
 
@@ -125,6 +125,10 @@ final class Refusals {
 
   static HttpProblem tooLarge(String text) {
     return new HttpProblem(413, text, "payload_too_large");
+  }
+
+  static HttpProblem bodyTooLarge(long bytesMax) {
+    return tooLarge("body is larger than " + bytesMax + " bytes");
   }
 
   static HttpProblem rateLimited(String text, int retryAfterSeconds) {

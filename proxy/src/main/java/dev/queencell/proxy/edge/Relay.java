@@ -20,6 +20,7 @@ final class Relay {
   /** An answer of which the client takes nothing for so long is cut. */
   private static final long UNREAD_MS_MAX = 15_000;
 
+  private final Exchange exchange;
   private final HttpExchange http;
   private final int status;
   private final Headers headers;
@@ -36,8 +37,9 @@ final class Relay {
   /**
    * @param lengthBytes -1 when it is not announced
    */
-  Relay(HttpExchange http, int status, Headers headers, long lengthBytes, Bill bill) {
-    this.http = http;
+  Relay(Exchange exchange, int status, Headers headers, long lengthBytes, Bill bill) {
+    this.exchange = exchange;
+ this.http = exchange.http;
     this.status = status;
     this.headers = headers;
     this.bill = bill;
@@ -127,6 +129,10 @@ final class Relay {
     http.write(rest, true, () -> {}, onLeft);
   }
 
+  boolean isRefusal() {
+ return inOnePiece && exchange.wire.isRefusal(status, headers);
+ }
+
   /** Reads the answer as a broker's refusal. */
   BrokerRefusal refusal() {
     return BrokerRefusal.of(
@@ -140,7 +146,7 @@ final class Relay {
         http.shortenIdleTimeout(UNREAD_MS_MAX);
       }
       http.answerStatus(status);
-      ForwardedHeaders.toClient(headers, http);
+      exchange.wire.toClient(exchange, headers);
     }
   }
 }

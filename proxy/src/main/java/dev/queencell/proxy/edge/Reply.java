@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.sqs.SqsException;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Status;
 import dev.queencell.http.route.Operation;
@@ -74,6 +75,15 @@ final class Reply {
     answer.end(edge.metrics::clientGone);
   }
 
+  /** Bills a request that no broker saw, and sends the proxy's own answer in JSON. */
+  void own(byte[] json) {
+    Bill.unanswered(edge, exchange);
+    showLimits();
+    finish();
+    count(Status.OK);
+    http.answerHeader("Cache-Control", "no-store").send(Status.OK, json, json.length, () -> {});
+  }
+
   /** Answers a long poll that got no messages. */
   void nothing() {
     Bill.unanswered(edge, exchange);
@@ -87,13 +97,15 @@ final class Reply {
     if (edge.parkedPops.isStopping()) {
       http.answerHeader("Connection", "close");
     }
-    http.answerHeader("Cache-Control", "no-store").sendNothing();
+    exchange.wire.sendNothing(exchange);
   }
 
   /** Sends a refusal; anything else that was thrown is logged and answered with 500. */
   void refuse(Throwable why) {
     if (why instanceof Denial denial) {
       send(Refusals.of(denial), Refusals.usageClass(denial));
+    } else if (why instanceof SqsException refusal) {
+ send(SqsErrors.problem(refusal), null);
     } else if (why instanceof HttpProblem problem) {
       send(problem, Refusals.usageClass(problem));
     } else {
@@ -114,10 +126,10 @@ final class Reply {
     }
     long pauseMs = Status.isClientError(problem.status()) ? refusalPauseMs() : 0;
     if (pauseMs == 0) {
-      http.send(problem);
+      exchange.wire.sendRefusal(exchange, problem);
     } else {
       edge.heldRefusals.increment();
-      exchange.after(pauseMs, () -> http.send(problem));
+      exchange.after(pauseMs, () -> exchange.wire.sendRefusal(exchange, problem));
     }
   }
 
@@ -159,8 +171,10 @@ final class Reply {
 
   private void finish() {
     over = true;
-    if (exchange.limits != null) {
+    if (exchange.share != null) {
       exchange.share.close();
+    }
+    if (exchange.limits != null) {
       exchange.limits.end();
     }
     if (exchange.readTurns != null) {

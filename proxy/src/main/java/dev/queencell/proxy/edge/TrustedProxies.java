@@ -99,6 +99,14 @@ public final class TrustedProxies {
     return peer == null ? "unknown" : client(peer, http.headers()).getHostAddress();
   }
 
+  /** The scheme that a request's client has used. */
+  String schemeOf(HttpExchange http) {
+    var said = networks.isEmpty() ? null : http.header("X-Forwarded-Proto");
+    boolean isTold = said != null && http.peer() != null && contains(http.peer());
+    boolean isSecure = isTold ? said.regionMatches(true, 0, "https", 0, 5) : http.isSecure();
+    return isSecure ? "https" : "http";
+  }
+
   /** Some proxies write {@code 192.0.2.1:5060} and {@code [2001:db8::1]:5060}. */
   private static String withoutPort(String entry) {
     if (entry.startsWith("[")) {

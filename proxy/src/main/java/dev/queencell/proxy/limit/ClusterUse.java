@@ -201,6 +201,12 @@ public final class ClusterUse {
     return true;
   }
 
+  /** True when the cluster's own cap leaves a slot for one more parked pop. */
+  public boolean mayPark() {
+    long max = limits.parkedPops();
+    return max == ClusterLimits.UNLIMITED || parked.get() < max;
+  }
+
   /** Counts a pop that shadow mode parks without a slot; it counts for no cap. */
   public void parkOver() {
     over.incrementAndGet();

@@ -212,7 +212,7 @@ public final class QueueRegistry {
   /**
    * Makes the next unknown name reload the broker's list. Never blocks: the change feed calls it.
    */
-  void doubt() {
+  public void doubt() {
     doubted.set(true);
   }
 

@@ -1,0 +1,92 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Status;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.proxy.sqs.SqsCall;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * An SQS receive that can't be served now. It is held for its wait, at least a second, and then
+ * answered without messages: to its client the queue was empty. The end of its key and a stop of
+ * the proxy end the hold, as they end a parked pop.
+ *
+ * <p>Confined to the selector's thread.
+ */
+final class HeldReceive {
+  private static final long HOLD_MS_MIN = 1_000;
+
+  /** While this part of the listener's connections is held, a hold lasts only a second. */
+  private static final int CONNECTION_PARTS = 4;
+
+  private static final String EMPTY_XML =
+      "<?xml version=\"1.0\"?><ReceiveMessageResponse xmlns=\"%s\"><ReceiveMessageResult/>"
+          + "<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata>"
+          + "</ReceiveMessageResponse>";
+
+  private final Edge edge;
+  private final Exchange exchange;
+  private final SqsProtocol protocol;
+  private boolean ended;
+
+  HeldReceive(Edge edge, Exchange exchange, SqsProtocol protocol) {
+    this.edge = edge;
+    this.exchange = exchange;
+    this.protocol = protocol;
+  }
+
+  /** For how long after its arrival a receive is held. */
+  static long holdMs(SqsCall receive) {
+    return Math.max(HOLD_MS_MIN, TimeUnit.SECONDS.toMillis(receive.waitSeconds()));
+  }
+
+  void hold(SqsCall receive) {
+    int held = edge.heldReceives.incrementAndGet();
+    boolean isAdmitted = exchange.limits != null;
+    boolean hasRoom = isAdmitted && held <= edge.policy.connectionsMax() / CONNECTION_PARTS;
+    long leftMs = (hasRoom ? holdMs(receive) : HOLD_MS_MIN) - exchange.elapsedMs();
+    if (leftMs <= 0 || edge.parkedPops.isStopping()) {
+      end(null);
+      return;
+    }
+    // Taken now: one of the two ends comes after the answer, when the request is recycled.
+    var selector = exchange.http.selector();
+    CompletableFuture.delayedExecutor(leftMs, TimeUnit.MILLISECONDS, selector::later)
+        .execute(() -> end(null));
+    if (isAdmitted) {
+      edge.parkedPops.add(exchange, reason -> selector.later(() -> end(reason)));
+    }
+  }
+
+  /** Answers with the reason, or without messages if it is null. The first call counts. */
+  private void end(HttpProblem reason) {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    edge.heldReceives.decrementAndGet();
+    edge.parkedPops.remove(exchange);
+    if (reason != null) {
+      SqsErrors.of(reason, SqsAction.RECEIVE_MESSAGE).send(exchange.http, protocol);
+      return;
+    }
+    var requestId = SqsProtocol.requestId();
+    var empty =
+        protocol == SqsProtocol.JSON
+            ? "{}"
+            : EMPTY_XML.formatted(SqsProtocol.XML_NAMESPACE, requestId);
+    if (edge.parkedPops.isStopping()) {
+      exchange.http.answerHeader("Connection", "close");
+    }
+    exchange
+        .http
+        .answerHeader("Content-Type", protocol.contentType())
+        .answerHeader("Cache-Control", "no-store")
+        .answerHeader(SqsHeaders.REQUEST_ID, requestId)
+        .refuse(Status.OK, empty.getBytes(StandardCharsets.UTF_8));
+  }
+}

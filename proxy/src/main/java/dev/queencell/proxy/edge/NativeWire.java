@@ -1,0 +1,68 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.Headers;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.Operation;
+import dev.queencell.proxy.body.AnswerCount;
+import dev.queencell.proxy.body.DeliveryCount;
+import dev.queencell.proxy.body.MemberCount;
+import dev.queencell.proxy.upstream.RequestBytes;
+
+/** The wire of the native API. Stateless. */
+enum NativeWire implements Wire {
+  INSTANCE;
+
+  @Override
+  public void limitBatch(Exchange exchange) {
+    long wanted = PopQuery.batch(exchange.query, exchange.route.is(Operation.EPHEMERAL_POP));
+    long allowed = exchange.limits.takeBatch(wanted);
+    if (allowed < wanted) {
+      exchange.query = PopQuery.withBatch(exchange.query, allowed);
+    }
+  }
+
+  @Override
+  public void toBroker(Exchange exchange, RequestBytes head) {
+    ForwardedHeaders.toBroker(exchange.headers, head);
+  }
+
+  @Override
+  public long brokerWaitMs(EdgePolicy policy) {
+    return policy.brokerWaitMs();
+  }
+
+  @Override
+  public boolean isRefusal(int status, Headers answer) {
+    return BrokerRefusal.isOne(status);
+  }
+
+  @Override
+ public AnswerCount counter(Exchange exchange, Headers answer) {
+    return switch (exchange.route.operation()) {
+      case PUSH -> new MemberCount(MemberCount.Of.PUSH);
+      case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());
+      case POP, EPHEMERAL_POP -> new DeliveryCount();
+      case STREAMS_CYCLE -> new MemberCount(MemberCount.Of.CYCLE);
+      case DLQ_REPLAY, DLQ_RETRY -> new MemberCount(MemberCount.Of.REPLAY);
+      case DLQ_REPLAY_JOB -> new MemberCount(MemberCount.Of.REPLAY_JOB);
+      case TIMERS_BATCH -> new MemberCount(MemberCount.Of.TIMERS);
+      case EPHEMERAL_PUSH -> new MemberCount(MemberCount.Of.EPHEMERAL_PUSH);
+      default -> null;
+    };
+  }
+
+  @Override
+  public void toClient(Exchange exchange, Headers answer) {
+    ForwardedHeaders.toClient(answer, exchange.http);
+  }
+
+  @Override
+  public void sendRefusal(Exchange exchange, HttpProblem problem) {
+    exchange.http.send(problem);
+  }
+
+  @Override
+  public void sendNothing(Exchange exchange) {
+    exchange.http.answerHeader("Cache-Control", "no-store").sendNothing();
+  }
+}

@@ -1,0 +1,163 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.sqs.AccessKeyId;
+import dev.queencell.http.sqs.SqsException;
+import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.proxy.body.BodyMemory;
+import dev.queencell.proxy.directory.KeyView;
+import dev.queencell.proxy.directory.NotRememberedException;
+import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.sqs.Signature;
+import java.time.Instant;
+
+/**
+ * Authenticates an SQS call and hands it to {@link Admission}. The signature covers the body, so the
+ * body is read first, and until the signature has matched the request is a stranger's: it takes no
+ * token and no connection of the cluster, and its refusal is paced by its address. Only a request
+ * that names a live key gets memory for its body. That memory is counted for the key's cluster, but
+ * apart from the cluster's own, because the id of a pair is no secret.
+ *
+ * <p>Serves one request, one step at a time.
+ */
+final class SqsAdmission {
+  /** Begins the name under which the memory of unverified bodies is counted. */
+  private static final String UNVERIFIED = "unverified ";
+
+  private final Edge edge;
+  private final HttpExchange http;
+  private final SqsWire wire;
+  private final Exchange exchange;
+  private final Reply reply;
+
+  private Signature signature;
+  private String keyHash;
+  private KeyView key;
+
+  SqsAdmission(Edge edge, HttpExchange http) {
+    this.edge = edge;
+    this.http = http;
+    this.wire = new SqsWire(edge, SqsProtocol.of(http::header));
+    this.exchange = new Exchange(http, SqsRoutes.UNREAD, wire);
+    this.reply = new Reply(edge, exchange);
+  }
+
+  /** Begins a call without a thread; false, and nothing taken, when it needs one from the start. */
+  boolean begin() {
+    if (http.waitsForGoAhead()
+        || !exchange.hasSmallBody()
+        || exchange.bodyLength > edge.policy.bodyBytesMax()) {
+      return false;
+    }
+    try {
+      identify(false);
+    } catch (NotRememberedException | SqsException | HttpProblem e) {
+      return false;
+    }
+    if (!exchange.share.tryTake(exchange.bodyLength)) {
+      return false;
+    }
+    http.readBody((int) exchange.bodyLength, this::admitAtOnce, this::refuseBrokenBody);
+    return true;
+  }
+
+  /** Serves any call, on a thread of its own. */
+  void serve() {
+    Admission admission;
+    byte[] body = null;
+    try {
+      if (hasTinyBody()) {
+        exchange.share = edge.memory.share(UNVERIFIED);
+        body = exchange.readBody(edge);
+      }
+      identifyOrAsk();
+      body = body == null ? exchange.readBody(edge) : body;
+      admission = verified(body);
+    } catch (RuntimeException | Error e) {
+      var read = body;
+      http.execute(() -> refuse(e, read));
+      return;
+    }
+    admission.serve();
+  }
+
+  /** Refuses a call unchecked, because the proxy stops. */
+  void refuse(HttpProblem problem) {
+    if (hasTinyBody() && !http.waitsForGoAhead()) {
+      http.readBody(
+          (int) exchange.bodyLength, body -> refuse(problem, body), this::refuseBrokenBody);
+    } else {
+      refuse(problem, null);
+    }
+  }
+
+  /** A receive is spared a refusal for a passing cause, so the action is looked for first. */
+  private void refuse(Throwable why, byte[] body) {
+    try {
+      wire.read(exchange, body == null || !hasTinyBody() ? new byte[0] : body);
+    } catch (SqsException e) {
+      // No receive, then.
+    }
+    reply.refuse(why);
+  }
+
+  /** True for a body that anybody may send, as that of every receive is. */
+  private boolean hasTinyBody() {
+    return exchange.bodyLength >= 0 && exchange.bodyLength <= BodyMemory.UNCOUNTED_BYTES_MAX;
+  }
+
+  private void identifyOrAsk() {
+    try {
+      identify(false);
+    } catch (NotRememberedException e) {
+      var _ = edge.visitors.lookUp(edge.client(http), () -> identify(true));
+    }
+  }
+
+  /** Finds the key that the signature names, and checks all that needs no body. */
+  private KeyView identify(boolean mayAsk) {
+    signature = Signature.of(exchange.method, exchange.path, exchange.sentQuery, exchange.headers);
+    try {
+      keyHash =
+          AccessKeyId.keyId(signature.accessKeyId())
+              .flatMap(id -> edge.directory.keyHashById(id.toString(), mayAsk))
+              .orElseThrow(SqsErrors::unknownPair);
+      key =
+          edge.directory
+              .keyByHash(keyHash, mayAsk)
+              .filter(live -> live.sqsSecret() != null)
+              .orElseThrow(SqsErrors::unknownPair);
+    } catch (StateAwayException e) {
+      throw Refusals.stateAway();
+    }
+    signature.checkScope(Instant.now());
+    exchange.share = edge.memory.share(UNVERIFIED + key.clusterId());
+    return key;
+  }
+
+  private Admission verified(byte[] body) {
+    edge.signingKeys.verify(signature, key.sqsSecret(), body);
+    exchange.credential = new Credential(keyHash, null);
+    exchange.bytesIn = body.length;
+    wire.signed(http, signature, key);
+    wire.read(exchange, body);
+    return new Admission(edge, exchange, reply, body);
+  }
+
+  private void admitAtOnce(byte[] body) {
+    try {
+      var admission = verified(body);
+      if (!admission.begin()) {
+        Thread.ofVirtual().name("admit").start(admission::serve);
+      }
+    } catch (RuntimeException | Error e) {
+      reply.refuse(e);
+    }
+  }
+
+  private void refuseBrokenBody() {
+    reply.refuse(http.hasBodyTimedOut() ? HttpServer.bodyTimedOut() : HttpServer.brokenBody());
+  }
+}

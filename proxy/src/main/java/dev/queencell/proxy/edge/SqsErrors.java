@@ -1,0 +1,61 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsError;
+import dev.queencell.http.sqs.SqsException;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** The proxy's refusals as errors of SQS. */
+final class SqsErrors {
+  private static final Map<String, SqsError> BY_CODE =
+      Arrays.stream(SqsError.values()).collect(Collectors.toUnmodifiableMap(SqsErrors::code, e -> e));
+
+  private SqsErrors() {}
+
+  static HttpProblem unknownPair() {
+    return problem(
+        SqsError.INVALID_CLIENT_TOKEN_ID.because(
+            "the access key id belongs to no live API key that has an SQS pair"));
+  }
+
+  /** An error that only SQS has, as a refusal that is counted and paced like any other. */
+  static HttpProblem problem(SqsException refusal) {
+    return new HttpProblem(refusal.error().status(), refusal.getMessage(), code(refusal.error()));
+  }
+
+  /**
+   * A refusal in the words of SQS.
+   *
+   * @param action null when it is not known
+   */
+  static SqsException of(HttpProblem problem, SqsAction action) {
+    return error(problem, action).because(problem.getMessage().replace(Refusals.TIMEOUT, ""));
+  }
+
+  private static SqsError error(HttpProblem problem, SqsAction action) {
+    var code = problem.code() == null ? "" : problem.code();
+    if (BY_CODE.containsKey(code)) {
+      return BY_CODE.get(code);
+    }
+    return switch (problem.status()) {
+      case 401 -> SqsError.INVALID_CLIENT_TOKEN_ID;
+      case 403 -> code.endsWith("quota_exceeded") ? SqsError.OVER_LIMIT : SqsError.ACCESS_DENIED;
+      case 413 ->
+          action == SqsAction.SEND_MESSAGE_BATCH
+              ? SqsError.BATCH_REQUEST_TOO_LONG
+              : SqsError.INVALID_PARAMETER_VALUE;
+      case 429 -> SqsError.REQUEST_THROTTLED;
+      case 500 -> SqsError.INTERNAL_FAILURE;
+      case 502, 503, 504 -> SqsError.SERVICE_UNAVAILABLE;
+      default -> SqsError.INVALID_PARAMETER_VALUE;
+    };
+  }
+
+  private static String code(SqsError error) {
+    return "sqs_" + error.name().toLowerCase(Locale.ROOT);
+  }
+}

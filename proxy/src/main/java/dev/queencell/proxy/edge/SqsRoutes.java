@@ -1,0 +1,69 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.route.AccessLevel;
+import dev.queencell.http.route.Feature;
+import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteClass;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsProtocol;
+import java.util.EnumMap;
+import java.util.Map;
+
+/**
+ * The actions of SQS as routes, so that they are limited, repeated and billed like native calls: a
+ * send is a push, a receive is a pop, and a delete or a change of visibility is an acknowledgement.
+ */
+final class SqsRoutes {
+  /** Stands for a call whose action has not been read, and for the call that asks for a pair. */
+  static final Route UNREAD = route(SqsAction.GET_QUEUE_URL);
+
+  private static final Map<SqsAction, Route> ROUTES = new EnumMap<>(SqsAction.class);
+
+  static {
+    for (var action : SqsAction.values()) {
+      ROUTES.put(action, route(action));
+    }
+  }
+
+  private SqsRoutes() {}
+
+  static Route of(SqsAction action) {
+    return ROUTES.get(action);
+  }
+
+  private static Route route(SqsAction action) {
+    return new Route(
+        "*",
+        action.wireName(),
+        AccessLevel.READ_WRITE,
+        routeClass(action),
+        Feature.SQS,
+        action.billing(),
+        action.repeat(),
+        action == SqsAction.RECEIVE_MESSAGE ? Route.Waiting.BODY : Route.Waiting.NONE,
+        SqsProtocol.BODY_BYTES_MAX,
+        0,
+        operation(action),
+        null);
+  }
+
+  private static RouteClass routeClass(SqsAction action) {
+    return switch (action.access()) {
+      case ANY -> RouteClass.GATED_READ;
+      case WRITE -> RouteClass.GATED_WRITE;
+      case PRODUCE -> RouteClass.PRODUCE;
+      case CONSUME -> RouteClass.CONSUME;
+      case ADMIN -> RouteClass.QUEUE_ADMIN;
+    };
+  }
+
+  private static Operation operation(SqsAction action) {
+    return switch (action.access()) {
+      case ANY -> Operation.NONE;
+      case WRITE, ADMIN -> Operation.CONFIGURE;
+      case PRODUCE -> Operation.PUSH;
+      case CONSUME -> action.settles() ? Operation.ACK : Operation.POP;
+    };
+  }
+}

@@ -1,0 +1,210 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.Headers;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Numbers;
+import dev.queencell.http.Status;
+import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsException;
+import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.proxy.body.AnswerCount;
+import dev.queencell.proxy.directory.KeyView;
+import dev.queencell.proxy.limit.Messages;
+import dev.queencell.proxy.meter.UsageClass;
+import dev.queencell.proxy.sqs.Signature;
+import dev.queencell.proxy.sqs.SqsCall;
+import dev.queencell.proxy.upstream.RequestBytes;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The wire of one SQS call. The broker gets the client's body and learns from {@link SqsHeaders}
+ * what the signature and the plan say; its answer's headers say what to meter.
+ *
+ * <p>A receive is never refused for a cause that passes, such as a rate limit or an absent broker:
+ * after one refusal a worker of Celery stops consuming for good. It becomes a {@link HeldReceive}.
+ *
+ * <p>Serves one request, one step at a time.
+ */
+final class SqsWire implements Wire {
+  private static final List<String> CLIENT_HEADERS =
+      List.of("Content-Type", SqsHeaders.TARGET, SqsHeaders.TRACE_ID);
+
+  private final Edge edge;
+  private final SqsProtocol protocol;
+
+  // Null until the signature has matched.
+  private Signature signature;
+  private KeyView key;
+  private String origin;
+
+  /** Null until the action has been read. */
+  private SqsCall call;
+
+  private long batchMax;
+
+  SqsWire(Edge edge, SqsProtocol protocol) {
+    this.edge = edge;
+    this.protocol = protocol;
+  }
+
+  void signed(HttpExchange http, Signature matched, KeyView signer) {
+ origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
+    signature = matched;
+    key = signer;
+  }
+
+  /** False when the key has got another secret since the signature matched. */
+  boolean isSignedBy(KeyView current) {
+    return key.sqsSecret().equals(current.sqsSecret());
+  }
+
+  /**
+   * Reads the action, and gives the exchange its route.
+   *
+   * @throws SqsException when the request names no action of SQS
+   */
+  void read(Exchange exchange, byte[] body) {
+    call =
+        protocol == SqsProtocol.JSON
+            ? SqsCall.ofJson(exchange.headers.get(SqsHeaders.TARGET), body)
+            : SqsCall.ofQuery(exchange.sentQuery, body);
+    batchMax = call.messages();
+    exchange.route = SqsRoutes.of(call.action());
+    exchange.query = SqsCall.withoutSignature(exchange.sentQuery);
+  }
+
+  /** Null until it has been read. */
+  SqsAction action() {
+    return call == null ? null : call.action();
+  }
+
+  /** Takes room and tokens for the messages of a send, and decides whether a receive may wait. */
+  void admit(Exchange exchange) {
+    var limits = exchange.limits;
+    if (call.action().sends()) {
+      // The broker checks the size of each message. The body's length stands for their sum.
+      var messages = new Messages(call.messages(), call.messages() == 0 ? 0 : exchange.bytesIn, 0, 0, List.of());
+      limits.checkSizes(messages, true);
+      limits.admit(messages, true);
+    } else if (call.waitSeconds() > 0) {
+      exchange.waiting = new PopQuery(true, TimeUnit.SECONDS.toMillis(call.waitSeconds()));
+    } else if (call.waitSeconds() == SqsCall.QUEUES_WAIT
+        && (limits.use().mayPark() || !edge.enforcement.isOn())) {
+      // Most queues have no wait, so without a slot the receive is served without one.
+      exchange.waiting = new PopQuery(true, TimeUnit.SECONDS.toMillis(SqsCall.WAIT_SECONDS_MAX));
+    }
+  }
+
+  @Override
+  public void limitBatch(Exchange exchange) {
+    batchMax = exchange.limits.takeBatch(call.messages());
+  }
+
+  @Override
+  public void toBroker(Exchange exchange, RequestBytes head) {
+    for (var name : CLIENT_HEADERS) {
+      var value = exchange.headers.get(name);
+      if (value != null) {
+        head.header(name, value);
+      }
+    }
+    head.header(SqsHeaders.ACTION, call.action().wireName());
+    head.header(SqsHeaders.ORIGIN, origin);
+    head.header(SqsHeaders.REGION, signature.region());
+    if (receives()) {
+      // All tries share one wait, and the receive's pauses count too.
+      long leftMs = exchange.waiting.timeoutMs(edge.policy) - exchange.elapsedMs();
+      head.header(SqsHeaders.WAIT_MS_MAX, Long.toString(Math.max(0, leftMs)));
+      head.header(SqsHeaders.BATCH_MAX, Long.toString(batchMax));
+    } else if (!call.action().settles()) {
+      var cluster = exchange.cluster();
+      head.header(SqsHeaders.SENDER, signature.accessKeyId());
+      edge.tellLimit(cluster, PlanLimit.MAX_QUEUES, SqsHeaders.QUEUES_MAX, head);
+      edge.tellLimit(cluster, PlanLimit.MAX_PAYLOAD_BYTES, SqsHeaders.PAYLOAD_BYTES_MAX, head);
+      edge.tellLimit(cluster, PlanLimit.MAX_RETENTION_SECONDS, SqsHeaders.RETENTION_SECONDS_MAX, head);
+      edge.tellLimit(cluster, PlanLimit.MAX_MESSAGE_GROUPS, SqsHeaders.MESSAGE_GROUPS_MAX, head);
+    }
+  }
+
+  @Override
+  public long brokerWaitMs(EdgePolicy policy) {
+    return receives() ? HeldReceive.holdMs(call) : policy.brokerWaitMs();
+  }
+
+  /** An error that is not in the words of SQS is a refusal too, and so is a receive's failure. */
+  @Override
+  public boolean isRefusal(int status, Headers answer) {
+    return !Status.isSuccess(status)
+        && (!answer.contains(SqsHeaders.REQUEST_ID)
+            || answer.contains(HttpProblem.DONE_HEADER)
+            || (receives() && !Status.isClientError(status)));
+  }
+
+  @Override
+  public AnswerCount counter(Exchange exchange, Headers answer) {
+    return call.action().sends() || receives() ? new AnswerCount.Stated(messages(answer)) : null;
+  }
+
+  @Override
+  public void toClient(Exchange exchange, Headers answer) {
+    if (!call.action().isFrequent()) {
+      noteQueues(exchange, answer);
+    }
+    var limit = answer.get(SqsHeaders.LIMIT);
+    if (limit != null) {
+      boolean ofQueues = limit.equals("queues");
+      edge.notes.blocked(exchange.cluster(), ofQueues ? "queues" : "message_groups");
+      meter(exchange, ofQueues ? UsageClass.REFUSED_QUEUES : UsageClass.REFUSED_PARTITIONS, 1, 0);
+    }
+    exchange.http.answerHeaders(answer, name -> name.startsWith("x-amzn-") || name.equals("content-length"));
+    exchange.http.answerHeader("Content-Type", protocol.contentType());
+    if (exchange.reads()) {
+      exchange.http.answerHeader("Cache-Control", "no-store");
+    }
+  }
+
+  /** Keeps the native API's cap on queues true, and meters a move task as pushed. */
+  private void noteQueues(Exchange exchange, Headers answer) {
+    var queues = exchange.limits.use().queues();
+    var deleted = answer.get(SqsHeaders.DELETED);
+    if (deleted != null) {
+      queues.remove(deleted);
+    } else if (call.action() == SqsAction.CREATE_QUEUE) {
+      queues.doubt();
+    } else if (call.action() == SqsAction.START_MESSAGE_MOVE_TASK && messages(answer) > 0) {
+      meter(exchange, UsageClass.PUSH, 0, messages(answer));
+    }
+  }
+
+  @Override
+  public void sendRefusal(Exchange exchange, HttpProblem problem) {
+    var refusal = SqsErrors.of(problem, action());
+    if (receives() && !refusal.error().isSenderFault()) {
+      sendNothing(exchange);
+    } else {
+      refusal.send(exchange.http, protocol);
+    }
+  }
+
+  @Override
+  public void sendNothing(Exchange exchange) {
+    new HeldReceive(edge, exchange, protocol).hold(call);
+  }
+
+  private boolean receives() {
+    return action() == SqsAction.RECEIVE_MESSAGE;
+  }
+
+  private void meter(Exchange exchange, UsageClass usage, long requests, long messages) {
+    edge.meter.add(exchange.limits.use().clusterUuid(), usage, requests, messages, 0, 0);
+  }
+
+  private static long messages(Headers answer) {
+    var said = answer.get(SqsHeaders.MESSAGES);
+    return said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
+  }
+}

@@ -1,0 +1,35 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.Headers;
+import dev.queencell.http.HttpProblem;
+import dev.queencell.proxy.body.AnswerCount;
+import dev.queencell.proxy.upstream.RequestBytes;
+
+/**
+ * What differs between the native API and SQS once a request is read. Limits, waiting, retries and
+ * metering are the same for both, and follow the request's route.
+ */
+sealed interface Wire permits NativeWire, SqsWire {
+  /** Lowers the number of messages that a request may take to what the cluster's rate allows. */
+  void limitBatch(Exchange exchange);
+
+  /** Writes the header fields of this protocol for a try at the broker. */
+  void toBroker(Exchange exchange, RequestBytes head);
+
+  /** For how long after its arrival the request waits for a broker that is away. */
+  long brokerWaitMs(EdgePolicy policy);
+
+  /** Whether the broker's answer is a {@link BrokerRefusal}, which the client does not see. */
+  boolean isRefusal(int status, Headers answer);
+
+  /** Counts the messages of a successful answer; null when it has none. */
+  AnswerCount counter(Exchange exchange, Headers answer);
+
+  /** The broker's answer goes to the client: gives it its header fields. */
+  void toClient(Exchange exchange, Headers answer);
+
+  void sendRefusal(Exchange exchange, HttpProblem problem);
+
+  /** Answers a pop or a receive that has no messages. */
+  void sendNothing(Exchange exchange);
+}

@@ -1,0 +1,267 @@
+package dev.queencell.proxy.sqs;
+
+import dev.queencell.http.Headers;
+import dev.queencell.http.Numbers;
+import dev.queencell.http.sqs.SqsError;
+import dev.queencell.http.sqs.SqsException;
+import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.http.token.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * The AWS Signature Version 4 of a request, from its {@code Authorization} header or from the
+ * parameters of a presigned URL. {@link #of} checks the form, which needs no secret and no body;
+ * {@link #matches} checks the HMAC.
+ *
+ * <p>The AWS SDK has a signer and no checker, and that signer would choose the signed headers
+ * itself. So the canonical request is built here, and the tests hold it to the SDK's signer.
+ *
+ * <p>Immutable. Neither a text of a refusal nor {@code toString} shows the signature.
+ */
+public final class Signature {
+  private static final String ALGORITHM = "AWS4-HMAC-SHA256";
+  private static final String PARAMETER_PREFIX = "X-Amz-";
+  private static final Duration SKEW_MAX = Duration.ofMinutes(15);
+  private static final long EXPIRES_SECONDS_MAX = 604_800;
+  private static final Pattern TIME = Pattern.compile("[0-9]{8}T[0-9]{6}Z");
+  private static final Pattern CREDENTIAL =
+      Pattern.compile("([^/]{1,128})/([0-9]{8}/([!-.0-9;-~]{1,64})/[^/]{1,64}/aws4_request)");
+  private static final Pattern BLANKS = Pattern.compile("[ \\t]+");
+  private static final HexFormat HEX = HexFormat.of();
+  private static final HexFormat ESCAPES = HEX.withUpperCase();
+
+  private final String method;
+  private final String path;
+  private final String query;
+  private final Headers headers;
+  private final String accessKeyId;
+  private final String scope;
+  private final String region;
+  private final String time;
+  private final Instant signedAt;
+  private final Duration life;
+  private final String signedHeaders;
+  private final List<String> signedNames;
+  private final String signature;
+
+  private Signature(
+      String method, String path, String query, Headers headers, Map<String, String> parts) {
+    this.method = method;
+    this.path = path;
+    this.query = query;
+    this.headers = headers;
+    var credential = CREDENTIAL.matcher(required(parts, "Credential"));
+    if (!credential.matches()) {
+      throw incomplete("Credential takes the form ID/YYYYMMDD/REGION/sqs/aws4_request");
+    }
+    accessKeyId = credential.group(1);
+    scope = credential.group(2);
+    region = credential.group(3);
+    signedHeaders = required(parts, "SignedHeaders");
+    signedNames = List.of(signedHeaders.split(";", -1));
+    signature = required(parts, "Signature");
+    time = required(parts, "Date");
+    signedAt = instant(time);
+    life =
+        Duration.ofSeconds(
+            Numbers.parse(required(parts, "Expires"), 1, EXPIRES_SECONDS_MAX)
+                .orElseThrow(() -> incomplete("X-Amz-Expires takes 1 to 604800 seconds")));
+    if (!signedNames.contains("host")
+        || (headers.contains(SqsHeaders.TARGET) && !signedNames.contains("x-amz-target"))) {
+      throw incomplete("SignedHeaders must name host, and x-amz-target if that is sent");
+    }
+  }
+
+  /**
+   * Reads the signature of a request.
+   *
+   * @param path as it was sent
+   * @param query as it was sent; null for none
+   * @throws SqsException when the request is unsigned, or its signature malformed
+   */
+  public static Signature of(String method, String path, String query, Headers headers) {
+    var authorization = headers.get("Authorization");
+    var parts = authorization == null ? partsOfQuery(query) : partsOfHeader(authorization, headers);
+    return new Signature(method, path, query, headers, parts);
+  }
+
+  private static Map<String, String> partsOfHeader(String authorization, Headers headers) {
+    if (!authorization.startsWith(ALGORITHM + " ")) {
+      throw incomplete("Authorization must begin with " + ALGORITHM);
+    }
+    var parts = new HashMap<String, String>();
+    for (var part : authorization.substring(ALGORITHM.length()).split(",", -1)) {
+      int equals = part.indexOf('=');
+      if (equals > 0) {
+        parts.put(part.substring(0, equals).strip(), part.substring(equals + 1).strip());
+      }
+    }
+    parts.put("Date", headers.get("X-Amz-Date"));
+    parts.put("Expires", Long.toString(SKEW_MAX.toSeconds()));
+    return parts;
+  }
+
+  private static Map<String, String> partsOfQuery(String query) {
+    var parts = new HashMap<String, String>();
+    for (var form = Form.ofQuery(query); form.next(); ) {
+      var name = form.name();
+      if (name.startsWith(PARAMETER_PREFIX)) {
+        parts.put(name.substring(PARAMETER_PREFIX.length()), form.value(Integer.MAX_VALUE));
+      }
+    }
+    if (parts.isEmpty()) {
+      throw SqsError.MISSING_AUTHENTICATION_TOKEN.because(
+          "the request is not signed; sign it with Signature Version 4 and the SQS pair of a key");
+    }
+    if (!ALGORITHM.equals(parts.get("Algorithm"))) {
+      throw incomplete("X-Amz-Algorithm must be " + ALGORITHM);
+    }
+    return parts;
+  }
+
+  public String accessKeyId() {
+    return accessKeyId;
+  }
+
+  /** Up to 64 visible characters of ASCII, without a slash or colon. */
+  public String region() {
+    return region;
+  }
+
+  /** Date, region, service and terminator: all that the signing key depends on but the secret. */
+  String scope() {
+    return scope;
+  }
+
+  /**
+   * Checks the signature's time and scope.
+   *
+   * @throws SqsException when the signature is not for now, or not for SQS
+   */
+  public void checkScope(Instant now) {
+    if (now.isBefore(signedAt.minus(SKEW_MAX)) || now.isAfter(signedAt.plus(life))) {
+      throw SqsError.REQUEST_EXPIRED.because(
+          "the request was signed at %s, and it is %s here".formatted(signedAt, now));
+    }
+    if (!scope.regionMatches(0, time, 0, "YYYYMMDD".length())
+        || !scope.endsWith("/sqs/aws4_request")) {
+      throw SqsError.SIGNATURE_DOES_NOT_MATCH.because(
+          "the Credential must name the day of X-Amz-Date and the service sqs");
+    }
+  }
+
+  /** The key that a secret yields for this scope. */
+  byte[] signingKey(String secret) {
+    var key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
+    for (var part : scope.split("/", -1)) {
+      key = Sha256.hmac(key, part);
+    }
+    return key;
+  }
+
+  /** Whether the request was signed with this key. Compares in constant time. */
+  boolean matches(byte[] signingKey, byte[] body) {
+    var request = HEX.formatHex(Sha256.of(latin1(canonicalRequest(body))));
+    var expected = Sha256.hmac(signingKey, String.join("\n", ALGORITHM, time, scope, request));
+    return MessageDigest.isEqual(latin1(HEX.formatHex(expected)), latin1(signature));
+  }
+
+  private String canonicalRequest(byte[] body) {
+    var text = new StringBuilder(512).append(method).append('\n');
+    text.append(encode(path, true)).append('\n').append(canonicalQuery()).append('\n');
+    for (var name : signedNames) {
+      text.append(name).append(':');
+      var separator = "";
+      for (var value : headers.all(name)) {
+        boolean hasRun = value.contains("  ") || value.indexOf('\t') >= 0;
+        text.append(separator).append(hasRun ? BLANKS.matcher(value).replaceAll(" ") : value);
+        separator = ",";
+      }
+      text.append('\n');
+    }
+    text.append('\n').append(signedHeaders).append('\n');
+    return text.append(HEX.formatHex(Sha256.of(body))).toString();
+  }
+
+  private String canonicalQuery() {
+    if (query == null) {
+      return "";
+    }
+    var parameters = new ArrayList<Map.Entry<String, String>>();
+    for (var form = Form.ofQuery(query); form.next(); ) {
+      var name = form.name();
+      if (!name.equals("X-Amz-Signature")) {
+        parameters.add(
+            Map.entry(encode(name, false), encode(form.value(Integer.MAX_VALUE), false)));
+      }
+    }
+    return parameters.stream()
+        .sorted(Map.Entry.<String, String>comparingByKey().thenComparing(Map.Entry::getValue))
+        .map(parameter -> parameter.getKey() + "=" + parameter.getValue())
+        .collect(Collectors.joining("&"));
+  }
+
+  /** Percent-encodes all but the unreserved characters of RFC 3986; a character is a byte. */
+  private static String encode(String bytes, boolean keepsSlashes) {
+    var encoded = new StringBuilder(bytes.length());
+    for (int i = 0; i < bytes.length(); i++) {
+      char c = bytes.charAt(i);
+      boolean isUnreserved = (c < 0x80 && Character.isLetterOrDigit(c)) || "-._~".indexOf(c) >= 0;
+      if (isUnreserved || (keepsSlashes && c == '/')) {
+        encoded.append(c);
+      } else {
+        ESCAPES.toHexDigits(encoded.append('%'), (byte) c);
+      }
+    }
+    return encoded.toString();
+  }
+
+  private static Instant instant(String time) {
+    try {
+      if (TIME.matcher(time).matches()) {
+        return LocalDateTime.of(
+                Integer.parseInt(time, 0, 4, 10),
+                Integer.parseInt(time, 4, 6, 10),
+                Integer.parseInt(time, 6, 8, 10),
+                Integer.parseInt(time, 9, 11, 10),
+                Integer.parseInt(time, 11, 13, 10),
+                Integer.parseInt(time, 13, 15, 10))
+            .toInstant(ZoneOffset.UTC);
+      }
+    } catch (DateTimeException e) {
+      // Falls through to the one message for every unusable time.
+    }
+    throw incomplete("X-Amz-Date takes a time like 20261130T185500Z");
+  }
+
+  private static String required(Map<String, String> parts, String name) {
+    var value = parts.get(name);
+    if (value == null) {
+      boolean isHeaderOrParameter = name.equals("Date") || name.equals("Expires");
+      throw incomplete("the signature has no " + (isHeaderOrParameter ? "X-Amz-" : "") + name);
+    }
+    return value;
+  }
+
+  /** The server gives each byte of a header as one character. */
+  private static byte[] latin1(String text) {
+    return text.getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  private static SqsException incomplete(String text) {
+    return SqsError.INCOMPLETE_SIGNATURE.because(text);
+  }
+}

@@ -1,0 +1,39 @@
+package dev.queencell.proxy.sqs;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.queencell.http.sqs.SqsError;
+import dev.queencell.http.sqs.SqsException;
+import java.util.HexFormat;
+
+/**
+ * Checks signatures, and keeps the latest signing key of each pair: deriving a key takes four of a
+ * check's five HMACs. Only a signature that matched changes the cache. Thread-safe.
+ */
+public final class SigningKeys {
+  private static final int PAIRS_MAX = 4_096;
+
+  private record SigningKey(String scope, String hex) {}
+
+  private final Cache<String, SigningKey> bySecret =
+      Caffeine.newBuilder().maximumSize(PAIRS_MAX).executor(Runnable::run).build();
+
+  /**
+   * Checks that a request was signed with a secret.
+   *
+   * @throws SqsException when it was not
+   */
+  public void verify(Signature signature, String secret, byte[] body) {
+    var kept = bySecret.getIfPresent(secret);
+    boolean isKept = kept != null && kept.scope().equals(signature.scope());
+    var key = isKept ? HexFormat.of().parseHex(kept.hex()) : signature.signingKey(secret);
+    if (!signature.matches(key, body)) {
+      throw SqsError.SIGNATURE_DOES_NOT_MATCH.because(
+          "the signature is not the one that this key's secret gives; check the secret, and that"
+              + " nothing on the way changes Host or another signed part of the request");
+    }
+    if (!isKept) {
+      bySecret.put(secret, new SigningKey(signature.scope(), HexFormat.of().formatHex(key)));
+    }
+  }
+}

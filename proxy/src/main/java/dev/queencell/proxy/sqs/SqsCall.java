@@ -1,0 +1,140 @@
+package dev.queencell.proxy.sqs;
+
+import dev.queencell.http.Json;
+import dev.queencell.http.Numbers;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsError;
+import dev.queencell.http.sqs.SqsException;
+import java.util.List;
+import java.util.StringJoiner;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+
+/**
+ * What scopes and limits need to know of a call. The broker is told the action, the wait and the
+ * batch that were read here, so a request that two parsers read differently gains nothing. Of the
+ * JSON protocol only receives and batches of sends are looked into.
+ *
+ * @param messages the most that the call sends or receives
+ * @param waitSeconds of a receive; {@link #QUEUES_WAIT} when the call names none
+ */
+public record SqsCall(SqsAction action, int messages, int waitSeconds) {
+  /** The receive waits as long as its queue says, which only the broker knows. */
+  public static final int QUEUES_WAIT = -1;
+
+  public static final int WAIT_SECONDS_MAX = 20;
+
+  private static final int BATCH_MAX = 10;
+  private static final int VALUE_BYTES_MAX = 128;
+  private static final String BATCH = "MaxNumberOfMessages";
+  private static final String WAIT = "WaitTimeSeconds";
+
+  /**
+   * Reads a call in the JSON protocol.
+   *
+   * @param target the header {@code X-Amz-Target}; null for none
+   * @throws SqsException when the call names no action of SQS
+   */
+  public static SqsCall ofJson(String target, byte[] body) {
+    var action = SqsAction.ofTarget(target).orElseThrow(() -> unknown(target));
+    var said = new Parameters();
+    if (action == SqsAction.RECEIVE_MESSAGE || action == SqsAction.SEND_MESSAGE_BATCH) {
+      try (var parser = Json.mapper().createParser(body)) {
+        said.read(parser);
+      } catch (JacksonException e) {
+        // The broker refuses the body, and says where it is wrong.
+      }
+    }
+    return said.call(action);
+  }
+
+  /**
+   * Reads a call in the Query protocol.
+   *
+   * @param query null for none
+   * @throws SqsException when the call names no action of SQS
+   */
+  public static SqsCall ofQuery(String query, byte[] body) {
+    var said = new Parameters();
+    List.of(Form.ofQuery(query), new Form(body)).forEach(said::read);
+    return said.call(SqsAction.named(said.action).orElseThrow(() -> unknown(said.action)));
+  }
+
+  /** A query without the parameters of its signature; null when nothing is left. */
+  public static String withoutSignature(String query) {
+    if (query == null) {
+      return null;
+    }
+    var kept = new StringJoiner("&");
+    for (var form = Form.ofQuery(query); form.next(); ) {
+      if (!form.name().startsWith("X-Amz-")) {
+        kept.add(form.raw());
+      }
+    }
+    return kept.length() == 0 ? null : kept.toString();
+  }
+
+  private static SqsException unknown(String name) {
+    if (name == null) {
+      return SqsError.UNKNOWN_OPERATION.because("the request names no action");
+    }
+    var shown = name.substring(0, Math.min(name.length(), VALUE_BYTES_MAX));
+    return SqsError.INVALID_ACTION.because("'%s' is no action of SQS".formatted(shown));
+  }
+
+  /** The parameters as they were sent. */
+  private static final class Parameters {
+    String action;
+    String batch;
+    String wait;
+    int entries;
+
+    void read(Form form) {
+      while (form.next()) {
+        var name = form.name();
+        switch (name) {
+          case "Action" -> action = action == null ? form.value(VALUE_BYTES_MAX) : action;
+          case BATCH -> batch = form.value(VALUE_BYTES_MAX);
+          case WAIT -> wait = form.value(VALUE_BYTES_MAX);
+          default -> entries += name.endsWith(".MessageBody") ? 1 : 0;
+        }
+      }
+    }
+
+    void read(JsonParser parser) {
+      if (parser.nextToken() != JsonToken.START_OBJECT) {
+        return;
+      }
+      while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
+        var name = parser.currentName();
+        var token = parser.nextToken();
+        if (name.equals(BATCH)) {
+          batch = parser.getValueAsString();
+        } else if (name.equals(WAIT)) {
+          wait = parser.getValueAsString();
+        } else if (name.equals("Entries") && token == JsonToken.START_ARRAY) {
+          while (parser.nextToken() != JsonToken.END_ARRAY) {
+            entries++;
+            parser.skipChildren();
+          }
+        }
+        parser.skipChildren();
+      }
+    }
+
+    /** A number that can't be read here counts as its bound; the broker accepts or refuses it. */
+    SqsCall call(SqsAction known) {
+      return switch (known) {
+        case SEND_MESSAGE -> new SqsCall(known, 1, 0);
+        case SEND_MESSAGE_BATCH -> new SqsCall(known, Math.min(entries, BATCH_MAX), 0);
+        case RECEIVE_MESSAGE ->
+            new SqsCall(
+                known,
+                batch == null ? 1 : (int) Numbers.parse(batch, 1, BATCH_MAX).orElse(BATCH_MAX),
+                (int) Numbers.parse(wait, 0, WAIT_SECONDS_MAX).orElse(QUEUES_WAIT));
+        default -> new SqsCall(known, 0, 0);
+      };
+    }
+  }
+}
