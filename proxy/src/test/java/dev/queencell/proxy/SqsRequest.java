@@ -21,8 +21,8 @@ import software.amazon.awssdk.http.auth.spi.signer.SignRequest;
 import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 
 /**
- * An SQS request that the AWS SDK's signer signs and an {@link EdgeClient} sends, so that a test may
- * change it in between. The SDK opens no connection.
+ * An SQS request that the AWS SDK's signer signs and an {@link EdgeClient} sends, so that a test
+ * may change it in between. The SDK opens no connection.
  */
 final class SqsRequest {
   /** The SQS pair of a key. */
@@ -124,7 +124,8 @@ final class SqsRequest {
             .payload(ContentStreamProvider.fromUtf8String(body))
             .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, service)
             .putProperty(AwsV4HttpSigner.REGION_NAME, region)
-            .putProperty(AwsV4HttpSigner.SIGNING_CLOCK, Clock.offset(Clock.systemUTC(), clockAhead));
+            .putProperty(
+                AwsV4HttpSigner.SIGNING_CLOCK, Clock.offset(Clock.systemUTC(), clockAhead));
     if (presignedFor != null) {
       signing
           .putProperty(AwsV4HttpSigner.AUTH_LOCATION, AuthLocation.QUERY_STRING)

@@ -1,7 +1,5 @@
 package dev.queencell.proxy;
 
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
-import java.util.concurrent.CopyOnWriteArrayList;
 import static dev.queencell.http.sqs.SqsError.ACCESS_DENIED;
 import static dev.queencell.http.sqs.SqsError.INCOMPLETE_SIGNATURE;
 import static dev.queencell.http.sqs.SqsError.INVALID_ACTION;
@@ -19,7 +17,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.sqs.SqsAction;
 import dev.queencell.http.sqs.SqsProtocol;
@@ -36,7 +33,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -193,7 +192,9 @@ class SqsSignatureIT extends EdgeFixture {
   private static SqsRequest authorization(UnaryOperator<String> change) {
     return form(LIST)
         .afterSigning(
-            r -> r.putHeader("Authorization", change.apply(r.headers().get("Authorization").getFirst())));
+            r ->
+                r.putHeader(
+                    "Authorization", change.apply(r.headers().get("Authorization").getFirst())));
   }
 
   @Test
@@ -203,7 +204,8 @@ class SqsSignatureIT extends EdgeFixture {
 
     assertError(
         SIGNATURE_DOES_NOT_MATCH, form(LIST).send(client, new Pair(theirs.id(), pair.secret())));
-    assertError(ACCESS_DENIED, form(LIST).host(neighbour.slug() + ".queen.test").send(client, pair));
+    assertError(
+        ACCESS_DENIED, form(LIST).host(neighbour.slug() + ".queen.test").send(client, pair));
     assertEquals(List.of(), bench.broker.seen());
     for (var host : List.of(tenant.slug() + ".queen.test", "nobody.queen.test", "localhost")) {
       assertServed(form(LIST).host(host).send(client, pair));
@@ -278,7 +280,8 @@ class SqsSignatureIT extends EdgeFixture {
       pair = Pair.of(client, tenant.key());
       bench.closeProxies();
     }
-    var snapshot = Files.readString(spool.resolve("directory.snapshot"), StandardCharsets.ISO_8859_1);
+    var snapshot =
+        Files.readString(spool.resolve("directory.snapshot"), StandardCharsets.ISO_8859_1);
     assertFalse(snapshot.contains(pair.secret()));
 
     start(settings);
@@ -311,7 +314,9 @@ class SqsSignatureIT extends EdgeFixture {
     assertEquals(freeBytes, EdgeBench.metric(proxy, "queencell_proxy_body_free_bytes"));
     // The refusal comes in place of the go-ahead: no byte of the body was asked for.
     var unsent =
-        large.afterSigning(r -> r.putHeader("Expect", "100-continue")).bodyAfterSigning(_ -> "x".repeat(3_000));
+        large
+            .afterSigning(r -> r.putHeader("Expect", "100-continue"))
+            .bodyAfterSigning(_ -> "x".repeat(3_000));
     assertError(INVALID_CLIENT_TOKEN_ID, unsent.send(client, new Pair("unknown", "guessed")));
   }
 

@@ -1,8 +1,8 @@
 package dev.queencell.state;
 
-import dev.queencell.state.control.SqsPairs;
 import dev.queencell.http.Settings;
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.http.StateApi;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.usage.RollUp;

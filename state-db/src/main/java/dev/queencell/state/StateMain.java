@@ -53,7 +53,8 @@ public final class StateMain implements AutoCloseable {
     var points = new MeasuredPoints(config.points());
     var processes =
         new CellProcesses(config.history(), config.home(), ledger, InstantSource.system());
-    var parts = new StateApi.Parts(feed, quotas, sessions, history, points, processes, config.sqsPairs());
+    var parts =
+        new StateApi.Parts(feed, quotas, sessions, history, points, processes, config.sqsPairs());
     server = StateApi.start(config.access(), database, ledger, parts);
     Runnable addUp = () -> RollUp.run(database, config.usage().keepDays());
     Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));

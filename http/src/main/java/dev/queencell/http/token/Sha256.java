@@ -1,12 +1,12 @@
 package dev.queencell.http.token;
 
-import java.security.GeneralSecurityException;
-import javax.crypto.spec.SecretKeySpec;
-import javax.crypto.Mac;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /** SHA-256 and its HMAC. A text counts as its UTF-8 bytes. Thread-safe. */
 public final class Sha256 {

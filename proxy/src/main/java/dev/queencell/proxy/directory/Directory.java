@@ -1,6 +1,5 @@
 package dev.queencell.proxy.directory;
 
-import java.util.concurrent.CompletableFuture;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -95,7 +95,9 @@ public final class Directory {
             KEYS_MAX,
             freshness,
             absence,
-            id -> CompletableFuture.supplyAsync(() -> service.keyHash(id), Thread::startVirtualThread),
+            id ->
+                CompletableFuture.supplyAsync(
+                    () -> service.keyHash(id), Thread::startVirtualThread),
             (_, _) -> {});
     // Apart: what a session asks, and how that fails, is up to whoever sent it.
     sessions = new Remembered<>(times, SESSIONS_MAX, clock, new Absence(clock, times.retryMs()));

@@ -16,7 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
  * @param encodedName the key's name, URL-encoded as brokers are told it; empty when unknown
  * @param sqsSecret the secret of the key's SQS pair; null when the tenant state has no pairs
  */
-public record KeyView(String id, String clusterId, Set<Scope> scopes, String encodedName, String sqsSecret) {
+public record KeyView(
+    String id, String clusterId, Set<Scope> scopes, String encodedName, String sqsSecret) {
   static KeyView of(JsonNode view) {
     var scopes = EnumSet.allOf(Scope.class);
     var names = view.get("scopes").valueStream().map(JsonNode::stringValue).toList();
@@ -26,7 +27,7 @@ public record KeyView(String id, String clusterId, Set<Scope> scopes, String enc
         view.get("cluster_id").stringValue(),
         scopes,
         URLEncoder.encode(view.path("name").asString(""), StandardCharsets.UTF_8),
- view.path("sqs_secret").stringValue(null));
+        view.path("sqs_secret").stringValue(null));
   }
 
   /** The same view as the tenant state words it. */

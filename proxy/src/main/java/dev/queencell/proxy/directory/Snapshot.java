@@ -22,8 +22,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The directory on disk. A restarted proxy reads it and asks the change feed for what it has
  * missed; while the tenant state is away, it knows its tenants, and those that are stopped stay
- * stopped. The file holds hashes of keys and never keys. Since it also holds the cells'
- * credentials and the secrets of SQS pairs, it is a {@link SealedLog}.
+ * stopped. The file holds hashes of keys and never keys. Since it also holds the cells' credentials
+ * and the secrets of SQS pairs, it is a {@link SealedLog}.
  *
  * <p>A write appends the clusters and keys that have changed, and then a record that says how far
  * the feed was applied, and when all entries were last known to be true. The file is written anew

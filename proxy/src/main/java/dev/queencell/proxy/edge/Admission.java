@@ -1,6 +1,5 @@
 package dev.queencell.proxy.edge;
 
-import java.util.function.Function;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.plan.PlanLimit;
@@ -14,8 +13,8 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
-import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**

@@ -1,15 +1,14 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.route.Repeat;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
 import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.route.Operation;
+import dev.queencell.http.route.Repeat;
 import dev.queencell.http.route.Route;
-import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.http.sqs.SqsHeaders;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
@@ -118,7 +117,8 @@ final class Attempts {
     owner = edge.owners.of(cell());
     tryHasBroken = false;
     // In SQS a GET may send a message.
-    boolean repeatable = exchange.reads() && exchange.route.repeat() != Repeat.NEVER && !uploads() && breaks == 0;
+    boolean repeatable =
+        exchange.reads() && exchange.route.repeat() != Repeat.NEVER && !uploads() && breaks == 0;
     var call =
         edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
     if (uploads()) {

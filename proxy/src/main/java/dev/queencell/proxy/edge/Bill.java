@@ -2,11 +2,9 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.Numbers;
-import dev.queencell.http.Status;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.proxy.body.AnswerCount;
-import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.meter.UsageClass;
 

@@ -1,8 +1,7 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.console.ConsolePage;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.http.selector.AsyncRoutes;
@@ -11,6 +10,7 @@ import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
+import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;

@@ -1,16 +1,16 @@
 package dev.queencell.proxy.edge;
 
-import java.io.IOException;
-import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Headers;
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.ReadTurns;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -123,7 +123,10 @@ final class Exchange {
     }
     byte[] body;
     try {
-      body = bodyLength == 0 ? new byte[0] : edge.memory.read(http.body(), bodyLength, bytesMax, share);
+      body =
+          bodyLength == 0
+              ? new byte[0]
+              : edge.memory.read(http.body(), bodyLength, bytesMax, share);
     } catch (IOException e) {
       throw HttpServer.brokenBody(e);
     } finally {

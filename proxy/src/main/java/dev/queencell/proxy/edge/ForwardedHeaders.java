@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.sqs.SqsHeaders;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.sqs.SqsHeaders;
 import dev.queencell.proxy.upstream.RequestBytes;
 import java.util.Set;
 
@@ -52,7 +52,7 @@ final class ForwardedHeaders {
           CALLER,
           LEASE,
           GROUPS_MAX,
- SqsHeaders.OPEN_MESSAGES_MAX,
+          SqsHeaders.OPEN_MESSAGES_MAX,
           Gatekeeper.ACT_CLUSTER,
           "x-queen-cp-token",
           "x-queen-edge-token");

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.Status;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.route.Operation;

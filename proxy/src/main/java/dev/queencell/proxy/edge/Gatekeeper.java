@@ -1,11 +1,11 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.sqs.SqsAction;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.route.Feature;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteClass;
+import dev.queencell.http.sqs.SqsAction;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
@@ -43,7 +43,9 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
    */
   ClusterView admit(Exchange exchange, boolean mayAsk) {
     try {
-      return exchange.wire instanceof SqsWire sqs ? checkSigned(exchange, sqs, mayAsk) : check(exchange, mayAsk);
+      return exchange.wire instanceof SqsWire sqs
+          ? checkSigned(exchange, sqs, mayAsk)
+          : check(exchange, mayAsk);
     } catch (StateAwayException e) {
       throw Refusals.stateAway();
     }
@@ -168,7 +170,10 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     var principal = new Principal(key, null);
     var cluster = clusterOf(principal, mayAsk);
     var host = HostName.whole(exchange.headers.get("Host"));
-    var label = HostName.isAddress(host) || policy.sharedHosts().contains(host) ? null : HostName.label(host);
+    var label =
+        HostName.isAddress(host) || policy.sharedHosts().contains(host)
+            ? null
+            : HostName.label(host);
     if (label != null
         && !label.equals(cluster.slug())
         && directory.clusterBySlug(label, mayAsk).isPresent()) {

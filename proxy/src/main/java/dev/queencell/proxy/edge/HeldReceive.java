@@ -23,11 +23,6 @@ final class HeldReceive {
   /** While this part of the listener's connections is held, a hold lasts only a second. */
   private static final int CONNECTION_PARTS = 4;
 
-  private static final String EMPTY_XML =
-      "<?xml version=\"1.0\"?><ReceiveMessageResponse xmlns=\"%s\"><ReceiveMessageResult/>"
-          + "<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata>"
-          + "</ReceiveMessageResponse>";
-
   private final Edge edge;
   private final Exchange exchange;
   private final SqsProtocol protocol;
@@ -75,10 +70,7 @@ final class HeldReceive {
       return;
     }
     var requestId = SqsProtocol.requestId();
-    var empty =
-        protocol == SqsProtocol.JSON
-            ? "{}"
-            : EMPTY_XML.formatted(SqsProtocol.XML_NAMESPACE, requestId);
+    var empty = protocol == SqsProtocol.JSON ? "{}" : emptyXml(requestId);
     if (edge.parkedPops.isStopping()) {
       exchange.http.answerHeader("Connection", "close");
     }
@@ -88,5 +80,12 @@ final class HeldReceive {
         .answerHeader("Cache-Control", "no-store")
         .answerHeader(SqsHeaders.REQUEST_ID, requestId)
         .refuse(Status.OK, empty.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String emptyXml(String requestId) {
+    return """
+        <?xml version="1.0"?><ReceiveMessageResponse xmlns="%s"><ReceiveMessageResult/>\
+        <ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></ReceiveMessageResponse>"""
+        .formatted(SqsProtocol.XML_NAMESPACE, requestId);
   }
 }

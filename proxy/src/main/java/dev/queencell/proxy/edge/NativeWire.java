@@ -37,7 +37,7 @@ enum NativeWire implements Wire {
   }
 
   @Override
- public AnswerCount counter(Exchange exchange, Headers answer) {
+  public AnswerCount counter(Exchange exchange, Headers answer) {
     return switch (exchange.route.operation()) {
       case PUSH -> new MemberCount(MemberCount.Of.PUSH);
       case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());

@@ -39,7 +39,7 @@ final class Relay {
    */
   Relay(Exchange exchange, int status, Headers headers, long lengthBytes, Bill bill) {
     this.exchange = exchange;
- this.http = exchange.http;
+    this.http = exchange.http;
     this.status = status;
     this.headers = headers;
     this.bill = bill;
@@ -130,8 +130,8 @@ final class Relay {
   }
 
   boolean isRefusal() {
- return inOnePiece && exchange.wire.isRefusal(status, headers);
- }
+    return inOnePiece && exchange.wire.isRefusal(status, headers);
+  }
 
   /** Reads the answer as a broker's refusal. */
   BrokerRefusal refusal() {

@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.sqs.SqsException;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Status;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.sqs.SqsException;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.RouteClassifier;
@@ -105,7 +105,7 @@ final class Reply {
     if (why instanceof Denial denial) {
       send(Refusals.of(denial), Refusals.usageClass(denial));
     } else if (why instanceof SqsException refusal) {
- send(SqsErrors.problem(refusal), null);
+      send(SqsErrors.problem(refusal), null);
     } else if (why instanceof HttpProblem problem) {
       send(problem, Refusals.usageClass(problem));
     } else {

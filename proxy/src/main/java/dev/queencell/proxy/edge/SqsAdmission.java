@@ -14,11 +14,11 @@ import dev.queencell.proxy.sqs.Signature;
 import java.time.Instant;
 
 /**
- * Authenticates an SQS call and hands it to {@link Admission}. The signature covers the body, so the
- * body is read first, and until the signature has matched the request is a stranger's: it takes no
- * token and no connection of the cluster, and its refusal is paced by its address. Only a request
- * that names a live key gets memory for its body. That memory is counted for the key's cluster, but
- * apart from the cluster's own, because the id of a pair is no secret.
+ * Authenticates an SQS call and hands it to {@link Admission}. The signature covers the body, so
+ * the body is read first, and until the signature has matched the request is a stranger's: it takes
+ * no token and no connection of the cluster, and its refusal is paced by its address. Only a
+ * request that names a live key gets memory for its body. That memory is counted for the key's
+ * cluster, but apart from the cluster's own, because the id of a pair is no secret.
  *
  * <p>Serves one request, one step at a time.
  */

@@ -30,7 +30,9 @@ final class SqsCredentials {
       var key = directory.keyByHash(credential.keyHash(), true).orElseThrow(Refusals::unauthorized);
       if (key.sqsSecret() == null) {
         throw new HttpProblem(
-            404, "there are no SQS pairs: the tenant state has no QUEENCELL_SQS_SECRET", "not_configured");
+            404,
+            "there are no SQS pairs: the tenant state has no QUEENCELL_SQS_SECRET",
+            "not_configured");
       }
       return Json.bytes(
           Json.object()

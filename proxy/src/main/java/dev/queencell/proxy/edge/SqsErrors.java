@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 /** The proxy's refusals as errors of SQS. */
 final class SqsErrors {
   private static final Map<String, SqsError> BY_CODE =
-      Arrays.stream(SqsError.values()).collect(Collectors.toUnmodifiableMap(SqsErrors::code, e -> e));
+      Arrays.stream(SqsError.values())
+          .collect(Collectors.toUnmodifiableMap(SqsErrors::code, e -> e));
 
   private SqsErrors() {}
 

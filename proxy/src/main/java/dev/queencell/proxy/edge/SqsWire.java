@@ -1,11 +1,11 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Numbers;
 import dev.queencell.http.Status;
 import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.sqs.SqsAction;
 import dev.queencell.http.sqs.SqsException;
 import dev.queencell.http.sqs.SqsHeaders;
@@ -52,7 +52,7 @@ final class SqsWire implements Wire {
   }
 
   void signed(HttpExchange http, Signature matched, KeyView signer) {
- origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
+    origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
     signature = matched;
     key = signer;
   }
@@ -87,7 +87,9 @@ final class SqsWire implements Wire {
     var limits = exchange.limits;
     if (call.action().sends()) {
       // The broker checks the size of each message. The body's length stands for their sum.
-      var messages = new Messages(call.messages(), call.messages() == 0 ? 0 : exchange.bytesIn, 0, 0, List.of());
+      var messages =
+          new Messages(
+              call.messages(), call.messages() == 0 ? 0 : exchange.bytesIn, 0, 0, List.of());
       limits.checkSizes(messages, true);
       limits.admit(messages, true);
     } else if (call.waitSeconds() > 0) {
@@ -125,7 +127,8 @@ final class SqsWire implements Wire {
       head.header(SqsHeaders.SENDER, signature.accessKeyId());
       edge.tellLimit(cluster, PlanLimit.MAX_QUEUES, SqsHeaders.QUEUES_MAX, head);
       edge.tellLimit(cluster, PlanLimit.MAX_PAYLOAD_BYTES, SqsHeaders.PAYLOAD_BYTES_MAX, head);
-      edge.tellLimit(cluster, PlanLimit.MAX_RETENTION_SECONDS, SqsHeaders.RETENTION_SECONDS_MAX, head);
+      edge.tellLimit(
+          cluster, PlanLimit.MAX_RETENTION_SECONDS, SqsHeaders.RETENTION_SECONDS_MAX, head);
       edge.tellLimit(cluster, PlanLimit.MAX_MESSAGE_GROUPS, SqsHeaders.MESSAGE_GROUPS_MAX, head);
     }
   }
@@ -160,7 +163,8 @@ final class SqsWire implements Wire {
       edge.notes.blocked(exchange.cluster(), ofQueues ? "queues" : "message_groups");
       meter(exchange, ofQueues ? UsageClass.REFUSED_QUEUES : UsageClass.REFUSED_PARTITIONS, 1, 0);
     }
-    exchange.http.answerHeaders(answer, name -> name.startsWith("x-amzn-") || name.equals("content-length"));
+    exchange.http.answerHeaders(
+        answer, name -> name.startsWith("x-amzn-") || name.equals("content-length"));
     exchange.http.answerHeader("Content-Type", protocol.contentType());
     if (exchange.reads()) {
       exchange.http.answerHeader("Cache-Control", "no-store");

@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.http.sqs.SqsAction;
 import java.net.URLEncoder;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.From;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.From;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.Size;
@@ -23,18 +23,28 @@ class SqsCallTest {
   @Test
   void aReceiveNamesItsBatchAndWaitInBothProtocols() {
     var both = new SqsCall(SqsAction.RECEIVE_MESSAGE, 7, 20);
-    assertEquals(both, json("ReceiveMessage", "{'A':[{'WaitTimeSeconds':1}],'MaxNumberOfMessages':7,'WaitTimeSeconds':'20'}"));
-    assertEquals(both, SqsCall.ofQuery("%41ction=ReceiveMessage", bytes("MaxNumberOfMessages=7&&WaitTimeSeconds=2%30")));
     assertEquals(
-        new SqsCall(SqsAction.RECEIVE_MESSAGE, 1, SqsCall.QUEUES_WAIT), json("ReceiveMessage", "{}"));
+        both,
+        json(
+            "ReceiveMessage",
+            "{'A':[{'WaitTimeSeconds':1}],'MaxNumberOfMessages':7,'WaitTimeSeconds':'20'}"));
+    assertEquals(
+        both,
+        SqsCall.ofQuery(
+            "%41ction=ReceiveMessage", bytes("MaxNumberOfMessages=7&&WaitTimeSeconds=2%30")));
+    assertEquals(
+        new SqsCall(SqsAction.RECEIVE_MESSAGE, 1, SqsCall.QUEUES_WAIT),
+        json("ReceiveMessage", "{}"));
   }
 
   @Test
   void theMessagesOfABatchAreCountedAndNotTheirAttributes() {
-    var entry = "&SendMessageBatchRequestEntry.%d.MessageBody=a&SendMessageBatchRequestEntry.%<d.Id=a";
+    var entry =
+        "&SendMessageBatchRequestEntry.%d.MessageBody=a&SendMessageBatchRequestEntry.%<d.Id=a";
     var form = "Action=SendMessageBatch" + entry.formatted(1) + entry.formatted(2);
     assertEquals(2, SqsCall.ofQuery(null, bytes(form)).messages());
-    assertEquals(2, json("SendMessageBatch", "{'Entries':[{'A':{'Entries':[1,2]}},{}]}").messages());
+    assertEquals(
+        2, json("SendMessageBatch", "{'Entries':[{'A':{'Entries':[1,2]}},{}]}").messages());
   }
 
   @Test
@@ -59,7 +69,8 @@ class SqsCallTest {
   @Property
   void anyBodyGivesNumbersWithinTheBoundsOfSqs(@ForAll("fragments") String body) {
     for (var action : List.of("ReceiveMessage", "SendMessageBatch")) {
-      for (var call : List.of(json(action, "{" + body), SqsCall.ofQuery("Action=" + action, bytes(body)))) {
+      for (var call :
+          List.of(json(action, "{" + body), SqsCall.ofQuery("Action=" + action, bytes(body)))) {
         assertEquals(action, call.action().wireName());
         assertTrue(call.messages() >= 0 && call.messages() <= 10, call::toString);
         assertTrue(call.waitSeconds() >= -1 && call.waitSeconds() <= 20, call::toString);
@@ -75,8 +86,22 @@ class SqsCallTest {
   @Provide
   Arbitrary<String> fragments() {
     return Arbitraries.of(
-            "'Entries':[", "'WaitTimeSeconds':", "{", "}", "]", ",", "99", "-1", "&", "=", "%", "%4",
-            "&WaitTimeSeconds=", "&MaxNumberOfMessages=", "&Action=PurgeQueue", "&x.MessageBody")
+            "'Entries':[",
+            "'WaitTimeSeconds':",
+            "{",
+            "}",
+            "]",
+            ",",
+            "99",
+            "-1",
+            "&",
+            "=",
+            "%",
+            "%4",
+            "&WaitTimeSeconds=",
+            "&MaxNumberOfMessages=",
+            "&Action=PurgeQueue",
+            "&x.MessageBody")
         .list()
         .ofMaxSize(30)
         .map(parts -> String.join("", parts));

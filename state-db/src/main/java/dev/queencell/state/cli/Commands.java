@@ -73,12 +73,13 @@ final class Commands {
     print(
         answer,
         "%s  plan %s\ncluster  %s\nkey id   %s\nkey      %s"
-            .formatted(
-                made ? "made" : "there already",
-                text(answer, "plan_code"),
-                text(answer, "cluster_id"),
-                text(answer, "key_id"),
-                keyText(answer)) + sqs.text(answer));
+                .formatted(
+                    made ? "made" : "there already",
+                    text(answer, "plan_code"),
+                    text(answer, "cluster_id"),
+                    text(answer, "key_id"),
+                    keyText(answer))
+            + sqs.text(answer));
   }
 
   @Command
@@ -198,7 +199,9 @@ final class Commands {
             .put("name", name)
             .putPOJO("scopes", scopes);
     var answer = plane.post("/keys", body);
-    print(answer, "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer)) + sqs.text(answer));
+    print(
+        answer,
+        "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer)) + sqs.text(answer));
   }
 
   @Command
@@ -224,7 +227,8 @@ final class Commands {
     print(
         answer,
         "key id  %s\nkey     %s\nthe old one works until %s"
-            .formatted(text(answer, "id"), keyText(answer), text(answer, "old_expires_at")) + sqs.text(answer));
+                .formatted(text(answer, "id"), keyText(answer), text(answer, "old_expires_at"))
+            + sqs.text(answer));
   }
 
   @Command

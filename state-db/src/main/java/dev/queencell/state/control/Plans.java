@@ -18,7 +18,8 @@ public final class Plans {
   /**
    * A plan to make or change.
    *
-   * @param like the plan that a new plan starts from; null for no limit and no feature but {@code sqs}
+   * @param like the plan that a new plan starts from; null for no limit and no feature but {@code
+   *     sqs}
    * @param cellClass null keeps the class
    * @param terms limits and features, checked like overrides; the others stay
    */

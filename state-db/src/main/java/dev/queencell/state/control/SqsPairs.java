@@ -10,8 +10,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The SQS key pair of every API key. Whoever checks a signature needs its secret, so the secret is
- * an HMAC of the key's id and hash under the service's own secret. The database holds nothing of it,
- * and a dump alone yields no pair. A service without a secret of its own has no pairs.
+ * an HMAC of the key's id and hash under the service's own secret. The database holds nothing of
+ * it, and a dump alone yields no pair. A service without a secret of its own has no pairs.
  *
  * <p>Immutable.
  */

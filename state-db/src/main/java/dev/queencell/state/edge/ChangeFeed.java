@@ -1,10 +1,10 @@
 package dev.queencell.state.edge;
 
-import dev.queencell.state.control.SqsPairs;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.store.Database;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.queencell.state.http;
 
-import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
@@ -18,6 +17,7 @@ import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;

@@ -1,6 +1,5 @@
 package dev.queencell.state.http;
 
-import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.HttpProblem;
@@ -12,6 +11,7 @@ import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
@@ -152,7 +152,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs) {
   private ObjectNode shown(Context ctx, Keys.Issued key) {
     ctx.status(key.existed() ? 200 : 201).header("Cache-Control", "no-store");
     var answer = Json.object().put("id", key.id().toString()).put("key", key.text());
- return sqsPairs.withPair(answer, key);
+    return sqsPairs.withPair(answer, key);
   }
 
   /** {@code /api/edge/sessions/verify}: who a session is on a broker's route. */

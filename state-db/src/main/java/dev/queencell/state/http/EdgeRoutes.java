@@ -1,12 +1,12 @@
 package dev.queencell.state.http;
 
-import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.Numbers;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.edge.Listings;
@@ -34,7 +34,8 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/edge}: what the proxy asks about clusters and keys, what it must forget, and what it
  * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
  */
-record EdgeRoutes(Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas, SqsPairs sqsPairs) {
+record EdgeRoutes(
+    Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas, SqsPairs sqsPairs) {
   private static final int QUOTAS_MAX = 200;
   private static final int KEYS_USED_MAX = 1000;
   private static final long SECONDS_PER_MINUTE = 60;

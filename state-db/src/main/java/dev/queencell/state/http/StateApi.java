@@ -1,6 +1,5 @@
 package dev.queencell.state.http;
 
-import dev.queencell.state.control.SqsPairs;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
@@ -8,6 +7,7 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
@@ -44,7 +44,8 @@ public final class StateApi {
       Sessions sessions,
       CellHistory history,
       MeasuredPoints points,
-      CellProcesses processes, SqsPairs sqsPairs) {}
+      CellProcesses processes,
+      SqsPairs sqsPairs) {}
 
   /** Below the ten seconds that a service has for stopping. */
   private static final long STOP_TIMEOUT_MS = 5_000;
@@ -76,7 +77,8 @@ public final class StateApi {
           new TenantRoutes(ledger, parts.sqsPairs()).addTo(routes);
           new CellRoutes(ledger).addTo(routes);
           new ClusterRoutes(ledger, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
-          new EdgeRoutes(ledger, database, parts.feed(), parts.quotas(), parts.sqsPairs()).addTo(routes);
+          new EdgeRoutes(ledger, database, parts.feed(), parts.quotas(), parts.sqsPairs())
+              .addTo(routes);
           new FrontRoutes(parts.sessions(), access.cookieDomain()).addTo(routes);
           new ConsoleRoutes(ledger, parts.sessions(), parts.sqsPairs()).addTo(routes);
           new OperatorRoutes(ledger, broker, parts.history(), parts.points(), parts.processes())

@@ -1,6 +1,5 @@
 package dev.queencell.state.http;
 
-import dev.queencell.state.control.SqsPairs;
 import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
@@ -13,6 +12,7 @@ import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Provisioning;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Tenants;
 import dev.queencell.state.control.Users;
 import dev.queencell.state.purge.Deletion;
@@ -73,7 +73,8 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
               }
               return done;
             });
-    return sqsPairs.withPair(answer(made), made.key())
+    return sqsPairs
+        .withPair(answer(made), made.key())
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
         .put("can_login", made.user().canLogin());
