@@ -12,7 +12,8 @@ import java.util.function.LongSupplier;
  * SQL. First in, first out: what was written or read longest ago leaves first. Used by one thread.
  *
  * <p>A segment that all groups complete soon leaves early. It would otherwise grow old in the heap,
- * where only a long collection frees it.
+ * where only a long collection frees it. So does a large segment of a queue without a group: each
+ * collection would copy it while all tenants wait, and a read of it costs little beyond its bytes.
  *
  * <p>A tenant that holds more than half of a full cache displaces only its own segments.
  *
@@ -29,9 +30,15 @@ final class TailCache {
   /** The part of the budget that holds the newest segments, completed or not. */
   private static final int SHARE_YOUNG = 64;
 
+  private static final int LARGE_SEGMENT_BYTES = 256 * 1024;
+
   private record Entry(Partition partition, Segment segment) {
     UUID tenant() {
       return partition.queue.key.tenant();
+    }
+
+    boolean isLargeAndUnread() {
+      return segment.frames().length >= LARGE_SEGMENT_BYTES && partition.queue.groups.isEmpty();
     }
 
     boolean isCompleted() {
@@ -74,7 +81,7 @@ final class TailCache {
     while (youngBytes > budgetBytes / SHARE_YOUNG && young.size() > 1) {
       var aged = young.remove();
       youngBytes -= cost(aged.segment());
-      if (aged.isCompleted()) {
+      if (aged.isCompleted() || aged.isLargeAndUnread()) {
         forget(aged);
       } else {
         old.add(aged);

@@ -52,6 +52,20 @@ class TailCacheTest {
   }
 
   @Test
+  void aLargeSegmentStaysBehindTheNewestOnlyWhereAGroupMayReadIt() {
+    var roomy = new TailCache(16 << 20, partitions::get);
+    var read = ofNewTenant();
+    read.queue.groups.put("g1", group(1));
+    for (int base = 0; base < 2; base++) {
+      roomy.add(read, new Segment(base, 1, 0, new byte[1 << 20]));
+      roomy.add(partition, new Segment(base, 1, 0, new byte[1 << 20]));
+    }
+    assertNotNull(read.cachedAt(0));
+    assertNull(partition.cachedAt(0));
+    assertNotNull(partition.cachedAt(1));
+  }
+
+  @Test
   void aTenantWithMoreThanHalfDisplacesOnlyItsOwnSegments() {
     var quiet = ofNewTenant();
     cache.add(quiet, segment(0));
