@@ -28,6 +28,9 @@ public final class SegmentCodec implements AutoCloseable {
 
   private static final int KEPT_BYTES_MAX = 1024 * 1024;
 
+  /** A segment above {@link #KEPT_BYTES_MAX} is packed only if a sample of this size packs. */
+  private static final int SAMPLE_BYTES = 128 * 1024;
+
   private final ZstdCompressCtx compressor = new ZstdCompressCtx().setLevel(LEVEL);
   private byte[] kept = new byte[64 * 1024];
 
@@ -39,18 +42,23 @@ public final class SegmentCodec implements AutoCloseable {
   public record Packed(short codec, byte[] bytes) {}
 
   public Packed pack(byte[] frames) {
-    if (frames.length < COMPRESS_BYTES_MIN) {
-      return new Packed(RAW, frames);
-    }
-    int bound = (int) Zstd.compressBound(frames.length);
+    boolean isWorthTrying =
+        frames.length > KEPT_BYTES_MAX
+            ? compressed(frames, (frames.length - SAMPLE_BYTES) / 2, SAMPLE_BYTES) != null
+            : frames.length >= COMPRESS_BYTES_MIN;
+    var packed = isWorthTrying ? compressed(frames, 0, frames.length) : null;
+    return packed == null ? new Packed(RAW, frames) : new Packed(ZSTD, packed);
+  }
+
+  /** Null when the gain is too small. */
+  private byte[] compressed(byte[] bytes, int offset, int length) {
+    int bound = (int) Zstd.compressBound(length);
     var buffer = kept.length < bound ? new byte[bound] : kept;
     if (buffer.length <= KEPT_BYTES_MAX) {
       kept = buffer;
     }
-    int size = compressor.compressByteArray(buffer, 0, buffer.length, frames, 0, frames.length);
-    return size * RATIO_MIN > frames.length
-        ? new Packed(RAW, frames)
-        : new Packed(ZSTD, Arrays.copyOf(buffer, size));
+    int size = compressor.compressByteArray(buffer, 0, buffer.length, bytes, offset, length);
+    return size * RATIO_MIN > length ? null : Arrays.copyOf(buffer, size);
   }
 
   /** Thread-safe. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import java.nio.charset.StandardCharsets;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class SegmentPackerTest {
@@ -25,6 +26,18 @@ class SegmentPackerTest {
             segments[i].frames(), SegmentCodec.unpack(packed[i].codec(), packed[i].bytes()));
       }
       assertEquals(SegmentCodec.ZSTD, packed[199].codec());
+    }
+  }
+
+  @Test
+  void aLargeSegmentIsPackedIfItsSamplePacks() {
+    var noise = new byte[2 << 20];
+    new Random(1).nextBytes(noise);
+    var text = "frame ".repeat(400_000).getBytes(StandardCharsets.UTF_8);
+
+    try (var codec = new SegmentCodec()) {
+      assertEquals(SegmentCodec.RAW, codec.pack(noise).codec());
+      assertArrayEquals(text, SegmentCodec.unpack(SegmentCodec.ZSTD, codec.pack(text).bytes()));
     }
   }
 }
