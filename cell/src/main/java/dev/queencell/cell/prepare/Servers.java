@@ -23,6 +23,12 @@ import java.util.stream.Collectors;
  * @param major the release of the programs
  */
 record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan plan) {
+  /**
+   * The commit that needs a new WAL file fills the file with zeros and syncs it, while all tenants
+   * wait. A file of 4 MiB takes a quarter of the time of PostgreSQL's default.
+   */
+  private static final String SMALL_WAL_FILES = "--wal-segsize=4";
+
   /** How PostgreSQL's programs mark a complaint. */
   private static final Pattern COMPLAINT = Pattern.compile("FATAL|PANIC|ERROR|error: ");
 
@@ -54,7 +60,8 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
         cluster.initialise(
             home.get(key + "_USER"),
             PasswordFile.read(Path.of(home.get(key + "_PASSWORD_FILE"))),
-            List.of(url.substring(url.lastIndexOf('/') + 1)));
+            List.of(url.substring(url.lastIndexOf('/') + 1)),
+            SMALL_WAL_FILES);
       } else {
         requireRelease(cluster);
       }
