@@ -182,6 +182,17 @@ teardown() {
   has '"restarts" : 1'
 }
 
+@test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
+  for signal in TERM KILL; do
+    before=$(pid_of proxy)
+    kill -s "$signal" "$before" 2>/dev/null || skip 'this user may not kill it'
+    eventually 30 gone "$before"
+    run kit_shell "HTTP_TIMEOUT_S=120; http GET $(setting QUEENCELL_PORT_PROXY) /live; echo \$HTTP_STATUS"
+    has 200
+    eventually 60 all_well
+  done
+}
+
 @test "a process that fails again and again waits longer each time, and status tells how long and how it ended" {
   local -a waits=()
   # Each look at it kills it anew, until it is met while it waits.

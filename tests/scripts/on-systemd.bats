@@ -245,6 +245,17 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
   done
 }
 
+@test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
+  for signal in TERM KILL; do
+    before=$(main_pid proxy)
+    kill -s "$signal" "$before" 2>/dev/null || skip 'this user may not kill it'
+    eventually 30 gone "$before"
+    run kit_shell "HTTP_TIMEOUT_S=120; http GET $(setting QUEENCELL_PORT_PROXY) /live; echo \$HTTP_STATUS"
+    has 200
+    eventually 60 all_well
+  done
+}
+
 @test "a unit that somebody stopped is started by up, the others stay" {
   systemctl stop queencell-proxy.service
   broker=$(main_pid broker)

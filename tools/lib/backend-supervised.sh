@@ -3,25 +3,30 @@
 
 # The pids that this command launched, by unit: the only trace of a supervisor until it writes its record.
 declare -A SUPERVISED_LAUNCHED=()
-SUPERVISED_LAUNCHING=''
+SUPERVISED_LAUNCHING='' LAUNCHER=()
 
 SUPERVISED_BEGIN_MS=$((5000 * PATIENCE))
 SUPERVISED_KILL_MS=$((5000 * PATIENCE))
 
 # supervised_start NAME: starts what build_unit described. Returns when it runs.
 supervised_start() {
-  local name=$1
+  local name=$1 begin_ms=$SUPERVISED_BEGIN_MS
+  local -a LAUNCHER=()
   rm -f -- "$QUEENCELL_HOME/run/$name".{exit,restarts,pid,started,wait}
+  if [[ -n ${UNIT_HELD_PORT:-} ]]; then
+    LAUNCHER=("$JAVA" "${CELL_JVM[@]}" -XX:-UsePerfData --enable-native-access=ALL-UNNAMED -cp "$(cell_jar_path)" "$HOLD_PORT_CLASS" "$UNIT_HELD_HOST" "$UNIT_HELD_PORT")
+    begin_ms=$UNIT_READY_DEADLINE_MS
+  fi
   SUPERVISED_LAUNCHING=$name
   launch "$(unit_log "$name")" "$(cgroup_procs_files "$name")" \
     bash "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$name" "$UNIT_STOP_STEPS" "${UNIT_ARGV[@]}"
   SUPERVISED_LAUNCHED[$name]=$!
   SUPERVISED_LAUNCHING=''
-  wait_until "$SUPERVISED_BEGIN_MS" supervised_begun "$name"
+  wait_until "$begin_ms" supervised_begun "$name"
 }
 
 # launch LOG GROUP-FILES COMMAND…: runs it with UNIT_ENV as the services' user, in a session of its own. Its
-# process is $! then.
+# process is $! then. LAUNCHER, if set, is a program that runs first and then becomes the rest.
 launch() {
   local log=$1 group_files=$2 file
   local -a become=()
@@ -36,7 +41,7 @@ launch() {
       if [[ -n $file ]]; then printf '%s\n' "$BASHPID" >"$file"; fi
     done <<<"$group_files"
     pass_environment "${UNIT_ENV[@]}"
-    exec setsid "${become[@]}" "${WITH_ENVIRONMENT[@]}" "$@"
+    exec setsid "${LAUNCHER[@]}" "${become[@]}" "${WITH_ENVIRONMENT[@]}" "$@"
   ) </dev/null >>"$log" 2>&1 &
   disown
 }

@@ -24,6 +24,7 @@ sd() {
 }
 
 systemd_unit() { printf '%s-%s.service' "$QUEENCELL_SLICE" "$1"; }
+systemd_socket() { printf '%s-%s.socket' "$QUEENCELL_SLICE" "$1"; }
 systemd_slice() { printf '%s.slice' "$QUEENCELL_SLICE"; }
 systemd_environment_file() { printf '%s/conf/%s.unit.env' "$QUEENCELL_HOME" "$1"; }
 systemd_description() { printf 'Queen Cell %s in %s' "$1" "$QUEENCELL_HOME"; }
@@ -64,7 +65,7 @@ systemd_apply_caps() {
 
 # systemd_start NAME: starts what build_unit described. Returns when its program was executed.
 systemd_start() {
-  local name=$1 needed
+  local name=$1 needed listen
   local -a run=(systemd-run --quiet "--unit=$(systemd_unit "$name")" "--slice=$(systemd_slice)"
   "--description=$(systemd_description "$name")" --service-type=exec)
   if ((EUID == 0)); then run+=("--uid=$ACCOUNT_UID" "--gid=$ACCOUNT_GID"); else run+=(--user); fi
@@ -80,9 +81,36 @@ systemd_start() {
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
+  listen=$(systemd_listen_stream)
+  if [[ -n $listen ]]; then
+    if ! systemd_is_others "$name"; then systemd_close_socket "$name"; fi
+    run+=("--socket-property=ListenStream=$listen" --socket-property={BindIPv6Only=both,Backlog=65535,TriggerLimitIntervalSec=0})
+    properties+=(StandardInput=socket)
+  fi
   sd reset-failed "$(systemd_unit "$name")" 2>/dev/null || true
   rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait}
-  "${run[@]}" "${properties[@]/#/--property=}" -- "${UNIT_ARGV[@]}" >>"$(unit_log "$name")" 2>&1 9>&-
+  {
+    "${run[@]}" "${properties[@]/#/--property=}" -- "${UNIT_ARGV[@]}" &&
+      # With a socket, systemd-run starts only the socket.
+      if [[ -n $listen ]]; then sd start "$(systemd_unit "$name")"; fi
+  } >>"$(unit_log "$name")" 2>&1 9>&-
+}
+
+# systemd_listen_stream: the held port as a socket unit takes it; nothing for none, or for a host's name.
+systemd_listen_stream() {
+  if [[ -z ${UNIT_HELD_PORT:-} ]]; then return 0; fi
+  case ${UNIT_HELD_HOST:-} in
+    # As in Java, either means all addresses of both families.
+    0.0.0.0 | ::) printf '%s' "$UNIT_HELD_PORT" ;;
+    *:*) printf '[%s]:%s' "${UNIT_HELD_HOST//[][]/}" "$UNIT_HELD_PORT" ;;
+    *[!0-9.]*) ;;
+    *) printf '%s:%s' "$UNIT_HELD_HOST" "$UNIT_HELD_PORT" ;;
+  esac
+}
+
+systemd_close_socket() {
+  sd stop "$(systemd_socket "$1")" 2>/dev/null || true
+  sd reset-failed "$(systemd_socket "$1")" 2>/dev/null || true
 }
 
 # A private /tmp would hide a home that lies in it.
@@ -126,6 +154,8 @@ systemd_exit() { printf 'result and status: %s' "$(systemd_property "$1" Result,
 systemd_stop() {
   local one first=1
   if systemd_is_others "$1"; then return 0; fi
+  # First, or the next client would start the service again.
+  if [[ $1 == proxy ]]; then systemd_close_socket "$1"; fi
   for one in $UNIT_STOP_STEPS; do
     if [[ -n $first ]]; then
       sd stop --no-block "$(systemd_unit "$1")" 2>/dev/null || true

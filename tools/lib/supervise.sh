@@ -16,6 +16,7 @@
 #   NAME.wait         while it waits to be started again: for how many milliseconds in all
 #
 # A status of 0 is a wish to end, as for systemd's Restart=on-failure; any other status is a failure.
+# The process gets the supervisor's standard input. A listening socket there stays open between starts.
 set -uo pipefail
 
 BACKOFF_FIRST_MS=200
@@ -91,7 +92,7 @@ rm -f -- "$run_dir/$name".{exit,wait}
 
 until $stopping; do
   began_s=$EPOCHSECONDS
-  "$@" &
+  "$@" <&0 &
   child=$!
   record started "$child $(start_ticks "$child") $began_s"
   record pid "$child"

@@ -6,6 +6,7 @@ UNITS=(pg statepg state broker proxy)
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 WARM_UP_MS_DEFAULT=8000
+HOLD_PORT_CLASS=dev.queencell.cell.process.HoldPort
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
 unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }
@@ -140,8 +141,8 @@ unit_healthy() {
     pg | statepg) postmaster_ready "$1" ;;
     state) http_ok "$QUEENCELL_PORT_STATE" /healthz ;;
     broker) http_ok "$(endpoint "$QUEENCELL_BROKER_URL")" /health ;;
-    # Bash speaks no TLS. The admin port opens after the tenants'.
-    proxy) if [[ -n ${QUEENCELL_TLS_CERT:-} ]]; then http_ok "$QUEENCELL_PORT_PROXY_ADMIN" /healthz; else http_ok "$(endpoint "$QUEENCELL_PROXY_URL")" /healthz; fi ;;
+    # The admin port opens last. The tenants' port may speak TLS, and is open also while no proxy runs.
+    proxy) http_ok "$QUEENCELL_PORT_PROXY_ADMIN" /healthz ;;
   esac
 }
 
@@ -150,6 +151,22 @@ postmaster_ready() {
   local -a lines=()
   mapfile -t lines 2>/dev/null <"$QUEENCELL_HOME/$1/postmaster.pid" || return 1
   [[ ${#lines[@]} -ge 8 && ${lines[7]} == ready* && -d /proc/${lines[0]} ]]
+}
+
+# choose_held_port NAME: sets UNIT_HELD_HOST and UNIT_HELD_PORT to the address that the backend keeps open
+# while the unit restarts: that of the proxy's tenants. A cell that is up may run older jars, which can't.
+choose_held_port() {
+  local one
+  UNIT_HELD_HOST='' UNIT_HELD_PORT=''
+  if [[ $1 != proxy ]] || ! grep -qsa "$HOLD_PORT_CLASS" "$(cell_jar_path)"; then return 0; fi
+  for one in "${UNIT_ENV[@]}"; do
+    case $one in
+      QUEEN_PROXY_BIND_ADDR=*) UNIT_HELD_HOST=${one#*=} ;;
+      QUEEN_PROXY_PORT=*) UNIT_HELD_PORT=${one#*=} ;;
+    esac
+  done
+  # The proxy itself refuses other values, and says why.
+  if [[ -z $UNIT_HELD_HOST || ! $UNIT_HELD_PORT =~ ^[1-9][0-9]{3,4}$ ]] || ((UNIT_HELD_PORT < 1024 || UNIT_HELD_PORT > 65535)); then UNIT_HELD_PORT=''; fi
 }
 
 # start_unit NAME: hands it to the backend. The one place where a process of the cell begins.
@@ -161,6 +178,7 @@ start_unit() {
   if [[ $1 == pg || $1 == statepg ]]; then clear_stale_pid "$1"; fi
   build_unit "$1"
   add_settings "$1"
+  choose_held_port "$1"
   STARTED_UNITS+=("$1")
   "${BACKEND}_start" "$1" || die_with_log "could not start it" "$log" "$(cell_command logs "$1")"
 }

@@ -106,7 +106,8 @@ public final class ProxyMain implements AutoCloseable {
 
   private void assemble(ProxyConfig config) {
     // First, so that clients see a restart as a wait, not as a refused connection.
-    var socket = opened(Listener.bind(config.host(), config.port()));
+    var socket =
+        Listener.inherited().orElseGet(() -> opened(Listener.bind(config.host(), config.port())));
     var metrics = opened(new EdgeMetrics());
     var calls = opened(new HttpCalls());
     var policy = config.policy();

@@ -18,9 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
 /**
@@ -38,12 +38,15 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         var questions = Executors.newVirtualThreadPerTaskExecutor()) {
       var pg = questions.submit(() -> postgres("PG"));
       var statePg = questions.submit(() -> postgres("STATEPG"));
-      var health = new HashMap<String, Future<Health>>();
-      health.put("pg", questions.submit(() -> pg.get().health()));
-      health.put("statepg", questions.submit(() -> statePg.get().health()));
-      health.put("state", questions.submit(() -> http.ask(home.get("STATE_URL") + "/healthz")));
-      health.put("broker", questions.submit(() -> http.ask(home.get("BROKER_URL") + "/health")));
-      health.put("proxy", questions.submit(() -> http.ask(proxyUrl() + "/healthz")));
+      var health = new HashMap<String, Callable<Health>>();
+      health.put("pg", () -> pg.get().health());
+      health.put("statepg", () -> statePg.get().health());
+      health.put(
+          "state", questions.submit(() -> http.ask(home.get("STATE_URL") + "/healthz"))::get);
+      health.put(
+          "broker", questions.submit(() -> http.ask(home.get("BROKER_URL") + "/health"))::get);
+      // Asked only if it runs: its port is open, and silent, also while no proxy does.
+      health.put("proxy", () -> http.ask(proxyUrl() + "/healthz"));
       var units =
           home.units().stream()
               .map(unit -> questions.submit(() -> unit(unit, health.get(unit))))
@@ -89,8 +92,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         GroupUse.read(cgroups, home.cgroup()));
   }
 
-  private UnitStatus unit(String unit, Future<Health> health)
-      throws InterruptedException, ExecutionException {
+  private UnitStatus unit(String unit, Callable<Health> health) throws Exception {
     var run = new UnitRuns(home).read(unit);
     long beganNanos = System.nanoTime();
     long cpuMicrosBefore = cpuMicros(unit, run);
@@ -109,7 +111,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         Math.max(0, (cpuMicros - cpuMicrosBefore) / windowMicros * 100),
         group.memoryBytes().orElse(tree.residentBytes()),
         tree.residentBytes(),
-        run.state() == UnitRun.State.RUNNING ? health.get() : Health.unwell(why(run)));
+        run.state() == UnitRun.State.RUNNING ? health.call() : Health.unwell(why(run)));
   }
 
   /** In words: why a unit whose process does not run is not well. */

@@ -1,16 +1,20 @@
 package dev.queencell.http.selector;
 
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -52,6 +56,11 @@ public final class WatchedConnector extends ServerConnector {
   /** After this wait a connection is accepted even though the selectors are stalled. */
   private static final long OPENING_WAIT_NANOS_MAX = 100_000_000;
 
+  /** How soon the thread that accepts from a shared listener notices a hand-over. */
+  private static final int SHARED_ACCEPT_TIMEOUT_MS = 200;
+
+  private static final long HANDED_OVER_POLL_NANOS = 10_000_000;
+
   /** The selector that a connection is being registered with; Jetty has no parameter for it. */
   private static final ScopedValue<SelectorThread> WANTED = ScopedValue.newInstance();
 
@@ -66,6 +75,10 @@ public final class WatchedConnector extends ServerConnector {
   private final AtomicInteger opening = new AtomicInteger();
   private final ClientProbes probes;
   private final Consumer<WatchedConnector> onStart;
+  private final CountDownLatch acceptorEnded = new CountDownLatch(ACCEPTORS);
+  private boolean isListenerShared;
+  private volatile boolean isHandedOver;
+  private volatile boolean answersClose;
 
   /** A listener that calls {@code onStart} as soon as its selectors run. */
   public WatchedConnector(
@@ -97,7 +110,68 @@ public final class WatchedConnector extends ServerConnector {
     while (opening.get() >= OPENING_MAX && System.nanoTime() - start < OPENING_WAIT_NANOS_MAX) {
       LockSupport.parkNanos(OPENING_POLL_NANOS);
     }
-    super.accept(acceptorId);
+    if (isListenerShared) {
+      acceptShared();
+    } else {
+      super.accept(acceptorId);
+    }
+  }
+
+  /** Says, before the start, that the next process of this service gets the same listener. */
+  public void shareListener() {
+    isListenerShared = true;
+  }
+
+  public boolean isListenerShared() {
+    return isListenerShared;
+  }
+
+  /** Ends each connection with its next answer. */
+  public void endKeepAlive() {
+    answersClose = true;
+  }
+
+  public boolean hasClients() {
+    return getConnectedEndPoints().stream().anyMatch(WatchedEndPoint.class::isInstance);
+  }
+
+  /** Leaves new connections in the accept queue of the shared listener, for the next process. */
+  public void handOver() throws InterruptedException {
+    isHandedOver = true;
+    // The thread may also wait for the limit on connections, and then accepts nothing anyway.
+    var _ = acceptorEnded.await(2L * SHARED_ACCEPT_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Jetty sends {@code Connection: close} with every answer of a connector that is shut down. */
+  @Override
+  public boolean isShutdown() {
+    return answersClose || super.isShutdown();
+  }
+
+  /** Closing an inherited listener would also close standard output and error, and so the log. */
+  @Override
+  public void close() {
+    if (!isListenerShared) {
+      super.close();
+    }
+  }
+
+  private void acceptShared() throws IOException {
+    if (isHandedOver) {
+      acceptorEnded.countDown();
+      LockSupport.parkNanos(HANDED_OVER_POLL_NANOS);
+      return;
+    }
+    var listener = ((ServerSocketChannel) getTransport()).socket();
+    listener.setSoTimeout(SHARED_ACCEPT_TIMEOUT_MS);
+    try {
+      var client = listener.accept();
+      client.getChannel().configureBlocking(false);
+      configure(client);
+      getSelectorManager().accept(client.getChannel());
+    } catch (SocketTimeoutException e) {
+      // Nobody connected; Jetty calls again.
+    }
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.SelectorTurn;
+import dev.queencell.http.selector.WatchedConnector;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.RoutesConfig;
@@ -56,11 +57,15 @@ public final class HttpServer implements AutoCloseable {
   /** How long a stop waits for connections to close, after the last answer or the stop timeout. */
   private static final long CONNECTIONS_END_MS_MAX = 500;
 
+  private static final long HAND_OVER_MS = 1_200;
+  private static final long HAND_OVER_POLL_MS = 20;
+
   private static final Set<String> METHODS = Set.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
   private final Javalin javalin;
   private final Dispatcher dispatcher;
   private final long stopTimeoutMs;
+  private volatile boolean isHandedOver;
 
   private HttpServer(Javalin javalin, Dispatcher dispatcher, long stopTimeoutMs) {
     this.javalin = javalin;
@@ -192,6 +197,32 @@ public final class HttpServer implements AutoCloseable {
         .toList();
   }
 
+  /**
+   * Begins a stop that no client notices, if the next process inherits the listening socket. For a
+   * second every answer closes its connection, so that busy clients keep none. From then on new
+   * connections wait for the next process, and {@link #close()} refuses no request.
+   */
+  public void handOver() {
+    var connector = connector();
+    if (!connector.isListenerShared()) {
+      return;
+    }
+    isHandedOver = true;
+    connector.endKeepAlive();
+    try {
+      for (long ms = 0; ms < HAND_OVER_MS && connector.hasClients(); ms += HAND_OVER_POLL_MS) {
+        Thread.sleep(HAND_OVER_POLL_MS);
+      }
+      connector.handOver();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private WatchedConnector connector() {
+    return (WatchedConnector) javalin.jettyServer().server().getConnectors()[0];
+  }
+
   /** Refuses new requests with 503 {@code stopping}; those that were begun are answered. */
   public void refuse() {
     dispatcher.refuse();
@@ -199,7 +230,9 @@ public final class HttpServer implements AutoCloseable {
 
   @Override
   public void close() {
-    refuse();
+    if (!isHandedOver) {
+      refuse();
+    }
     dispatcher.awaitAnswers(stopTimeoutMs);
     try {
       javalin.stop();

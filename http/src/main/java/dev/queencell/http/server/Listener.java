@@ -8,13 +8,13 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 
 /**
  * An open port of a server, set up for many connections with small messages.
@@ -89,6 +89,20 @@ public record Listener(
   }
 
   /**
+   * The listening socket that this process was given as its standard input. Whoever gave the socket
+   * keeps it open for the next process. Never close it: that closes standard output and error too.
+   */
+  public static Optional<ServerSocketChannel> inherited() {
+    try {
+      return System.inheritedChannel() instanceof ServerSocketChannel socket
+          ? Optional.of(socket)
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new IllegalStateException("can't take the socket of standard input: " + e, e);
+    }
+  }
+
+  /**
    * Opens a port. From here on clients may connect and ask; they are answered once a server is
    * started on it.
    *
@@ -116,7 +130,7 @@ public record Listener(
    * Builds Jetty's connector; {@code client}, unless null, makes its calls on the connector's
    * selectors.
    */
-  ServerConnector connector(Server server, int selectors, AsyncClient client) {
+  WatchedConnector connector(Server server, int selectors, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
     // Rendered once a second for all answers.
@@ -137,6 +151,9 @@ public record Listener(
     var connector = new WatchedConnector(server, selectors, factory, probes, onStart);
     if (tls != null) {
       tls.secure(connector, http);
+    }
+    if (inherited().filter(socket::equals).isPresent()) {
+      connector.shareListener();
     }
     try {
       connector.open(socket);

@@ -60,6 +60,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
 
   @Override
   public void close() {
+    server.handOver();
     edge.parkedPops.stop();
     edge.room.close();
     server.close();
