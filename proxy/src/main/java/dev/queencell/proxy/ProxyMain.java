@@ -146,11 +146,7 @@ public final class ProxyMain implements AutoCloseable {
             meter,
             new Enforcement(policy.enforce()),
             metrics);
-    follower.start(edge, snapshot::touch);
-    metrics.gauge(
-        "change_feed_connected",
-        "1 while the tenant state's changes are followed",
-        () -> follower.isConnected() ? 1 : 0);
+    follow(follower, edge, snapshot, metrics);
     var reconciler =
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
     metrics.gauge("reconcile_rounds", "Rounds over changed inventories", reconciler::rounds);
@@ -174,6 +170,20 @@ public final class ProxyMain implements AutoCloseable {
                 BuildIdentity.read(),
                 warmUp));
     warmUp.start(metrics::requestCount, new ProxyRehearsal(config));
+  }
+
+  private static void follow(
+      ChangeFollower follower, Edge edge, Snapshot snapshot, EdgeMetrics metrics) {
+    Runnable afterPage =
+        () -> {
+          snapshot.touch();
+          edge.repeatMissedSettings();
+        };
+    follower.start(edge, afterPage);
+    metrics.gauge(
+        "change_feed_connected",
+        "1 while the tenant state's changes are followed",
+        () -> follower.isConnected() ? 1 : 0);
   }
 
   private static void addAlertGauges(EdgeMetrics metrics, Tls tls, Directory directory) {

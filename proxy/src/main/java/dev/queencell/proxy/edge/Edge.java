@@ -9,7 +9,6 @@ import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.limit.Allowance;
@@ -26,12 +25,9 @@ import io.github.bucket4j.TimeMeter;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The parts that all requests of one listener share, and their gauges. Thread-safe. */
 public final class Edge implements ChangeFollower.Listener {
-  private static final Logger LOG = LoggerFactory.getLogger(Edge.class);
 
   /**
    * What waits for a broker that is away may hold so much of the heap: half of what bodies may
@@ -102,7 +98,7 @@ public final class Edge implements ChangeFollower.Listener {
   @Override
   public void changed(String kind, String clusterId) {
     if (kind.equals("settings") || kind.equals(ALL)) {
-      readSettings();
+      enforcement.read(state::enforce);
     }
     if (kind.equals("cluster")) {
       cell.clusterChanged(clusterId);
@@ -126,12 +122,9 @@ public final class Edge implements ChangeFollower.Listener {
     }
   }
 
-  private void readSettings() {
-    try {
-      enforcement.decided(state.enforce());
-    } catch (StateAwayException e) {
-      LOG.warn("the settings are not known: {}", e.getMessage());
-    }
+  /** Reads the operator's settings again if their last read failed. */
+  public void repeatMissedSettings() {
+    enforcement.repeatMissedRead(state::enforce);
   }
 
   private void showGauges() {

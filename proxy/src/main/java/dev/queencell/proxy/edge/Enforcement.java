@@ -1,6 +1,8 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.proxy.directory.StateAwayException;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,6 +17,7 @@ public final class Enforcement {
 
   private final boolean configured;
   private volatile boolean on;
+  private volatile boolean isReadMissed;
 
   public Enforcement(boolean configured) {
     this.configured = configured;
@@ -23,6 +26,24 @@ public final class Enforcement {
 
   public boolean isOn() {
     return on;
+  }
+
+  /** Asks for the operator's word. If the tenant state is away, the present mode stays. */
+  void read(Supplier<Optional<Boolean>> setting) {
+    try {
+      decided(setting.get());
+      isReadMissed = false;
+    } catch (StateAwayException e) {
+      isReadMissed = true;
+      LOG.warn("the settings are not known: {}", e.getMessage());
+    }
+  }
+
+  /** Repeats a read that failed: the change feed announces each change only once. */
+  void repeatMissedRead(Supplier<Optional<Boolean>> setting) {
+    if (isReadMissed) {
+      read(setting);
+    }
   }
 
   /** What the tenant state says; nothing leaves it to the setting. */

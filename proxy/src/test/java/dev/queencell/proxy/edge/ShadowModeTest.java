@@ -7,6 +7,7 @@ import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.CellUse;
@@ -186,6 +187,19 @@ class ShadowModeTest {
     assertTrue(enforcement.isOn());
     enforcement.decided(Optional.empty());
     assertEquals(false, enforcement.isOn());
+  }
+
+  @Test
+  void aSwitchThatCouldNotBeReadIsReadAgainAndThenNoMore() {
+    var enforcement = new Enforcement(false);
+    enforcement.read(
+        () -> {
+          throw new StateAwayException("away", null);
+        });
+    enforcement.repeatMissedRead(() -> Optional.of(true));
+    assertTrue(enforcement.isOn());
+    enforcement.repeatMissedRead(() -> Optional.of(false));
+    assertTrue(enforcement.isOn());
   }
 
   private static ClusterView cluster(ClusterLimits limits) {
