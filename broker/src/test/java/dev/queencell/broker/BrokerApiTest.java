@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Tenancy;
 import java.io.ByteArrayInputStream;
@@ -150,7 +152,8 @@ class BrokerApiTest {
             false,
             null,
             GroupLimit.NONE,
-            plain.caller()),
+            plain.caller(),
+            MessageTerms.ordinary(OpenLimit.NONE)),
         plain);
     var full =
         popped(
@@ -175,7 +178,8 @@ class BrokerApiTest {
             false,
             null,
             GroupLimit.NONE,
-            plain.caller()),
+            plain.caller(),
+            MessageTerms.ordinary(OpenLimit.NONE)),
         full);
   }
 
@@ -201,7 +205,8 @@ class BrokerApiTest {
             false,
             null,
             GroupLimit.NONE,
-            discovery.caller()),
+            discovery.caller(),
+            MessageTerms.ordinary(OpenLimit.NONE)),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")

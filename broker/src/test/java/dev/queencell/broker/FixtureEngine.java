@@ -84,10 +84,10 @@ public final class FixtureEngine implements Engine {
     var frames = new Frames.Writer(64);
     items.forEach(
         item -> frames.add(UUID.randomUUID(), item.transactionId(), null, null, item.payload(), 0));
-    var run = new PopResult.Run(0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size());
+    var run = new PopResult.Run(0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size(), 1, 0);
     var claim =
         new PopResult.Claim(
-            "q", items.getFirst().partition(), PARTITION, 1, items.size(), List.of(run));
+            "q", items.getFirst().partition(), PARTITION, null, items.size(), List.of(run));
     return new PopResult(request.autoAck() ? null : LEASE, List.of(claim));
   }
 

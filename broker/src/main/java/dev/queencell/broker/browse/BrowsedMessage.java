@@ -49,11 +49,11 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
   }
 
   private boolean isConsumedBy(ReadPosition group) {
-    return offset <= group.committed();
+    return group.hasCompleted(offset);
   }
 
   private boolean isLeasedBy(ReadPosition group) {
-    return !isConsumedBy(group) && offset <= group.leaseEnd();
+    return group.leaseExpiresAt(offset) != null;
   }
 
   /** The fields that a list and a single message have in common. */
@@ -78,7 +78,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
         .put("producerSub", frame.producer() == null ? null : frame.producer().text())
         .put("offset", offset)
         .put("createdAt", Times.instant(segment.createdAtMicros()))
-        .put("leaseExpiresAt", lease.map(ReadPosition::leaseExpiresAt))
+        .put("leaseExpiresAt", lease.map(group -> group.leaseExpiresAt(offset)))
         .put("isEncrypted", opened != null)
         .putUnlessNull("headers", cipher.opened(frame.headers()))
         .put("data", payload)
@@ -109,6 +109,6 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
     return Document.of("name", group.group())
         .put("group", group.group())
         .put("consumed", isConsumedBy(group))
-        .put("leaseExpiresAt", isLeasedBy(group) ? group.leaseExpiresAt() : null);
+        .put("leaseExpiresAt", group.leaseExpiresAt(offset));
   }
 }

@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Slice;
  * @param error the reason of a failure, or null
  * @param retriesPerMessage the failures of the messages that the same call completes do not count
  *     against this one
+ * @param offset tells open messages with the same transaction id apart; -1 for none
  */
 public record AckItem(
     Slice transactionId,
@@ -17,9 +18,10 @@ public record AckItem(
     AckStatus status,
     String leaseId,
     String error,
-    boolean retriesPerMessage) {
+    boolean retriesPerMessage,
+    long offset) {
   public AckItem(
       Slice transactionId, String partitionId, AckStatus status, String leaseId, String error) {
-    this(transactionId, partitionId, status, leaseId, error, false);
+    this(transactionId, partitionId, status, leaseId, error, false, -1);
   }
 }

@@ -15,12 +15,16 @@ public final class GroupLimit {
    * @throws HttpProblem 400 when the value is no number from 0 on
    */
   public static int parse(String value) {
+    return parse(HEADER, value);
+  }
+
+  static int parse(String header, String value) {
     try {
       return value == null
           ? NONE
           : (int) Math.min(NONE, Long.parseUnsignedLong(value) & Long.MAX_VALUE);
     } catch (NumberFormatException e) {
-      throw HttpProblem.badRequest("invalid " + HEADER + " header (must be a number from 0 on)");
+      throw HttpProblem.badRequest("invalid " + header + " header (must be a number from 0 on)");
     }
   }
 

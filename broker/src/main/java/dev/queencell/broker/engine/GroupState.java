@@ -41,7 +41,7 @@ public record GroupState(
    * @param lag messages that the group has yet to complete
    * @param nextOffset the offset of the oldest of those messages
    * @param dueAt when that message was, or is, due; null unless its segment is in memory
-   * @param completed offsets at or below the cursor, counted from the partition's beginning
+   * @param completed messages, counted from the partition's beginning
    * @param consumed messages have been delivered and completed
    */
   public record Cursor(
@@ -52,7 +52,15 @@ public record GroupState(
       Instant dueAt,
       long completed,
       boolean consumed,
+      Open open,
       Delivery delivery) {}
+
+  /**
+   * The open messages of a cursor. A span has leased messages, and no open ones.
+   *
+   * @param waiting for a retry, or for their own delay
+   */
+  public record Open(int messages, long leased, int waiting) {}
 
   /**
    * The delivery of a cursor's next message.
@@ -63,6 +71,7 @@ public record GroupState(
    * @param failures that count towards {@code retryLimit}
    * @param retryAt the end of a {@code retryDelay}; null outside of one
    * @param gathering {@code windowBuffer} holds the message back
+   * @param limited a limit of the partition, or the bound of open messages, holds messages back
    * @param failure null when no error is known
    */
   public record Delivery(
@@ -73,9 +82,11 @@ public record GroupState(
       int failures,
       Instant retryAt,
       boolean gathering,
+      boolean limited,
       Failure failure) {
     /** No message is leased or pending. */
-    public static final Delivery NONE = new Delivery(null, null, null, 0, 0, null, false, null);
+    public static final Delivery NONE =
+        new Delivery(null, null, null, 0, 0, null, false, false, null);
   }
 
   /** The error that a consumer last reported for a message. */

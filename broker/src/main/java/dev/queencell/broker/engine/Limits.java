@@ -13,6 +13,10 @@ public final class Limits {
   public static final int ACK_ITEMS_MAX = 100_000;
 
   public static final int TRANSACTION_OPERATIONS_MAX = 10_000;
+
+  /** Open messages of one group. */
+  public static final int OPEN_MESSAGES_MAX = 120_000;
+
   public static final int PARKED_CONSUMERS_MAX = 100_000;
   public static final int AWAITED_QUEUES_MAX = 1_000;
   public static final int DELAY_SECONDS_MAX = 31_536_000;

@@ -43,10 +43,42 @@ public record PopRequest(
     boolean conflation,
     UUID leaseId,
     int groupsMax,
-    Caller caller) {
+    Caller caller,
+    MessageTerms terms) {
 
   /** The group of consumers that name none. */
   public static final String QUEUE_MODE = "__QUEUE_MODE__";
+
+  /** A pop in queue mode for some messages, from as many partitions as that takes. */
+  public static PopRequest ofMessages(
+      UUID tenant,
+      String queue,
+      int batch,
+      long waitMs,
+      UUID leaseId,
+      Caller caller,
+      MessageTerms terms) {
+    return new PopRequest(
+        tenant,
+        queue,
+        null,
+        null,
+        null,
+        QUEUE_MODE,
+        batch,
+        0,
+        false,
+        waitMs,
+        0,
+        false,
+        null,
+        Width.SENT,
+        false,
+        leaseId,
+        GroupLimit.NONE,
+        caller,
+        terms);
+  }
 
   /** Who says how many partitions a pop claims at most. */
   public enum Width {

@@ -47,15 +47,15 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
   }
 
   /**
-   * A span of one partition.
+   * The messages of one partition.
    *
-   * @param deliveryAttempt 1-based
+   * @param delivery the option of a queue with a lease for each message; null for a span
    */
   public record Claim(
       String queue,
       String partition,
       UUID partitionId,
-      int deliveryAttempt,
+      String delivery,
       int messageCount,
       List<Run> runs) {}
 
@@ -64,11 +64,24 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    *
    * @param createdAtMicros since the epoch, shared by the segment's messages
    * @param frames unpacked, to be read with {@code Frames.Reader}; shared, never to be changed
+   * @param deliveries of each of the messages, with this one
+   * @param firstDeliveredMicros when they were first delivered; 0 in a span
    */
-  public record Run(long firstOffset, long createdAtMicros, byte[] frames, int skip, int count) {
+  public record Run(
+      long firstOffset,
+      long createdAtMicros,
+      byte[] frames,
+      int skip,
+      int count,
+      int deliveries,
+      long firstDeliveredMicros) {
     public static Run of(Segment segment, int skip, int count) {
       return new Run(
-          segment.base() + skip, segment.createdAtMicros(), segment.frames(), skip, count);
+          segment.base() + skip, segment.createdAtMicros(), segment.frames(), skip, count, 1, 0);
+    }
+
+    public Run delivered(int times, long firstMicros) {
+      return new Run(firstOffset, createdAtMicros, frames, skip, count, times, firstMicros);
     }
   }
 }

@@ -1,15 +1,60 @@
 package dev.queencell.broker.engine;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
 
-/**
- * How far a group is in a partition. The status of each message follows from it.
- *
- * @param committed the highest completed offset
- * @param leaseEnd the last leased offset; -1 without a live lease
- */
-public record ReadPosition(String group, long committed, long leaseEnd, Instant leaseExpiresAt) {
-  public boolean isQueueMode() {
-    return group.equals(PopRequest.QUEUE_MODE);
+/** How far a group is in a partition. The status of each message follows from it. */
+public sealed interface ReadPosition {
+  String group();
+
+  boolean hasCompleted(long offset);
+
+  /** The end of the live lease on a message; null without one. */
+  Instant leaseExpiresAt(long offset);
+
+  default boolean isQueueMode() {
+    return group().equals(PopRequest.QUEUE_MODE);
+  }
+
+  /**
+   * The position on a queue that leases spans.
+   *
+   * @param committed the highest completed offset
+   * @param leaseEnd the last leased offset; -1 without a live lease
+   */
+  record Span(String group, long committed, long leaseEnd, Instant expiresAt)
+      implements ReadPosition {
+    @Override
+    public boolean hasCompleted(long offset) {
+      return offset <= committed;
+    }
+
+    @Override
+    public Instant leaseExpiresAt(long offset) {
+      return offset > committed && offset <= leaseEnd ? expiresAt : null;
+    }
+  }
+
+  /**
+   * The position on a queue with a lease for each message.
+   *
+   * @param offsets of the open messages, ascending
+   * @param heldUntilMicros for each of them the end of its lease; 0 without a live lease
+   */
+  record Open(String group, long handedOut, long[] offsets, long[] heldUntilMicros)
+      implements ReadPosition {
+    @Override
+    public boolean hasCompleted(long offset) {
+      return offset <= handedOut && Arrays.binarySearch(offsets, offset) < 0;
+    }
+
+    @Override
+    public Instant leaseExpiresAt(long offset) {
+      int at = Arrays.binarySearch(offsets, offset);
+      return at < 0 || heldUntilMicros[at] == 0
+          ? null
+          : Instant.EPOCH.plus(heldUntilMicros[at], ChronoUnit.MICROS);
+    }
   }
 }

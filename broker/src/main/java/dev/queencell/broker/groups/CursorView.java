@@ -7,6 +7,7 @@ import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -35,6 +36,8 @@ public final class CursorView {
   /** Null when no error is known. */
   final GroupState.Failure failure;
 
+  final GroupState.Open open;
+
   private final long completed;
   private final GroupState.Delivery delivery;
 
@@ -43,6 +46,7 @@ public final class CursorView {
     LEASED,
     RETRYING,
     DELAYED,
+    LIMITED,
     NO_CONSUMER,
     CONSUMING;
 
@@ -58,6 +62,7 @@ public final class CursorView {
     lag = cursor.lag();
     nextOffset = cursor.nextOffset();
     dueAt = cursor.dueAt();
+    open = cursor.open();
     completed = cursor.completed();
     consumed = cursor.consumed();
     delivery = cursor.delivery();
@@ -83,6 +88,9 @@ public final class CursorView {
         delivery.failures() > 0
             || delivery.retryAt() != null
             || delivery.attempts() > (isLeased() ? 1 : 0);
+    if (delivery.limited() && !repeated && group.hasConsumer()) {
+      return Reason.LIMITED;
+    }
     if (isLeased() || delivery.retryAt() != null) {
       return repeated ? Reason.RETRYING : Reason.LEASED;
     }
@@ -124,7 +132,8 @@ public final class CursorView {
         .put("totalConsumed", completed)
         .put("offsetLag", lag)
         .put("timeLagSeconds", lagSeconds())
-        .put("leaseActive", isLeased());
+        .put("leaseActive", open.leased() > 0 || isLeased())
+        .putAll(group.openCounts(List.of(this)));
   }
 
   Document laggingRow() {

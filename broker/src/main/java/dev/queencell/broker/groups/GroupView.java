@@ -115,10 +115,27 @@ public final class GroupView {
         .put("waitingConsumers", state.waiting())
         .put("lastPopAt", state.lastPopAt())
         .put("lastAckAt", state.lastAckAt())
-        .put("leasedPartitions", cursors.stream().filter(CursorView::isLeased).count())
+        .put(
+            "leasedPartitions",
+            cursors.stream()
+                .filter(cursor -> cursor.isLeased() || cursor.open.leased() > 0)
+                .count())
+        .putAll(openCounts(cursors))
         .put("pauser", options.paused().pops() ? options.pauser() : null)
         .put("lastError", head.flatMap(this::failed).map(CursorView::lastError))
         .put("head", head.map(CursorView::delivery));
+  }
+
+  /** The way of delivery and the open messages of some cursors; nothing for spans. */
+  Document openCounts(List<CursorView> some) {
+    var counts = new Document();
+    return options.leasesSpans()
+        ? counts
+        : counts
+            .put("delivery", options.delivery())
+            .put("openMessages", some.stream().mapToLong(one -> one.open.messages()).sum())
+            .put("leasedMessages", some.stream().mapToLong(one -> one.open.leased()).sum())
+            .put("waitingMessages", some.stream().mapToLong(one -> one.open.waiting()).sum());
   }
 
   /** The head if its error is known, else the cursor that failed last. */

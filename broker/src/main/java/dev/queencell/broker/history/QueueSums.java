@@ -28,7 +28,7 @@ final class QueueSums {
     parked += queue.waiting().size();
     for (var partition : queue.partitions.values()) {
       for (var cursor : partition.cursors()) {
-        leases += cursor.lease != null ? 1 : 0;
+        leases += cursor.processing() > 0 ? 1 : 0;
       }
     }
   }

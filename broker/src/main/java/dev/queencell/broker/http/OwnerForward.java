@@ -2,6 +2,7 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.store.Caller;
@@ -64,7 +65,8 @@ public record OwnerForward(
           "Accept",
           Tenancy.HEADER,
           MessageHeaders.TRACEPARENT,
-          GroupLimit.HEADER);
+          GroupLimit.HEADER,
+          OpenLimit.HEADER);
   private static final List<String> RESPONSE_HEADERS =
       List.of(
           "Content-Type",

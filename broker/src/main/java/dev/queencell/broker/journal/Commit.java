@@ -24,6 +24,7 @@ import java.util.UUID;
  */
 public final class Commit {
   public final EntryRows entries = new EntryRows();
+  public final OpenRows open = new OpenRows();
   public final List<Change> changes = new ArrayList<>();
 
   // New rows.

@@ -89,7 +89,7 @@ record Part(String statement, List<Object> parameters) {
     return values;
   }
 
-  private static <T> int[] ints(List<T> rows, ToIntFunction<T> column) {
+  static <T> int[] ints(List<T> rows, ToIntFunction<T> column) {
     var values = new int[rows.size()];
     for (int i = 0; i < values.length; i++) {
       values[i] = column.applyAsInt(rows.get(i));

@@ -120,6 +120,7 @@ final class PostgresJournal implements Journal {
     if (!commit.changedCursors.isEmpty()) {
       parts.add(Part.changedCursors(commit.changedCursors));
     }
+    commit.open.addTo(parts);
     return parts;
   }
 

@@ -5,8 +5,10 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.http.sql.Statements;
@@ -99,6 +101,38 @@ final class PostgresSnapshot implements Snapshot {
         row.getInt("attempts"),
         row.getLong("attempt_base"),
         row.getInt("retries"));
+  }
+
+  @Override
+  public void openMessages(Consumer<OpenRow> each) throws SQLException {
+    tx.visit("load/open_messages", row -> each.accept(openMessage(row)));
+  }
+
+  private static OpenRow openMessage(ResultSet row) throws SQLException {
+    return new OpenRow(
+        row.getLong("partition_id"),
+        row.getLong("group_id"),
+        row.getLong("message_offset"),
+        row.getLong("key_high"),
+        row.getLong("key_low"),
+        row.getLong("created_at_micros"),
+        row.getLong("opened_at_micros"),
+        row.getLong("lease_high"),
+        row.getLong("lease_low"),
+        row.getBoolean("leased"),
+        row.getLong("leased_at_micros"),
+        row.getLong("due_at_micros"),
+        row.getInt("deliveries"),
+        row.getInt("failures"),
+        row.getLong("first_delivered_micros"),
+        row.getInt("copy_bytes"));
+  }
+
+  @Override
+  public void rates(Consumer<RateRow> each) throws SQLException {
+    tx.visit(
+        "load/rates",
+        row -> each.accept(new RateRow(row.getLong(1), row.getLong(2), row.getBytes(3))));
   }
 
   @Override

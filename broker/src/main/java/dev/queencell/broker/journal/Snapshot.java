@@ -4,8 +4,10 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import java.sql.SQLException;
 import java.util.List;
@@ -54,6 +56,10 @@ public interface Snapshot extends AutoCloseable {
    * @param leaseMsMax bounds what is left, since that clock may have jumped back
    */
   void cursors(long leaseMsMax, Consumer<CursorRow> each) throws SQLException;
+
+  void openMessages(Consumer<OpenRow> each) throws SQLException;
+
+  void rates(Consumer<RateRow> each) throws SQLException;
 
   List<DeadLetterSum> deadLetterSums() throws SQLException;
 

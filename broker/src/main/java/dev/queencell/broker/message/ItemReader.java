@@ -38,8 +38,10 @@ final class ItemReader {
     "status",
     "error",
     "consumerGroup",
-    "retriesPerMessage"
+    "retriesPerMessage",
+    "offset"
   };
+  private static final int OFFSET_DIGITS_MAX = 18;
   private static final int REASON_CHARS_MAX = 4096;
   private static final Slice NO_PAYLOAD = Slice.utf8("{}");
   private static final Slice NO_ID = Slice.of(new byte[0]);
@@ -188,6 +190,7 @@ final class ItemReader {
     String leaseId = null;
     String error = null;
     boolean perMessage = false;
+    long offset = -1;
     scan.open();
     var field = scan.nextField(ACK_FIELDS);
     boolean idFirst = "transactionId".equals(field);
@@ -212,6 +215,7 @@ final class ItemReader {
         case "status" -> status = AckStatus.of(textOrNull(field, "completed"));
         case "error" -> error = reason();
         case "retriesPerMessage" -> perMessage = scan.raw().text().equals("true");
+        case "offset" -> offset = offset();
         case "consumerGroup" -> group = group(field);
         default -> scan.skip();
       }
@@ -220,11 +224,24 @@ final class ItemReader {
     lastLeaseId = leaseId;
     var ack =
         new Ack(
-            group, new AckItem(transactionId, lastPartitionId, status, leaseId, error, perMessage));
+            group,
+            new AckItem(
+                transactionId, lastPartitionId, status, leaseId, error, perMessage, offset));
     lastAck = idFirst ? ack : null;
     lastAckRestFrom = restFrom;
     lastAckRestTo = scan.mark();
     return ack;
+  }
+
+  /** An acknowledgement may carry any field, so a value that is no offset counts as none. */
+  private long offset() {
+    var text = scan.raw();
+    long offset = text.length() > OFFSET_DIGITS_MAX ? -1 : 0;
+    for (int i = 0; i < text.length() && offset >= 0; i++) {
+      int digit = text.array()[text.offset() + i] - '0';
+      offset = digit < 0 || digit > 9 ? -1 : 10 * offset + digit;
+    }
+    return offset;
   }
 
   private Ack lastAckFor(Slice transactionId) {
@@ -237,7 +254,8 @@ final class ItemReader {
             last.status(),
             last.leaseId(),
             last.error(),
-            last.retriesPerMessage()));
+            last.retriesPerMessage(),
+            last.offset()));
   }
 
   /**

@@ -33,6 +33,7 @@ final class PopAnswer {
   private static final byte[] PRODUCER = JsonOut.ascii(",\"producerSub\":");
   private static final byte[] CREATED_AT = JsonOut.ascii(",\"createdAt\":");
   private static final byte[] ATTEMPT = JsonOut.ascii(",\"deliveryAttempt\":");
+  private static final byte[] DELIVERY = JsonOut.ascii(",\"delivery\":");
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
 
@@ -118,7 +119,9 @@ final class PopAnswer {
       shared.raw(PARTITION).string(claim.partition());
       lease(shared);
       shared.raw(GROUP).string(group);
-      shared.raw(ATTEMPT).number(claim.deliveryAttempt()).raw(OFFSET);
+      if (claim.delivery() != null) {
+        shared.raw(DELIVERY).string(claim.delivery());
+      }
       for (var run : claim.runs()) {
         run(run, shared);
       }
@@ -153,8 +156,9 @@ final class PopAnswer {
   }
 
   private void run(PopResult.Run run, JsonOut shared) {
-    var time = new JsonOut(48 + shared.size());
+    var time = new JsonOut(96 + shared.size());
     time.raw(CREATED_AT).time(run.createdAtMicros()).raw(shared);
+    time.raw(ATTEMPT).number(run.deliveries()).raw(OFFSET);
     var frames = new Frames.Reader(run.frames());
     frames.skip(run.skip());
     for (int i = 0; i < run.count(); i++) {

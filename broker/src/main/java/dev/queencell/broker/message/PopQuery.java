@@ -1,6 +1,7 @@
 package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
@@ -34,6 +35,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
       Query query,
       UUID leaseId,
       int groupsMax,
+      int openMax,
       Caller caller,
       ApiConfig config) {
     var group = query.text("consumerGroup");
@@ -84,7 +86,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
             conflation,
             leaseId,
             groupsMax,
-            caller);
+            caller,
+            MessageTerms.ordinary(openMax));
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 

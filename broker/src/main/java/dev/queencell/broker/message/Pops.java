@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.http.ApiConfig;
@@ -93,7 +94,8 @@ public final class Pops implements AutoCloseable {
     var leaseId = header.apply(OwnerForward.LEASE_HEADER);
     var lease = leaseId == null ? null : Uuids.parse(leaseId);
     int groupsMax = GroupLimit.parse(header.apply(GroupLimit.HEADER));
-    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, caller, config);
+    int openMax = OpenLimit.parse(header.apply(OpenLimit.HEADER));
+    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, openMax, caller, config);
   }
 
   /** The reply while an operator has paused pops; else null. Only conflating consumers are told. */

@@ -92,6 +92,7 @@ final class TenantCopy {
       tx.onTables(table.name(), table.columnList(), table.renumbered()).change("copy/insert");
     }
     tx.change("copy/resume_clocks", snapshotMicros, clockMicros);
+    tx.change("copy/resume_open_messages", snapshotMicros);
     return rows;
   }
 

@@ -5,14 +5,13 @@ import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.writer.Group;
-import dev.queencell.broker.writer.Lease;
+import dev.queencell.broker.writer.GroupCursor;
 import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Queue;
 import dev.queencell.broker.writer.Term;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.UUID;
 
 /**
  * Builds a term's memory from one snapshot of the storage, after the fence has been cleared and
@@ -42,6 +41,9 @@ final class TermLoader {
     snapshot.groups().forEach(this::addGroup);
     snapshot.partitions(this::addPartition);
     snapshot.cursors(Limits.LEASE_SECONDS_MAX * 1_000L, this::addCursor);
+    var delivery = term.writer.delivery;
+    snapshot.openMessages(row -> delivery.load(cursor(row.partitionId(), row.groupId()), row));
+    snapshot.rates(row -> delivery.load(cursor(row.partitionId(), row.groupId()), row));
     snapshot.deadLetterSums().forEach(this::addDeadLetters);
     snapshot.traceSums().forEach(sum -> term.queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
     term.writer.entries.load(snapshot);
@@ -92,15 +94,14 @@ final class TermLoader {
     }
     var cursor = partition.addCursor(group, row.committed());
     cursor.revision = row.revision();
-    cursor.attempts = row.attempts();
-    cursor.attemptBase = row.attemptBase();
-    cursor.retries = row.retries();
-    if (row.leaseMs() > 0) {
-      var id = new UUID(row.leaseHigh(), row.leaseLow());
-      long deadlineNanos = term.clock.nanoTime() + row.leaseMs() * 1_000_000;
-      cursor.lease = new Lease(id, row.leaseEnd(), deadlineNanos);
-      term.writer.delivery.leases.watch(cursor);
-    }
+    cursor.load(term.writer.delivery, row);
+  }
+
+  /** Null for a cursor whose group or partition is deleted. */
+  private GroupCursor cursor(long partitionId, long groupId) {
+    var group = groups.get(groupId);
+    var partition = partitions.get(partitionId);
+    return group == null || partition == null ? null : partition.cursor(group);
   }
 
   /** A registered group without a row on a partition is at its beginning there. */
@@ -112,7 +113,7 @@ final class TermLoader {
           cursor = partition.addCursor(group, partition.firstOffset - 1);
         }
         if (cursor != null) {
-          term.writer.delivery.ready(cursor);
+          cursor.reconsider(term.writer.delivery);
         }
       }
     }

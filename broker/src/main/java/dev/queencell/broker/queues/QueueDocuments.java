@@ -31,7 +31,8 @@ record QueueDocuments(QueueView queue) {
             .put("pending", queue.pending())
             .put("processing", queue.processing())
             .put("deadLetter", queue.deadLetters());
-    return row().putAll(storage()).put("messages", messages);
+    var delivery = queue.options().leasesSpans() ? null : queue.options().delivery();
+    return row().putUnlessNull("delivery", delivery).putAll(storage()).put("messages", messages);
   }
 
   Document statusRow() {

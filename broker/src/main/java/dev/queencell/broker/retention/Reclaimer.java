@@ -97,6 +97,10 @@ public final class Reclaimer {
 
   private void stepOfGroup(Tx tx, GoneGroup group) throws SQLException {
     var partitions = groupWalk.next(tx, group.groupId(), group.queueId());
+    if (tx.change("reclaim_group_open_messages", group.groupId(), ids(partitions), batchSize)
+        == batchSize) {
+      return;
+    }
     tx.change("reclaim_group_cursors", group.groupId(), ids(partitions));
     if (!groupWalk.goesOn(partitions)) {
       tx.change("reclaim_group_done", group.groupId());
@@ -118,7 +122,8 @@ public final class Reclaimer {
         ids.stream().map(id -> new RetentionDue.Start(id, Long.MAX_VALUE, (short) 0)).toList();
     var array = ids.stream().mapToLong(Long::longValue).toArray();
     boolean all = segments.sweep(starts, batchSize) < batchSize;
-    for (var statement : List.of("reclaim_cursors", "reclaim_hashes", "reclaim_keys")) {
+    for (var statement :
+        List.of("reclaim_cursors", "reclaim_open_messages", "reclaim_hashes", "reclaim_keys")) {
       all = all && tx.change(statement, array, batchSize, batchSize) < batchSize;
     }
     if (all) {

@@ -83,6 +83,10 @@ public final class AckRules {
     BEHIND_FAILURE,
     /** The same call names its message as failed. */
     CONTRADICTED,
+    /** Its message is open, or its lease is over, but the lease does not hold the message. */
+    NOT_HELD,
+    /** Its message would become a dead letter, and could not be read. */
+    NOT_FILED,
     UNKNOWN,
     BEYOND_LEASE;
 

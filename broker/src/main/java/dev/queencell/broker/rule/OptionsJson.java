@@ -15,6 +15,9 @@ import tools.jackson.databind.node.ObjectNode;
 public final class OptionsJson {
   private static final String PAUSED = "paused";
 
+  /** Stays unless a call names it, since clients that don't know the option replace the rest. */
+  private static final String DELIVERY = "delivery";
+
   /** No option: the configure route adds the caller to the changes under this name. */
   private static final String PAUSER = "pauser";
 
@@ -42,7 +45,8 @@ public final class OptionsJson {
         current == null ? OptionTable.defaults() : Json.mapper().valueToTree(current);
     for (var option : OptionTable.ROWS) {
       var value = changes.path(option.name());
-      if (!option.name().equals(PAUSED) && (replace || !value.isMissingNode())) {
+      boolean resets = replace && !option.name().equals(DELIVERY);
+      if (!option.name().equals(PAUSED) && (resets || !value.isMissingNode())) {
         set(result, option, value);
       }
     }
@@ -50,6 +54,7 @@ public final class OptionsJson {
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
     Undeliverable.check(options, changes);
+    DeliveryOptions.check(options);
     return options;
   }
 

@@ -49,6 +49,12 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
             < nowMicros;
   }
 
+  /** Whether a message with a delay of its own, or with 0, is too old. */
+  public boolean isExpired(long createdAtMicros, int delaySeconds) {
+    long due = createdAtMicros + Math.max(delayMicros, delaySeconds * MICROS_PER_SECOND);
+    return ttlMicros > 0 && due + ttlMicros < nowMicros;
+  }
+
   /** How many messages of a segment, from one on, are too old before the first that is not. */
   public int expiredCount(Segment segment, int skip) {
     int index = skip;

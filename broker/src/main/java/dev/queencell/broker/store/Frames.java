@@ -234,6 +234,19 @@ public final class Frames {
       return bytes;
     }
 
+    /** The size of the frame. */
+    public int sizeBytes() {
+      return nextAt - at;
+    }
+
+    /** A copy of the frame as the only one of a segment. */
+    byte[] alone() {
+      var copy = Arrays.copyOfRange(frames, at, nextAt);
+      copy[FLAGS_AT] =
+          (byte) (delaySeconds > 0 ? flags | FLAG_SOME_DELAY : flags & ~FLAG_SOME_DELAY);
+      return copy;
+    }
+
     public long idHigh() {
       return (long) LONG.get(frames, at + 5);
     }

@@ -50,6 +50,20 @@ public record QueueOptions(
             oneOf = {LEASES_STRICT, LEASES_RELAXED},
             shownAtDefault = false)
         String leaseDurability,
+    @Option(
+            byDefault = DELIVERY_SPAN,
+            oneOf = {DELIVERY_SPAN, DELIVERY_SHARED, DELIVERY_ORDERED},
+            shownAtDefault = false)
+        String delivery,
+    @Option(byDefault = "0", unit = "messages", min = 0, max = 120_000, shownAtDefault = false)
+        int partitionConcurrency,
+    @Option(byDefault = "0", unit = "deliveries", min = 0, max = 1_000_000, shownAtDefault = false)
+        int partitionRate,
+    @Option(byDefault = "1", unit = "s", min = 1, max = 86_400, shownAtDefault = false)
+        int partitionRateSeconds,
+    @Option(byDefault = "0", unit = "ms", min = 0, shownAtDefault = false) int retryDelayMax,
+    @Option(byDefault = "0", unit = "s", min = 0, max = 31_536_000, shownAtDefault = false)
+        int emptyPartitionSeconds,
     @Option(byDefault = "{\"pops\":false,\"pushes\":false}", shownAtDefault = false) Paused paused,
     boolean ttlEnforced,
     boolean retryDelayEnforced,
@@ -90,6 +104,15 @@ public record QueueOptions(
   /** A lease is answered at once, and written only when it has lasted a while. */
   public static final String LEASES_RELAXED = "relaxed";
 
+  /** One consumer at a time holds the next messages of a partition. */
+  public static final String DELIVERY_SPAN = "span";
+
+  /** Each message has its own lease, and waits for no other. */
+  public static final String DELIVERY_SHARED = "shared";
+
+  /** Each message has its own lease, and overtakes no other. */
+  public static final String DELIVERY_ORDERED = "ordered";
+
   /** Lease of a queue that a push or pop created. */
   public static final int LEASE_TIME_IMPLICIT_SECONDS = 60;
 
@@ -104,9 +127,21 @@ public record QueueOptions(
     return ttlEnforced ? Math.max(0, ttl) : 0;
   }
 
-  /** How long a partition rests after a failure; 0 for not at all. */
-  public int retryDelayInForceMs() {
-    return retryDelayEnforced ? Math.max(0, retryDelay) : 0;
+  /**
+   * How long a message waits whose n-th delivery has failed. Under {@code retryDelayMax} the delay
+   * doubles with each delivery.
+   */
+  public long retryDelayMs(int deliveries) {
+    if (retryDelayMax == 0) {
+      return retryDelayEnforced ? Math.max(0, retryDelay) : 0;
+    }
+    int doublings = Math.clamp(deliveries - 1, 0, Integer.SIZE - 1);
+    return Math.clamp((long) retryDelay << doublings, 0, retryDelayMax);
+  }
+
+  /** Whether a lease covers a span of a partition, and not single messages. */
+  public boolean leasesSpans() {
+    return delivery.equals(DELIVERY_SPAN);
   }
 
   /** Whether {@code retry} and expired leases count towards {@code retryLimit}. */

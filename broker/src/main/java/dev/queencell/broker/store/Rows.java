@@ -80,7 +80,8 @@ public final class Rows {
    * A cursor with its lease.
    *
    * @param revision numbers the writes of this row, from 1; after the highest comes 2
-   * @param leaseEnd last leased offset; meaningless without a lease
+   * @param leaseEnd last leased offset, meaningless without a lease; with a lease for each message,
+   *     the highest offset handed out
    * @param leaseMs what is left of the lease; 0 for none
    */
   public record CursorRow(
@@ -95,6 +96,42 @@ public final class Rows {
       int attempts,
       long attemptBase,
       int retries) {}
+
+  /** The primary key of an open message. */
+  public record OpenKey(long partitionId, long groupId, long offset) {}
+
+  /**
+   * An open message. Times are those of the message clock.
+   *
+   * @param keyHigh with {@code keyLow} the key of its transaction id
+   * @param createdAtMicros the time of its segment
+   * @param leaseHigh with {@code leaseLow} its last lease; both 0 for none
+   * @param dueAtMicros the end of its lease if it is {@code leased}, else of its wait
+   * @param copyBytes the size of a straggler's copy, which only a {@link CopyRow} writes; or 0
+   */
+  public record OpenRow(
+      long partitionId,
+      long groupId,
+      long offset,
+      long keyHigh,
+      long keyLow,
+      long createdAtMicros,
+      long openedAtMicros,
+      long leaseHigh,
+      long leaseLow,
+      boolean leased,
+      long leasedAtMicros,
+      long dueAtMicros,
+      int deliveries,
+      int failures,
+      long firstDeliveredMicros,
+      int copyBytes) {}
+
+  /** A straggler's copy of its frame. */
+  public record CopyRow(long partitionId, long groupId, long offset, byte[] frame) {}
+
+  /** A cursor's recent deliveries, under {@code partitionRate}. */
+  public record RateRow(long partitionId, long groupId, byte[] log) {}
 
   /** A packed segment. */
   public record SegmentRow(

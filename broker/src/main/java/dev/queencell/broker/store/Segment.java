@@ -15,6 +15,10 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
     return base + count;
   }
 
+  public boolean holds(long offset) {
+    return offset >= base && offset < end();
+  }
+
   /** A reader that stands on the message at an offset. */
   public Frames.Reader frameAt(long offset) {
     return Frames.at(frames, (int) (offset - base));
@@ -27,20 +31,7 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
     if (count == 1) {
       return this;
     }
-    var frame = frameAt(offset);
-    var alone = new Frames.Writer(0);
-    alone.add(
-        frame.id(),
-        frame.transactionIsId() ? null : frame.transactionId(),
-        frame.traceId(),
-        frame.producer(),
-        frame.payload(),
-        frame.delaySeconds(),
-        frame.headers());
-    if (frame.isSqs()) {
-      alone.markSqs();
-    }
-    return new Segment(offset, 1, createdAtMicros, alone.toBytes());
+    return new Segment(offset, 1, createdAtMicros, frameAt(offset).alone());
   }
 
   /** The unpacked bytes of some segments. */

@@ -194,4 +194,10 @@ public final class SegmentReader implements StoredSegments {
         row.getLong("created_at_micros"),
         SegmentCodec.unpack(row.getShort("codec"), stored));
   }
+
+  @Override
+  public Optional<Segment> copy(long partitionId, long groupId, long offset) throws SQLException {
+    Tx.Row<Segment> alone = row -> new Segment(offset, 1, row.getLong(1), row.getBytes(2));
+    return tx.one("read_copy", alone, partitionId, groupId, offset);
+  }
 }

@@ -32,4 +32,7 @@ public interface StoredSegments {
    * by primary key find it.
    */
   long firstSince(Source source, long from, long to, long sinceMicros) throws SQLException;
+
+  /** A straggler's copy of its message, as a segment of its own. */
+  Optional<Segment> copy(long partitionId, long groupId, long offset) throws SQLException;
 }

@@ -23,7 +23,7 @@ public record AckByCount(
     if (cursor == null || cursor.lease.hasKeys()) {
       return true;
     }
-    AckGroup.readKeys(writer, cursor, waiter);
+    SpanAcks.readKeys(writer, cursor, waiter);
     return false;
   }
 
@@ -39,7 +39,7 @@ public record AckByCount(
   /**
    * A cycle that kept its lease and is sent again after a lost answer names a completed message.
    */
-  private boolean isRepeated(GroupCursor cursor) {
+  private boolean isRepeated(SpanCursor cursor) {
     if (!completed || transactionId == null || count == 0 || count == Integer.MAX_VALUE) {
       return false;
     }
@@ -50,9 +50,9 @@ public record AckByCount(
         && (lease.popNanos == 0 || lease.find(key, -1) >= 0);
   }
 
-  private GroupCursor held(Partition partition) {
+  private SpanCursor held(Partition partition) {
     var named = partition.queue.groups.get(group);
-    var cursor = named == null ? null : partition.cursor(named);
+    var cursor = named != null && partition.cursor(named) instanceof SpanCursor span ? span : null;
     boolean held =
         cursor != null && cursor.lease != null && cursor.lease.id.equals(AckGroup.leaseId(leaseId));
     return held ? cursor : null;

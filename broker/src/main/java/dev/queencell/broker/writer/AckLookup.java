@@ -44,7 +44,7 @@ final class AckLookup {
   private final Map<TransactionKey, NavigableSet<Long>> firstAbove = new HashMap<>();
 
   AckLookup(GroupCursor cursor, List<TransactionKey> acknowledged) {
-    this.committed = cursor.committed;
+    this.committed = cursor.passed();
     acknowledged.forEach(key -> keys.merge(key, 1, Integer::sum));
     this.source = cursor.partition.source();
     this.firstOffset = cursor.partition.firstOffset;

@@ -19,8 +19,8 @@ final class AckWork extends WriterWork<AckOutcome[]> {
 
   AckWork(UUID tenant, String groupName, PartitionId partitionId, List<AckItem> items) {
     super(tenant);
-    var rule = LeaseRule.of(items.getFirst().leaseId());
-    group = new AckGroup(tenant, partitionId, groupName, rule, items);
+
+    group = new AckGroup(tenant, partitionId, groupName, LeaseRule.NONE, items);
   }
 
   @Override
@@ -39,7 +39,8 @@ final class AckWork extends WriterWork<AckOutcome[]> {
     if (step == Step.READING) {
       return;
     }
-    var outcomes = step == Step.READY ? group.apply(writer) : refused(messages(), group.refusal);
+    var outcomes =
+        step == Step.READY ? group.acks.apply(writer) : refused(messages(), group.refusal);
     var queue = group.queue(writer);
     if (queue != null) {
       int succeeded = 0;

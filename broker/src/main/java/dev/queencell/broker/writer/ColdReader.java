@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -260,16 +261,44 @@ public final class ColdReader {
     return ids;
   }
 
-  /** Reads one message; empty when it is gone. */
-  void message(Partition partition, long offset, Consumer<Optional<Segment>> then) {
-    var source = partition.source();
-    read(
-        partition.queue.key.tenant(),
-        reader ->
-            reader.forward(source, offset, offset + 1, 1, FETCH_BYTES_MAX).stream()
-                .filter(segment -> segment.base() <= offset && offset < segment.end())
-                .map(segment -> segment.only(offset))
-                .findFirst(),
+  /**
+   * Reads the messages at the first of some ascending offsets, at least one, each as a segment of
+   * its own. The segment of a message that is gone is empty.
+   */
+  void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
+    var wanted = ScatteredRead.of(cursor, offsets);
+    read(cursor.group.queue.key.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
+  }
+
+  /**
+   * The same as {@link #fetch} for open messages, which may lie anywhere.
+   *
+   * @param gone is told the offset of each message that is stored no more
+   */
+  void fetchAt(
+      PopWork pop,
+      GroupCursor cursor,
+      List<Segment> before,
+      List<Long> offsets,
+      LongConsumer gone,
+      Runnable then) {
+    var partition = cursor.partition;
+    var wanted = ScatteredRead.of(cursor, offsets);
+    cursor.fetched = before;
+    readFor(
+        pop,
+        cursor,
+        (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
+        segments -> {
+          for (var segment : segments) {
+            if (segment.count() == 0) {
+              gone.accept(segment.base());
+            } else if (segment.base() >= partition.firstOffset) {
+              // Below the first offset it may be a straggler's copy, which is this group's alone.
+              cache.add(partition, segment);
+            }
+          }
+        },
         then);
   }
 

@@ -14,6 +14,8 @@ record CursorRest(Why why, Alarms.Alarm<Runnable> alarm) {
     /** Messages gather for a fuller batch. */
     WINDOW,
     /** Its last delivery failed. */
-    RETRY
+    RETRY,
+    /** It has had all deliveries that {@code partitionRate} allows. */
+    RATE
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Segment;
+import java.util.List;
 
 /**
  * The message that a group gives up on: it is looked for first, in memory or in PostgreSQL, then
@@ -23,12 +24,12 @@ final class DeadLetterFiling {
     if (cached != null) {
       segment = cached;
     } else if (readOffset != offset) {
-      delivery.reader.message(
-          cursor.partition,
-          offset,
+      delivery.reader.messages(
+          cursor,
+          List.of(offset),
           found -> {
             readOffset = offset;
-            segment = found.orElse(null);
+            segment = found.getFirst();
             then.run();
           });
       return true;
@@ -38,7 +39,7 @@ final class DeadLetterFiling {
 
   /** Whether the message was found; retention may have been faster. */
   boolean holds(long offset) {
-    return segment != null && offset >= segment.base() && offset < segment.end();
+    return segment != null && segment.holds(offset);
   }
 
   /** The size of the message that was found. */
@@ -54,6 +55,17 @@ final class DeadLetterFiling {
 
   /** Files the message, with a cause for people and the failures that were counted for it. */
   void file(Deliveries delivery, GroupCursor cursor, long offset, String cause, int failures) {
+    file(delivery, cursor, segment, offset, cause, failures);
+  }
+
+  /** The same for a message whose segment is at hand. */
+  static void file(
+      Deliveries delivery,
+      GroupCursor cursor,
+      Segment segment,
+      long offset,
+      String cause,
+      int failures) {
     var commit = delivery.commit;
     var partition = cursor.partition;
     var frame = segment.frameAt(offset);

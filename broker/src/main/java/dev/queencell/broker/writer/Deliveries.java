@@ -2,6 +2,8 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
 
 /**
  * Decides when a partition is ready for a group, and when it rests. Nothing polls: a push, an
@@ -19,8 +21,11 @@ public final class Deliveries {
   public final RecentErrors errors = new RecentErrors();
   final PopMatch match;
   final RoomWaits rooms = new RoomWaits(this);
+  final OpenBudget budget = new OpenBudget(this, Runtime.getRuntime().maxMemory());
+  final OpenChores chores;
   final TenantShares answers;
   final Clock clock;
+  private final MessageClock messageClock;
   final OpenCommit commit;
   final Alarms<Runnable> alarms;
   final ColdReader reader;
@@ -30,6 +35,8 @@ public final class Deliveries {
 
   Deliveries(
       OpenCommit commit,
+      MessageClock messageClock,
+      OpenChores.Appender appender,
       Alarms<Runnable> alarms,
       ColdReader reader,
       QueueDirectory directory,
@@ -38,6 +45,8 @@ public final class Deliveries {
       EngineConfig config) {
     this.clock = config.clock();
     this.commit = commit;
+    this.messageClock = messageClock;
+    this.chores = new OpenChores(this, appender);
     this.alarms = alarms;
     this.reader = reader;
     this.directory = directory;
@@ -45,6 +54,31 @@ public final class Deliveries {
     this.counters = counters;
     this.answers = config.shares().answers;
     this.match = new PopMatch(this, config.pace().pollHoldMs());
+  }
+
+  /** The time of the open commit, by which open messages fall due. */
+  long nowMicros() {
+    return commit.createdAtMicros();
+  }
+
+  /** The instant of an alarm for a time of the message clock; now for one that is past. */
+  long nanosAt(long micros) {
+    long now = clock.nanoTime();
+    return now + Math.max(0, messageClock.nanosAt(micros) - now);
+  }
+
+  /** Takes a stored open message into the memory of its cursor. */
+  public void load(GroupCursor cursor, OpenRow row) {
+    if (cursor instanceof MessageCursor messages) {
+      messages.load(this, row, messageClock.now());
+    }
+  }
+
+  /** Takes a cursor's stored deliveries into memory. */
+  public void load(GroupCursor cursor, RateRow row) {
+    if (cursor instanceof MessageCursor messages) {
+      messages.load(row, messageClock.now());
+    }
   }
 
   /** New messages: every group that reads the partition has something to deliver. */
@@ -66,7 +100,7 @@ public final class Deliveries {
 
   /** Lets a partition take its turn in its group, if there is anything to deliver. */
   public void ready(GroupCursor cursor) {
-    if (!cursor.isHeld() && (cursor.hasPending() || cursor.isBehindGap())) {
+    if (!cursor.isHeld() && (cursor.deliverable() > 0 || cursor.isBehindGap())) {
       cursor.lineUp(false);
       touch(cursor);
     }
@@ -105,19 +139,24 @@ public final class Deliveries {
     }
   }
 
-  /** Places a cursor anew; its lease and its rest end. */
-  public void move(GroupCursor cursor, long committed) {
-    leases.release(cursor);
+  /**
+   * Places a cursor anew, as if nothing had been delivered from there on; its leases and its rest
+   * end.
+   *
+   * @param sinceMicros stragglers written since then come again, also when their segments are gone
+   */
+  void move(GroupCursor cursor, long committed, long sinceMicros) {
     endRest(cursor);
     reader.drop(cursor);
-    cursor.moveTo(committed);
+    cursor.skipTo = 0;
+    cursor.moves++;
+    cursor.reset(this, committed, sinceMicros);
     commit.dirty(cursor);
-    ready(cursor);
   }
 
   /** Has a partition rest whose delivery has failed, if its queue asks for that. */
-  void restAfterFailure(GroupCursor cursor) {
-    long millis = cursor.partition.queue.options.retryDelayInForceMs();
+  void restAfterFailure(SpanCursor cursor) {
+    long millis = cursor.partition.queue.options.retryDelayMs(cursor.attempts);
     if (millis > 0) {
       rest(cursor, CursorRest.Why.RETRY, clock.nanoTime() + millis * 1_000_000);
     }
@@ -130,7 +169,7 @@ public final class Deliveries {
     cursor.fetching = false;
     cursor.group.fetching--;
 
-    if (!cursor.isHeld() && cursor.hasPending()) {
+    if (cursor.isReady()) {
       cursor.lineUp(true);
     }
     touch(cursor);

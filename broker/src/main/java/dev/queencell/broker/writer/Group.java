@@ -75,6 +75,9 @@ public final class Group {
   /** Cursors whose next segments are being read. */
   int fetching;
 
+  /** Open messages in all partitions, see {@link OpenBudget}. */
+  int openMessages;
+
   public Group(Queue queue, GroupRow row) {
     this.queue = queue;
     this.id = row.id();

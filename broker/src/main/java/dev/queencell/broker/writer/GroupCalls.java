@@ -126,9 +126,10 @@ public record GroupCalls(WriterCalls calls) {
         calls.onWriter(tenant, writer -> ends(writer.directory.find(tenant, queue), partition));
     var starts = new HashMap<Long, Long>();
     ends.forEach(end -> starts.put(end.partition, end.next));
+    long since = from == null ? Long.MAX_VALUE : GroupStart.micros(from);
     if (from != null && !ends.isEmpty()) {
       var one = ends.getFirst();
-      long since = GroupStart.micros(from);
+
       if (partition == null) {
         starts.putAll(calls.readSegments(reader -> reader.firstOffsetsSince(one.queue, since)));
       } else {
@@ -149,7 +150,7 @@ public record GroupCalls(WriterCalls calls) {
                   writer ->
                       writer.directory.admitsGroup(
                               tenant, writer.directory.find(tenant, queue), group, groupsMax)
-                          ? OptionalInt.of(move(writer, tenant, queue, group, some))
+                          ? OptionalInt.of(move(writer, tenant, queue, group, some, since))
                           : OptionalInt.empty())
               .orElseThrow(() -> GroupLimit.refusal(groupsMax));
     }
@@ -175,7 +176,8 @@ public record GroupCalls(WriterCalls calls) {
       UUID tenant,
       String queueName,
       String name,
-      List<Map.Entry<Long, Long>> starts) {
+      List<Map.Entry<Long, Long>> starts,
+      long sinceMicros) {
     var queue = writer.directory.find(tenant, queueName);
     int moved = 0;
     for (var start : starts) {
@@ -185,7 +187,9 @@ public record GroupCalls(WriterCalls calls) {
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
         writer.delivery.move(
-            cursor == null ? partition.addCursor(group, committed) : cursor, committed);
+            cursor == null ? partition.addCursor(group, committed) : cursor,
+            committed,
+            sinceMicros);
         moved++;
       }
     }
@@ -224,9 +228,7 @@ public record GroupCalls(WriterCalls calls) {
     }
     var cursors = GroupStates.cursors(group);
     for (var cursor : cursors) {
-      if (cursor.lease != null) {
-        writer.delivery.leases.release(cursor);
-      }
+      cursor.discard(writer.delivery);
       cursor.partition.removeCursor(cursor);
       // What only this group had not completed is wanted by nobody.
       writer.retention.completed(cursor.partition);

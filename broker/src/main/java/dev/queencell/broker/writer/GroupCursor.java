@@ -1,36 +1,25 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Segment;
 import java.util.List;
+import java.util.UUID;
 
 /**
- * How far a group has come in a partition, and who holds the next span. Touched by the queue's
- * writer only.
+ * How far a group has come in a partition, and who holds which messages. Each way of delivery is
+ * one subclass, which {@link #of} chooses; the rest of the writer knows only this interface.
+ * Touched by the writer's thread only.
  */
-public final class GroupCursor {
+public abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   public final Group group;
   public final Partition partition;
 
-  /** Highest completed offset; everything at or below it is final. */
+  /** The group needs no segment up to this offset. */
   public long committed;
-
-  /** The live lease, or null. */
-  public Lease lease;
-
-  /** Delivery attempts of the batch that began at {@link #attemptBase}. */
-  public int attempts;
-
-  public long attemptBase = -1;
-
-  /** What has been counted towards {@code retryLimit} for the batch at the cursor. */
-  public int retries;
-
-  /** Leases in a row that have ended without a word, see {@link LeaseEnd}. */
-  int unanswered;
-
-  /** Up to here messages are leased one by one; -1: nowhere. */
-  long singlyUpTo = -1;
 
   /** Number of the last write of the stored row; 0: there is none yet. */
   public int revision;
@@ -59,6 +48,36 @@ public final class GroupCursor {
   /** Offsets below are known to be gone, though not completed; 0 when nothing is known. */
   long skipTo;
 
+  /**
+   * The delivery of the oldest message that is not completed.
+   *
+   * @param leaseId null without a lease
+   * @param holder who popped; null without a lease, and for a lease of an earlier term
+   * @param retryInNanos 0 outside of a {@code retryDelay}
+   * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
+   * @param limited a limit of the partition, or the bound of open messages, holds messages back
+   */
+  record Head(
+      UUID leaseId,
+      Caller holder,
+      long leaseLeftNanos,
+      int attempts,
+      int failures,
+      long retryInNanos,
+      long sinceMicros,
+      boolean limited) {}
+
+  /** How many spans or messages a renewal has found alive, and the time left to the first. */
+  record Renewal(int count, long earliestNanos) {}
+
+  static GroupCursor of(Group group, Partition partition, long committed) {
+    return switch (partition.queue.options.delivery()) {
+      case QueueOptions.DELIVERY_SHARED -> new SharedCursor(group, partition, committed);
+      case QueueOptions.DELIVERY_ORDERED -> new OrderedCursor(group, partition, committed);
+      default -> new SpanCursor(group, partition, committed);
+    };
+  }
+
   GroupCursor(Group group, Partition partition, long committed) {
     this.group = group;
     this.partition = partition;
@@ -68,23 +87,6 @@ public final class GroupCursor {
   /** Its row is written once more. After the highest number comes 2, since 1 is a row's first. */
   void nextRevision() {
     revision = revision == Integer.MAX_VALUE ? 2 : revision + 1;
-  }
-
-  /** Places it anew, as if nothing had been delivered from there on. It must not be leased. */
-  public void moveTo(long newCommitted) {
-    pass(newCommitted);
-    singlyUpTo = -1;
-    skipTo = 0;
-    fetched = List.of();
-    moves++;
-  }
-
-  /** Completes everything up to an offset, whatever was counted for the message at the cursor. */
-  void pass(long last) {
-    committed = last;
-    attempts = 0;
-    retries = 0;
-    unanswered = 0;
   }
 
   /** Enters the group's ready list, unless it stands there. */
@@ -104,15 +106,10 @@ public final class GroupCursor {
     return moves;
   }
 
-  /** Whether messages have been handed to the group here. */
-  public boolean wasDelivered() {
-    return attemptBase >= 0;
-  }
-
   /** The segment that holds an offset, if it is in memory; else null. */
   Segment segmentAt(long offset) {
     for (var segment : fetched) {
-      if (offset >= segment.base() && offset < segment.end()) {
+      if (segment.holds(offset)) {
         return segment;
       }
     }
@@ -121,19 +118,7 @@ public final class GroupCursor {
 
   /** Whether pops must pass the cursor over, even with messages pending. */
   boolean isHeld() {
-    return lease != null
-        || fetching
-        || rest != null
-        || gone
-        || group.seeding
-        || group.queue.options.paused().pops();
-  }
-
-  /** How long the partition still rests after a failure; 0 when it does not. */
-  public long untilRetryNanos(long nanoTime) {
-    return rest == null || rest.why() != CursorRest.Why.RETRY
-        ? 0
-        : Math.max(0, rest.alarm().at - nanoTime);
+    return fetching || rest != null || gone || group.seeding || group.queue.options.paused().pops();
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */
@@ -141,49 +126,121 @@ public final class GroupCursor {
     return rest != null && rest.why() == CursorRest.Why.WINDOW;
   }
 
-  /** Where the next delivery begins. */
-  public long nextWanted() {
-    return Math.max(Math.max(committed + 1, partition.firstOffset), skipTo);
+  /** The first message that has never been handed out, or that a span delivers next. */
+  long nextWanted() {
+    return Math.max(Math.max(passed() + 1, partition.firstOffset), skipTo);
   }
 
-  public boolean hasPending() {
-    return nextWanted() < partition.nextOffset;
+  /** The messages from {@link #nextWanted} on. */
+  long undelivered() {
+    return Math.max(0, partition.nextOffset - nextWanted());
+  }
+
+  /** The messages that the group has yet to complete. */
+  long pending() {
+    return undelivered() + openCount();
+  }
+
+  boolean hasPending() {
+    return pending() > 0;
+  }
+
+  /** Whether a pop may find a message here now. */
+  boolean isReady() {
+    return !isHeld() && deliverable() > 0;
   }
 
   /** Whether retention has emptied the partition ahead of the cursor. */
   boolean isBehindGap() {
-    return partition.firstOffset == partition.nextOffset && committed + 1 < partition.nextOffset;
+    return partition.firstOffset == partition.nextOffset && passed() + 1 < partition.nextOffset;
   }
 
-  public long pending() {
-    return Math.max(0, partition.nextOffset - nextWanted());
-  }
+  // Position and counts.
 
-  /** The last leased offset; -1 without a lease. */
-  long leaseEnd() {
-    return lease == null ? -1 : lease.end;
-  }
+  /** The offset up to which every message is completed or open. */
+  abstract long passed();
 
-  /** Messages under the live lease that are not completed. */
-  long processing() {
-    return lease == null
-        ? 0
-        : Math.max(0, lease.end - Math.max(committed, partition.firstOffset - 1));
-  }
+  /** Moves {@link #passed} on; the messages between that are not open count as completed. */
+  abstract void pass(long last);
 
-  CursorRow toRow(long nanoTime) {
-    boolean leased = lease != null;
-    return new CursorRow(
-        partition.id,
-        group.id,
-        revision,
-        committed,
-        leased ? lease.id.getMostSignificantBits() : 0,
-        leased ? lease.id.getLeastSignificantBits() : 0,
-        leaseEnd(),
-        leased ? Math.max(1, (lease.deadlineNanos - nanoTime) / 1_000_000) : 0,
-        attempts,
-        attemptBase,
-        retries);
-  }
+  /** The most messages that a pop could get now, were the cursor not held. */
+  abstract long deliverable();
+
+  /** Open messages, which only a lease for each message has. */
+  abstract int openCount();
+
+  /** Open messages that wait for a retry or for their own delay. */
+  abstract int waitingCount();
+
+  /** Messages that are leased and not completed. */
+  public abstract long processing();
+
+  /** The oldest message that is not completed; the partition's end without one. */
+  abstract long firstPending();
+
+  abstract boolean isPending(long offset);
+
+  /** Whether the group has yet to complete a message of a segment. */
+  abstract boolean needs(Segment segment);
+
+  /** Whether messages have been handed to the group here. */
+  abstract boolean wasDelivered();
+
+  /** Whether nothing would be lost with the cursor of an empty partition. */
+  abstract boolean isIdle(long nowMicros);
+
+  abstract Head head(Deliveries delivery);
+
+  /** What the status of each message follows from. */
+  abstract ReadPosition position(Deliveries delivery);
+
+  // Consumers.
+
+  /** Offers a pop what there is; or begins a read or a rest. The cursor is not held. */
+  abstract void look(PopClaims claims);
+
+  abstract Acks acks(AckGroup request);
+
+  /** Moves the deadlines of a lease on, never back. */
+  abstract Renewal renew(Deliveries delivery, UUID leaseId, int seconds);
+
+  /**
+   * Ends a lease whose answer never reached its consumer, so that no attempt is counted.
+   *
+   * @param popNanos when the pop came, since pops may share a lease id; 0 for any pop
+   */
+  abstract void giveBack(Deliveries delivery, UUID leaseId, long popNanos);
+
+  // People and retention.
+
+  /** Ends a lease, or any for null, without counting a failure; false when there is none. */
+  abstract boolean endLease(Deliveries delivery, UUID leaseId);
+
+  /** Whether a person may make a message a dead letter. */
+  abstract boolean mayGiveUp(long offset);
+
+  /** What has been counted towards {@code retryLimit} for such a message. */
+  abstract int failuresOf(long offset);
+
+  /** Completes such a message. */
+  abstract void giveUp(Deliveries delivery, long offset);
+
+  /** Ends all leases and counts, and starts behind an offset; see {@link Deliveries#move}. */
+  abstract void reset(Deliveries delivery, long newCommitted, long sinceMicros);
+
+  /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */
+  public abstract void reconsider(Deliveries delivery);
+
+  /** Lets go of leases and alarms, and writes nothing: the group or the queue is deleted. */
+  abstract void discard(Deliveries delivery);
+
+  // Rows.
+
+  abstract CursorRow toRow(long nanoTime);
+
+  /** Adds the rows of what has changed, under the current revision. */
+  abstract void write(Commit rows, long nanoTime);
+
+  /** Takes on what the stored row says beside offset and revision. */
+  public abstract void load(Deliveries delivery, CursorRow row);
 }

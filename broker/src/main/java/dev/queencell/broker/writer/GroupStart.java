@@ -43,7 +43,8 @@ public final class GroupStart {
 
   private static void subscribe(Deliveries delivery, Group group, PopRequest request) {
     group.registered = true;
-    group.conflation = request.conflation() && !group.isQueueMode();
+    group.conflation =
+        request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
     if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
       group.mode = ALL;
       group.subscribedFromMicros = 0;

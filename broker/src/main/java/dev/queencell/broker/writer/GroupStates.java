@@ -60,36 +60,46 @@ record GroupStates(Writer writer) {
 
   private GroupState.Cursor of(GroupCursor cursor) {
     var partition = cursor.partition;
-    long next = cursor.nextWanted();
-    var cached = cursor.hasPending() ? partition.cachedAt(next) : null;
+    var head = cursor.head(writer.delivery);
+    long completed = cursor.passed() + 1 - cursor.openCount();
     return new GroupState.Cursor(
         partition.name,
         new PartitionId(partition.queue.id, partition.id),
         cursor.pending(),
-        next,
-        cached == null
-            ? null
-            : instant(Visibility.dueMicros(cached, next, partition.queue.options)),
-        cursor.committed + 1,
-        cursor.wasDelivered() && cursor.committed >= 0,
-        cursor.lease != null || cursor.hasPending() ? delivery(cursor) : GroupState.Delivery.NONE);
+        cursor.firstPending(),
+        dueAt(cursor, head),
+        completed,
+        cursor.wasDelivered() && completed > 0,
+        new GroupState.Open(cursor.openCount(), cursor.processing(), cursor.waitingCount()),
+        head.leaseId() != null || cursor.hasPending()
+            ? delivery(cursor, head)
+            : GroupState.Delivery.NONE);
   }
 
-  private GroupState.Delivery delivery(GroupCursor cursor) {
-    var lease = cursor.lease;
+  private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
+    var options = cursor.partition.queue.options;
+    long first = cursor.firstPending();
+    var cached = cursor.hasPending() ? cursor.partition.cachedAt(first) : null;
+    if (cached != null) {
+      return instant(Visibility.dueMicros(cached, first, options));
+    }
+    // Only a straggler has outlived its segment.
+    return first < cursor.partition.firstOffset ? instant(head.sinceMicros()) : null;
+  }
+
+  private GroupState.Delivery delivery(GroupCursor cursor, GroupCursor.Head head) {
     var now = writer.clock.instant();
-    long nanoTime = writer.clock.nanoTime();
-    long untilRetry = cursor.untilRetryNanos(nanoTime);
-    int attempts = lease != null || cursor.attemptBase == cursor.nextWanted() ? cursor.attempts : 0;
-    var failure = attempts > 0 || cursor.retries > 0 ? writer.delivery.errors.of(cursor) : null;
+    boolean tried = head.attempts() > 0 || head.failures() > 0;
+    var failure = tried ? writer.delivery.errors.of(cursor) : null;
     return new GroupState.Delivery(
-        lease == null ? null : lease.id,
-        lease == null ? null : now.plusNanos(lease.deadlineNanos - nanoTime),
-        lease == null ? null : lease.holder,
-        attempts,
-        cursor.retries,
-        untilRetry == 0 ? null : now.plusNanos(untilRetry),
+        head.leaseId(),
+        head.leaseId() == null ? null : now.plusNanos(head.leaseLeftNanos()),
+        head.holder(),
+        head.attempts(),
+        head.failures(),
+        head.retryInNanos() == 0 ? null : now.plusNanos(head.retryInNanos()),
         cursor.isGathering(),
+        head.limited(),
         failure == null
             ? null
             : new GroupState.Failure(failure.offset(), failure.text(), failure.atMicros()));
@@ -185,10 +195,10 @@ record GroupStates(Writer writer) {
     return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
   }
 
-  private static List<GroupCursor> judged(Group group) {
+  private List<GroupCursor> judged(Group group) {
     return cursors(group).stream()
         .filter(GroupCursor::hasPending)
-        .sorted(Comparator.comparingInt(cursor -> -cursor.attempts))
+        .sorted(Comparator.comparingInt(cursor -> -cursor.head(writer.delivery).attempts()))
         .limit(CURSORS_JUDGED_MAX)
         .toList();
   }

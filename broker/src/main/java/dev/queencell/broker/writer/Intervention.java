@@ -52,9 +52,7 @@ abstract class Intervention extends WriterWork<Outcome> {
 
     @Override
     void actOn(Writer writer, GroupCursor cursor) {
-      long first = cursor.nextWanted();
-      boolean isNext = cursor.group.conflation ? offset >= first : offset == first;
-      if (!isNext || offset >= cursor.partition.nextOffset) {
+      if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset) {
         finish(writer, Outcome.NOT_FIRST);
       } else if (filing.reads(writer.delivery, cursor, offset, () -> writer.resume(this))) {
         writer.hold(this);
@@ -62,8 +60,8 @@ abstract class Intervention extends WriterWork<Outcome> {
         var failure = writer.delivery.errors.of(cursor);
         boolean failed = failure != null && failure.offset() == offset;
         var error = failed ? cause + ": " + failure.text() : cause;
-        filing.file(writer.delivery, cursor, offset, error, cursor.retries);
-        writer.delivery.move(cursor, offset);
+        filing.file(writer.delivery, cursor, offset, error, cursor.failuresOf(offset));
+        cursor.giveUp(writer.delivery, offset);
         finish(writer, Outcome.DONE);
       } else {
         finish(writer, Outcome.NOT_FIRST);
@@ -81,14 +79,7 @@ abstract class Intervention extends WriterWork<Outcome> {
 
     @Override
     void actOn(Writer writer, GroupCursor cursor) {
-      if (cursor.lease == null || (leaseId != null && !leaseId.equals(cursor.lease.id))) {
-        finish(writer, Outcome.NOT_LEASED);
-        return;
-      }
-      writer.delivery.leases.release(cursor);
-      writer.commit.dirty(cursor);
-      writer.delivery.ready(cursor);
-      finish(writer, Outcome.DONE);
+      finish(writer, cursor.endLease(writer.delivery, leaseId) ? Outcome.DONE : Outcome.NOT_LEASED);
     }
   }
 }

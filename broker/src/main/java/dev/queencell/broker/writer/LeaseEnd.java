@@ -46,7 +46,7 @@ final class LeaseEnd {
   }
 
   /** Ends a cursor's lease whose deadline has passed. */
-  static void expired(Deliveries delivery, GroupCursor cursor) {
+  static void expired(Deliveries delivery, SpanCursor cursor) {
     var lease = cursor.lease;
     boolean single = cursor.group.conflation || lease.end <= cursor.nextWanted();
     var options = cursor.partition.queue.options;
@@ -74,7 +74,7 @@ final class LeaseEnd {
    * right.
    */
   private static void giveUp(
-      Deliveries delivery, GroupCursor cursor, Lease lease, DeadLetterFiling poison) {
+      Deliveries delivery, SpanCursor cursor, Lease lease, DeadLetterFiling poison) {
     boolean files = cursor.partition.queue.options.deadLetters();
     Runnable again = () -> giveUp(delivery, cursor, lease, poison);
     if (cursor.lease != lease || (files && poison.reads(delivery, cursor, lease.end, again))) {
@@ -84,7 +84,12 @@ final class LeaseEnd {
       cursor.pass(lease.end);
     } else if (poison.holds(lease.end)) {
       int leases = Math.max(cursor.retries, cursor.unanswered) + 1;
-      poison.file(delivery, cursor, lease.end, cause(cursor), leases);
+      poison.file(
+          delivery,
+          cursor,
+          lease.end,
+          cause(cursor.partition.queue.options, cursor.unanswered),
+          leases);
       cursor.pass(lease.end);
     }
     delivery.leases.release(cursor);
@@ -92,9 +97,10 @@ final class LeaseEnd {
     delivery.ready(cursor);
   }
 
-  private static String cause(GroupCursor cursor) {
-    return cursor.partition.queue.options.countsDeliveries()
+  /** The error of a dead letter that its expired leases have made. */
+  static String cause(QueueOptions options, int unanswered) {
+    return options.countsDeliveries()
         ? "Retries exhausted: the lease of the last delivery expired without an acknowledgement"
-        : "%d leases in a row expired without an acknowledgement".formatted(cursor.unanswered + 1);
+        : "%d leases in a row expired without an acknowledgement".formatted(unanswered + 1);
   }
 }

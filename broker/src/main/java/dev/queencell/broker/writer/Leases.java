@@ -24,10 +24,10 @@ public final class Leases {
     this.delivery = delivery;
   }
 
-  /** Watches over a cursor's lease; also for one that was loaded. */
-  public void watch(GroupCursor cursor) {
+  /** Watches over a span's lease; also for one that was loaded. */
+  void watch(SpanCursor cursor) {
     var lease = cursor.lease;
-    byId.computeIfAbsent(lease.id, key -> new ArrayList<>(1)).add(cursor);
+    add(lease.id, cursor);
     long first =
         lease.unwritten
             ? Math.min(lease.deadlineNanos, delivery.clock.nanoTime() + YOUNG_NANOS)
@@ -35,7 +35,7 @@ public final class Leases {
     lease.alarm = delivery.alarms.at(first, () -> due(cursor, lease));
   }
 
-  private void due(GroupCursor cursor, Lease lease) {
+  private void due(SpanCursor cursor, Lease lease) {
     if (cursor.lease != lease) {
       return;
     }
@@ -55,29 +55,38 @@ public final class Leases {
   void writeAll() {
     for (var holders : byId.values()) {
       for (var cursor : holders) {
-        if (cursor.lease.unwritten) {
+        if (cursor instanceof SpanCursor span && span.lease.unwritten) {
           delivery.commit.dirty(cursor);
         }
       }
     }
   }
 
-  /** Ends a cursor's lease, if any, in memory; the caller decides what is written and delivered. */
-  public void release(GroupCursor cursor) {
+  /** Ends a span's lease, if any, in memory; the caller decides what is written and delivered. */
+  void release(SpanCursor cursor) {
     var lease = cursor.lease;
-    if (lease == null) {
-      return;
-    }
-    cursor.lease = null;
-    lease.alarm.cancel();
-    var holders = byId.get(lease.id);
-    if (holders.remove(cursor) && holders.isEmpty()) {
-      byId.remove(lease.id);
+    if (lease != null) {
+      cursor.lease = null;
+      lease.alarm.cancel();
+      remove(lease.id, cursor);
     }
   }
 
-  /** The cursors that a lease id covers for a tenant. */
-  private List<GroupCursor> held(UUID tenant, UUID leaseId) {
+  /** A lease holds messages of a cursor from now on. */
+  void add(UUID leaseId, GroupCursor cursor) {
+    byId.computeIfAbsent(leaseId, _ -> new ArrayList<>(1)).add(cursor);
+  }
+
+  /** A lease holds no message of a cursor any more. */
+  void remove(UUID leaseId, GroupCursor cursor) {
+    var holders = byId.get(leaseId);
+    if (holders.remove(cursor) && holders.isEmpty()) {
+      byId.remove(leaseId);
+    }
+  }
+
+  /** The cursors that a lease id covers for a tenant; a copy. */
+  List<GroupCursor> held(UUID tenant, UUID leaseId) {
     var held = new ArrayList<GroupCursor>();
     for (var cursor : byId.getOrDefault(leaseId, List.of())) {
       if (cursor.group.queue.key.tenant().equals(tenant)) {
@@ -89,21 +98,12 @@ public final class Leases {
 
   /** Moves the ends of a lease on, never back. */
   public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
-    long now = delivery.clock.nanoTime();
-    long wished = now + seconds * 1_000_000_000L;
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
     for (var cursor : held(tenant, leaseId)) {
-      var lease = cursor.lease;
-      if (lease.deadlineNanos - now <= 0) {
-        continue;
-      }
-      if (wished - lease.deadlineNanos > 0) {
-        lease.deadlineNanos = wished;
-        delivery.commit.dirty(cursor);
-      }
-      renewed++;
-      earliest = Math.min(earliest, lease.deadlineNanos - now);
+      var renewal = cursor.renew(delivery, leaseId, seconds);
+      renewed += renewal.count();
+      earliest = Math.min(earliest, renewal.earliestNanos());
     }
     return new ExtendOutcome(
         renewed, renewed == 0 ? null : delivery.clock.instant().plusNanos(earliest));
@@ -113,34 +113,22 @@ public final class Leases {
   void drop(Queue queue) {
     for (var partition : queue.partitions.values()) {
       for (var cursor : partition.cursors()) {
-        release(cursor);
+        cursor.discard(delivery);
       }
     }
   }
 
   /** Takes back what was leased to a pop but never reached its consumer. */
   void giveBack(PopWork pop, UUID leaseId) {
-    for (var cursor : held(pop.tenant, leaseId)) {
-      if (cursor.lease.popNanos == pop.cameNanos || cursor.lease.popNanos == 0) {
-        giveBack(cursor);
-      }
-    }
+    held(pop.tenant, leaseId).forEach(cursor -> cursor.giveBack(delivery, leaseId, pop.cameNanos));
   }
 
   /** Takes back the leases of an id that a pop names again: the first answer was lost. */
   void askedAgain(PopWork pop) {
     for (var cursor : held(pop.tenant, pop.request.leaseId())) {
       if (cursor.group.name.equals(pop.request.group())) {
-        giveBack(cursor);
+        cursor.giveBack(delivery, pop.request.leaseId(), 0);
       }
     }
-  }
-
-  private void giveBack(GroupCursor cursor) {
-    release(cursor);
-    // The consumer never saw it, so that this was no attempt.
-    cursor.attempts = Math.max(0, cursor.attempts - 1);
-    delivery.commit.dirty(cursor);
-    delivery.ready(cursor);
   }
 }

@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.PartitionWrite;
 import dev.queencell.broker.engine.PartitionWrite.Place;
-import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.store.Segment;
@@ -121,18 +120,8 @@ public record LogCalls(WriterCalls calls) {
   }
 
   private static Readers readersOf(Writer writer, Partition partition) {
-    var positions = Stream.of(partition.cursors()).map(cursor -> positionOf(writer, cursor));
+    var positions = Stream.of(partition.cursors()).map(cursor -> cursor.position(writer.delivery));
     return new Readers(Readers.Mode.of(partition.queue.groups.keySet()), positions.toList());
-  }
-
-  private static ReadPosition positionOf(Writer writer, GroupCursor cursor) {
-    long leftNanos =
-        cursor.lease == null ? 0 : cursor.lease.deadlineNanos - writer.clock.nanoTime();
-    return new ReadPosition(
-        cursor.group.name,
-        cursor.committed,
-        leftNanos > 0 ? cursor.lease.end : -1,
-        writer.clock.instant().plusNanos(leftNanos));
   }
 
   /**

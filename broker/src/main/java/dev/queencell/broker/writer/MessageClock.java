@@ -31,4 +31,9 @@ public final class MessageClock {
   long now() {
     return baseMicros + (clock.nanoTime() - baseNanos) / 1_000;
   }
+
+  /** The monotonic instant from which on no stamp is below a time. */
+  long nanosAt(long micros) {
+    return baseNanos + (micros - baseMicros) * 1_000;
+  }
 }

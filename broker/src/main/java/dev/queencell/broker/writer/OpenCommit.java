@@ -75,9 +75,7 @@ public final class OpenCommit {
   /** Writes a cursor as it is when the commit is closed. */
   public void dirty(GroupCursor cursor) {
     cursor.partition.usedAtSeconds = (int) (createdAtMicros / 1_000_000);
-    if (cursor.lease != null) {
-      cursor.lease.unwritten = false;
-    }
+
     if (!cursor.dirty) {
       cursor.dirty = true;
       dirtyCursors.add(cursor);
@@ -89,7 +87,7 @@ public final class OpenCommit {
     for (var cursor : dirtyCursors) {
       cursor.dirty = false;
       cursor.nextRevision();
-      rows.cursor(cursor.toRow(nanoTime));
+      cursor.write(rows, nanoTime);
       changed.accept(cursor.partition);
     }
     dirtyCursors.clear();

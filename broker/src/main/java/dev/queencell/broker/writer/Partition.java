@@ -142,12 +142,12 @@ public final class Partition {
   }
 
   /** Whether the partition is empty, and no lease, read or commit needs it. */
-  boolean isIdle() {
+  boolean isIdle(long nowMicros) {
     if (firstOffset < nextOffset || sweepDue || windowLoading || windowPins > 0) {
       return false;
     }
     for (var cursor : cursors) {
-      if (cursor.lease != null || cursor.fetching || cursor.dirty) {
+      if (!cursor.isIdle(nowMicros) || cursor.fetching || cursor.dirty) {
         return false;
       }
     }
@@ -168,7 +168,7 @@ public final class Partition {
     int at = cursorsBefore(group);
     var grown = Arrays.copyOf(cursors, cursors.length + 1);
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
-    grown[at] = new GroupCursor(group, this, committed);
+    grown[at] = GroupCursor.of(group, this, committed);
     cursors = grown;
     return grown[at];
   }

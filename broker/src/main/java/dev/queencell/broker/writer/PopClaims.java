@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest.Width;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
@@ -15,21 +16,14 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The claims of one pop: spans of partitions, from the cursors on, without gaps, within the pop's
- * budget of messages and the answer's budget of bytes. First they are only offered, so that a pop
- * that has to wait for a read leaves them to others. Taking leases them (or, with auto-ack,
- * completes them) in memory and marks the cursors for the open commit. Used by the writer's thread,
- * for one pop.
+ * The claims of one pop: what cursors offer it, within the pop's budget of messages and the
+ * answer's budget of bytes. First they are only offered, so that a pop that has to wait for a read
+ * leaves them to others. Taking leases them (or, with auto-ack, completes them) in memory and marks
+ * the cursors for the open commit. Used by the writer's thread, for one pop.
  */
 final class PopClaims {
   /** An answer is closed behind the message that passes this, or its tenant's allowance. */
   private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
-
-  /** Hidden segments that are passed in memory on the way to the newest that may be seen. */
-  private static final int NEWEST_LOOKS_MAX = 64;
-
-  /** How long a partition rests at most whose newest messages are all hidden. */
-  private static final long NEWEST_REST_MICROS_MAX = 1_000_000;
 
   /** A message that waited for longer shows that its consumers fall behind. */
   private static final long BEHIND_MICROS = 50_000;
@@ -37,12 +31,14 @@ final class PopClaims {
   /** Reads that one pop may set off per pass. */
   private static final int READS_MAX = 8;
 
-  private static final long NANOS_PER_SECOND = 1_000_000_000L;
+  final Deliveries delivery;
+  final PopWork pop;
+  final long nanoTime;
+  final UUID leaseId;
 
-  private final Deliveries delivery;
-  private final PopWork pop;
-  private final long nanoTime;
-  private final UUID leaseId;
+  /** The messages that the offers so far would open. */
+  int opening;
+
   private final List<Offer> offers = new ArrayList<>(1);
   private final Set<GroupCursor> reading = new LinkedHashSet<>(0);
 
@@ -64,8 +60,15 @@ final class PopClaims {
 
   private boolean lacksRoom;
 
-  /** A span that may be taken. */
-  private record Offer(GroupCursor cursor, List<Run> runs, int count, long last) {}
+  /** Messages of one partition that may be taken. */
+  sealed interface Offer permits SpanOffer, MessageOffer {
+    GroupCursor cursor();
+
+    int count();
+
+    /** Leases the messages, or with auto-ack completes them, in the open commit. */
+    List<Run> take();
+  }
 
   PopClaims(Deliveries delivery, PopWork pop, long nanoTime) {
     this.delivery = delivery;
@@ -103,8 +106,7 @@ final class PopClaims {
   }
 
   private boolean waitsForRoom(GroupCursor cursor) {
-    boolean waits =
-        bytesMax == 0 && cursor.fetched.isEmpty() && !cursor.isHeld() && cursor.hasPending();
+    boolean waits = bytesMax == 0 && cursor.fetched.isEmpty() && cursor.isReady();
     lacksRoom |= waits;
     return waits;
   }
@@ -144,157 +146,69 @@ final class PopClaims {
     if (cursor.fetching) {
       reading.add(cursor);
       if (patient) {
-        long there = cursor.group.conflation ? 1 : Math.max(1, cursor.pending());
+        long there = Math.max(1, cursor.deliverable());
         coming += (int) Math.min(wanted - coming, there);
       }
     }
   }
 
   private void look(GroupCursor cursor) {
-    var visible = Visibility.of(cursor.partition.queue.options, delivery.commit.createdAtMicros());
+    var visible = visibility(cursor);
     if (cursor.isBehindGap()) {
       // The messages that the cursor still wanted are gone for good; its row says so from here on.
       PopTtl.complete(delivery, cursor, cursor.partition.nextOffset);
     } else if (visible.ttlMicros() > 0) {
       PopTtl.stepOver(delivery, cursor, visible);
     }
-    if (cursor.fetching || !cursor.hasPending()) {
-      return;
-    }
-    if (cursor.group.conflation) {
-      claimNewest(cursor, visible);
-    } else {
-      claimSpan(cursor, visible);
+    if (!cursor.fetching && cursor.hasPending()) {
+      cursor.look(this);
     }
   }
 
-  private void claimSpan(GroupCursor cursor, Visibility visible) {
-    var partition = cursor.partition;
-    var runs = new ArrayList<Run>(1);
-    long start = cursor.nextWanted();
-    long offset = start;
-    boolean singly = start <= cursor.singlyUpTo && !pop.request.autoAck();
-    int left = singly ? 1 : wanted - coming;
+  Visibility visibility(GroupCursor cursor) {
+    return Visibility.of(cursor.partition.queue.options, delivery.nowMicros());
+  }
 
-    var seen = new ArrayList<Segment>(1);
+  /** The messages that the pop still wants, beside those that its reads will bring. */
+  int wanted() {
+    return wanted - coming;
+  }
 
-    boolean missing = false;
-    boolean hidden = false;
-    while (!hidden && left > 0 && bytes < bytesMax && offset < partition.nextOffset) {
-      var segment = cursor.segmentAt(offset);
-      if (segment == null) {
-        missing = true;
-        break;
-      }
-      seen.add(segment);
-      int skip = (int) (offset - segment.base());
-      if (offset == start && rests(cursor, segment, skip, visible)) {
-        return;
-      }
-      int there = Math.min(left, segment.count() - skip);
-      int count =
-          visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
-      hidden = count < there;
-      if (count > 0) {
-        count = fit(segment, skip, count);
-        runs.add(Run.of(segment, skip, count));
-        left -= count;
+  /** The messages of all offers. */
+  int messages() {
+    return messages;
+  }
 
-        offset += count;
-      }
-    }
-    if (missing && (runs.isEmpty() || (patient && bytes < allowance))) {
-      delivery.reader.fetch(pop, cursor, seen, offset, left, () -> delivery.fetched(cursor));
-      return;
-    }
+  /** Whether the answer takes one more message. */
+  boolean hasRoom() {
+    return bytes < bytesMax;
+  }
 
-    offer(new Offer(cursor, runs, (int) (offset - start), offset - 1));
+  /** Whether the pop rather waits for a read than takes fewer messages. */
+  boolean waitsForReads() {
+    return patient && bytes < allowance;
+  }
+
+  /** Counts a message into the answer. */
+  void count(int frameBytes) {
+    bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
   }
 
   /**
    * Counts messages of a segment into the answer until it is full; returns how many, at least one.
    */
-  private int fit(Segment segment, int skip, int count) {
+  int fit(Segment segment, int skip, int count) {
     var frames = new Frames.Reader(segment.frames());
     frames.skip(skip);
     int taken = 0;
     do {
-      bytes += frames.skipOne() + PopResult.MESSAGE_OVERHEAD_BYTES;
+      count(frames.skipOne());
       taken++;
     } while (taken < count && bytes < bytesMax);
     return taken;
   }
 
-  /** Whether the partition's head is not to be seen yet; then it rests until it is. */
-  private boolean rests(GroupCursor cursor, Segment head, int index, Visibility visible) {
-    long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
-    if (delay > 0) {
-      rest(cursor, CursorRest.Why.DELAY, delay);
-    }
-    return delay > 0 || gathers(cursor, head, visible);
-  }
-
-  private boolean gathers(GroupCursor cursor, Segment head, Visibility visible) {
-    long gathering = visible.untilGatheredMicros(head);
-    if (gathering > 0 && cursor.pending() < Deliveries.WINDOW_MESSAGES) {
-      rest(cursor, CursorRest.Why.WINDOW, gathering);
-      return true;
-    }
-    return false;
-  }
-
-  private void rest(GroupCursor cursor, CursorRest.Why why, long micros) {
-    // One more: what is due within a microsecond must not be looked at within the same one.
-    delivery.rest(cursor, why, nanoTime + (micros + 1) * 1_000);
-  }
-
-  /** Takes the newest message that may be seen; what is below is completed with it. */
-  private void claimNewest(GroupCursor cursor, Visibility visible) {
-    long start = cursor.nextWanted();
-    var head = cursor.partition.cachedAt(start);
-    if (head != null && gathers(cursor, head, visible)) {
-      return;
-    }
-    long soonest = Long.MAX_VALUE;
-    long end = cursor.partition.nextOffset;
-    for (int looks = 0; end > start; looks++) {
-      var segment = looks < NEWEST_LOOKS_MAX ? cursor.partition.cachedAt(end - 1) : null;
-      boolean read = segment == null && !cursor.fetched.isEmpty();
-      if (read) {
-        segment = cursor.fetched.getLast();
-      }
-      if (segment == null || segment.base() >= end) {
-        long notAfter = visible.nowMicros() - visible.delayMicros();
-        delivery.reader.newest(pop, cursor, end, notAfter, () -> delivery.fetched(cursor));
-        return;
-      }
-      long hidden = visible.untilVisibleMicros(segment);
-      int from = (int) Math.max(0, start - segment.base());
-      int to = (int) Math.min(segment.count(), end - segment.base());
-      if (from >= to) {
-        // It lies below what is wanted: all that is wanted is hidden.
-        break;
-      }
-      int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
-      if (at >= 0 && visible.isExpired(segment, at)) {
-        PopTtl.complete(delivery, cursor, segment.base() + at + 1);
-        break;
-      }
-      if (at >= 0) {
-        fit(segment, at, 1);
-        offer(new Offer(cursor, List.of(Run.of(segment, at, 1)), 1, segment.base() + at));
-        return;
-      }
-      soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
-      end = read ? start : segment.base();
-    }
-    delivery.reader.drop(cursor);
-    if (cursor.hasPending()) {
-      rest(cursor, CursorRest.Why.DELAY, Math.min(soonest, NEWEST_REST_MICROS_MAX));
-    }
-  }
-
-  private void offer(Offer offer) {
+  void offer(Offer offer) {
     offers.add(offer);
     messages += offer.count();
     wanted -= offer.count();
@@ -319,7 +233,7 @@ final class PopClaims {
     delivery.pops.leave(pop);
     var claims = new ArrayList<Claim>(offers.size());
     for (var offer : offers) {
-      claims.add(take(offer.cursor(), offer.runs(), offer.count(), offer.last()));
+      claims.add(take(offer));
     }
     var result = new PopResult(leaseId, claims, pop.policy, isShadow() ? 0 : width, bytes);
     if (result.sharedBytes() > 0) {
@@ -336,37 +250,13 @@ final class PopClaims {
     return true;
   }
 
-  private Claim take(GroupCursor cursor, List<Run> runs, int count, long last) {
-    var partition = cursor.partition;
+  private Claim take(Offer offer) {
+    var cursor = offer.cursor();
+    int count = offer.count();
     if (!cursor.fetched.isEmpty()) {
       delivery.reader.drop(cursor);
     }
-    boolean durable = true;
-    long start = cursor.nextWanted();
-    int attempt = 1;
-    if (pop.request.autoAck()) {
-      cursor.pass(last);
-      cursor.attemptBase = start;
-    } else {
-      if (cursor.attemptBase == start) {
-        attempt = Math.max(1, cursor.attempts + 1);
-      } else {
-        // What retention took away meanwhile accuses nobody behind it.
-        cursor.unanswered = 0;
-      }
-      cursor.attempts = attempt;
-      cursor.attemptBase = start;
-      cursor.lease = new Lease(leaseId, last, nanoTime + leaseSeconds(cursor) * NANOS_PER_SECOND);
-      cursor.lease.popNanos = pop.cameNanos;
-      cursor.lease.holder = pop.request.caller();
-      cursor.lease.index(runs);
-      durable = !cursor.partition.queue.options.relaxesLeases();
-      cursor.lease.unwritten = !durable;
-      delivery.leases.watch(cursor);
-      if (attempt > 1) {
-        delivery.counters.redeliveries.add(count);
-      }
-    }
+    var runs = offer.take();
     var head = runs.getFirst();
     long delay = Visibility.delayMicros(cursor.partition.queue.options);
     long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
@@ -375,17 +265,27 @@ final class PopClaims {
     cursor.group.behind = lagMicros > BEHIND_MICROS;
     cursor.group.polls.served(nanoTime);
     delivery.commit.serves(cursor.group);
-    if (durable) {
-      delivery.commit.dirty(cursor);
-    }
-
-    // Auto-acknowledged, it may have more; leased, this does nothing.
-    delivery.ready(cursor);
-    var queue = partition.queue.key.name();
-    return new Claim(queue, partition.name, partition.uuid(), attempt, count, runs);
+    return claimOf(cursor, count, runs);
   }
 
-  private long leaseSeconds(GroupCursor cursor) {
+  static Claim claimOf(GroupCursor cursor, int count, List<Run> runs) {
+    var partition = cursor.partition;
+    var queue = partition.queue;
+    var options = queue.options;
+    return new Claim(
+        queue.key.name(),
+        partition.name,
+        partition.uuid(),
+        options.leasesSpans() ? null : options.delivery(),
+        count,
+        runs);
+  }
+
+  long leaseSeconds(GroupCursor cursor) {
+    int exact = pop.request.terms().leaseSeconds();
+    if (exact != MessageTerms.QUEUE_LEASE) {
+      return Math.min(exact, Limits.LEASE_SECONDS_MAX);
+    }
     int wished = pop.request.leaseSeconds();
     int own = cursor.partition.queue.options.leaseTime();
     return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);

@@ -81,9 +81,8 @@ final class PopFill {
       if (partitionsLeft == 0 || messages >= request.batch()) {
         break;
       }
-      if (!cursor.isHeld() && cursor.hasPending()) {
-        // Of a conflated partition only the newest is delivered.
-        messages += group.conflation ? 1 : cursor.pending();
+      if (cursor.isReady()) {
+        messages += cursor.deliverable();
         partitionsLeft--;
       }
     }

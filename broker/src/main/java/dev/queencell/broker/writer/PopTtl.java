@@ -36,7 +36,7 @@ final class PopTtl {
     }
   }
 
-  /** Has the group complete everything below an offset. */
+  /** Has the group complete everything below an offset that is not open. */
   static void complete(Deliveries delivery, GroupCursor cursor, long next) {
     cursor.pass(next - 1);
     delivery.commit.dirty(cursor);

@@ -2,7 +2,9 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.QueueCount;
+import dev.queencell.http.HttpProblem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -35,6 +37,11 @@ public final class PopWaits {
       delivery.discovery.arrive(pop);
     } else {
       var queue = delivery.directory.popped(pop.tenant, request.queue());
+      var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
+      if (refusal != null) {
+        pop.turnAway(HttpProblem.badRequest(refusal));
+        return;
+      }
       var group = delivery.directory.group(queue, request.group());
       // A policy is declared by registering, on one partition too.
       if (request.partition() == null || request.conflation()) {

@@ -63,6 +63,9 @@ public final class Queue {
   /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
   long deadLetterBytes;
 
+  /** Stored bytes of its stragglers' copies, see {@link OpenChores}. */
+  long copyBytes;
+
   /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
   QueueCounts minuteCounts;
 
@@ -136,7 +139,7 @@ public final class Queue {
 
   /** The stored bytes of the messages of all partitions. */
   public long retainedBytes() {
-    long bytes = 0;
+    long bytes = copyBytes;
     for (var partition : partitions.values()) {
       bytes += partition.retainedBytes;
     }

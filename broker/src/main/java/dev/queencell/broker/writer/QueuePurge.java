@@ -51,7 +51,7 @@ public record QueuePurge(WriterCalls calls) {
         deleted += partition.nextOffset - partition.firstOffset;
         writer.retention.purge(partition);
         for (var cursor : partition.cursors()) {
-          writer.delivery.move(cursor, partition.nextOffset - 1);
+          writer.delivery.move(cursor, partition.nextOffset - 1, Long.MAX_VALUE);
         }
       }
     }

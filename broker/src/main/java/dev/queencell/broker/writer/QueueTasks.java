@@ -1,7 +1,9 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
 import java.sql.SQLException;
@@ -30,6 +32,7 @@ public final class QueueTasks {
     var queue = writer.directory.find(tenant, name);
     var options = OptionsJson.apply(queue == null ? null : queue.options, changes, replace);
     writer.commit.sealing.check(options);
+    checkDelivery(writer.directory.findPopped(tenant, name), options);
     boolean keeps = queue != null && !replace;
     var newNamespace = sentOr(namespace, keeps ? queue.namespace : "");
     var newTask = sentOr(task, keeps ? queue.task : "");
@@ -52,11 +55,26 @@ public final class QueueTasks {
       writer.retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
         writer.delivery.endRest(cursor);
-        writer.delivery.ready(cursor);
+        cursor.reconsider(writer.delivery);
       }
     }
     // It may be another namespace's now.
     writer.delivery.discovery.touch(queue.key.tenant());
+  }
+
+  /** A queue's cursors are all of one kind. A queue that is only awaited has none yet. */
+  private static void checkDelivery(Queue queue, QueueOptions options) {
+    if (queue == null || queue.options.delivery().equals(options.delivery())) {
+      return;
+    }
+    if (!queue.awaited && !queue.groups.isEmpty()) {
+      throw new OptionRefusedException(
+          "options.delivery can't change from \"%s\" once the queue has been popped; delete its consumer groups first"
+              .formatted(queue.options.delivery()));
+    }
+    if (queue.groups.values().stream().anyMatch(group -> group.conflation)) {
+      throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
+    }
   }
 
   private static String sentOr(String sent, String fallback) {
@@ -83,7 +101,7 @@ public final class QueueTasks {
     long pending = 0;
     long processing = 0;
     long segments = 0;
-    long retainedBytes = 0;
+    long retainedBytes = queue.copyBytes;
     long deadLetters = 0;
     var partitions = new ArrayList<PartitionView>();
     for (var partition : queue.partitions.values()) {

@@ -50,7 +50,7 @@ public final class RecentErrors {
     var own = byTenant.get(cursor.group.queue.key.tenant());
     var failure = own == null ? null : own.get(Place.of(cursor));
     boolean current =
-        failure != null && failure.moves == cursor.moves && failure.offset >= cursor.nextWanted();
+        failure != null && failure.moves == cursor.moves && cursor.isPending(failure.offset);
     return current ? failure : null;
   }
 

@@ -121,10 +121,15 @@ public final class RetentionDue {
       return 0;
     }
     if (partition.segmentCount == 0) {
-      return usedMicros(partition) + cleanupMicros;
+      return usedMicros(partition) + cleanupMicros(partition);
     }
     int seconds = partition.queue.retention.firstSeconds();
     return seconds == 0 ? Long.MAX_VALUE : partition.oldestAtMicros + seconds * MICROS;
+  }
+
+  private long cleanupMicros(Partition partition) {
+    int seconds = partition.queue.options.emptyPartitionSeconds();
+    return seconds == 0 ? cleanupMicros : seconds * MICROS;
   }
 
   private static long usedMicros(Partition partition) {
@@ -285,7 +290,7 @@ public final class RetentionDue {
     partition.uncacheBelow(partition.firstOffset);
     commit.contentsChanged(partition);
     for (var cursor : partition.cursors()) {
-      delivery.ready(cursor);
+      cursor.reconsider(delivery);
     }
     return true;
   }
@@ -329,8 +334,8 @@ public final class RetentionDue {
     for (var partition : partitions) {
       boolean unusedStill =
           directory.isThere(partition)
-              && partition.isIdle()
-              && usedMicros(partition) + cleanupMicros <= now
+              && partition.isIdle(now)
+              && usedMicros(partition) + cleanupMicros(partition) <= now
               && !stillNeeded.contains(partition.id);
       if (unusedStill) {
         remove(partition);

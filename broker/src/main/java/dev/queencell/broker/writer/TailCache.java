@@ -43,7 +43,7 @@ final class TailCache {
 
     boolean isCompleted() {
       for (var cursor : partition.cursors()) {
-        if (cursor.committed < segment.end() - 1) {
+        if (cursor.needs(segment)) {
           return false;
         }
       }

@@ -101,13 +101,7 @@ public record TransactionCalls(WriterCalls calls) {
         return TransactionWork.rejected(
             indices.getFirst(), id == null ? AckOutcome.noUuid(text) : AckOutcome.NOT_OWNED);
       }
-      var own = leasesOf(items);
-      if (own.size() > 1) {
-        // A span has one holder.
-        return TransactionWork.rejected(indices.getFirst(), AckOutcome.LEASE_INVALID);
-      }
-      var rule = own.isEmpty() ? unnamed : LeaseRule.of(own.getFirst());
-      work.acks.put(new AckGroup(work.tenant, id, entry.getKey().group(), rule, items), indices);
+      work.acks.put(new AckGroup(work.tenant, id, entry.getKey().group(), unnamed, items), indices);
     }
     return null;
   }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.TransactionKey;
@@ -108,9 +109,9 @@ final class TransactionWork extends WriterWork<Outcome> {
     for (var each = acks.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
       var group = each.next();
       step = prepareAcks(writer, group);
-      if (step == Step.READY && group.deadLetterBytes() > 0) {
+      if (step == Step.READY && group.acks.deadLetterBytes() > 0) {
         step = holdDeadLetter(writer, group, letterBytes);
-        letterBytes += group.deadLetterBytes();
+        letterBytes += group.acks.deadLetterBytes();
       }
     }
     if (step != Step.READING) {
@@ -170,7 +171,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       refusal = rejected(acks.get(group).getFirst(), group.refusal);
     }
     for (int i = 0; i < group.items.size() && step == Step.READY; i++) {
-      var verdict = group.verdict(i);
+      var verdict = group.acks.verdict(i);
       // An acknowledgement that was done before marks a transaction that is sent again.
       if (verdict != Verdict.DONE) {
         refusal = rejected(acks.get(group).get(i), why(verdict, group.items.get(i)));
@@ -186,7 +187,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       var _ = future.whenComplete((outcome, failure) -> share.close());
       deadLetters = share;
     }
-    if (deadLetters.admits(bytesBefore, group.deadLetterBytes())) {
+    if (deadLetters.admits(bytesBefore, group.acks.deadLetterBytes())) {
       return Step.READY;
     }
     var error =
@@ -198,6 +199,8 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   private static String why(Verdict verdict, AckItem item) {
     return switch (verdict) {
+      case NOT_HELD -> AckOutcome.LEASE_INVALID;
+      case NOT_FILED -> AckOutcome.DLQ_REJECTED;
       case BEYOND_LEASE -> "ack is beyond the leased batch";
       case DONE_BEFORE -> of(item, "already committed by an earlier call");
       case TOO_LATE -> of(item, "already committed, and can't fail any more");
@@ -244,7 +247,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       writer.commit.messagesAppended += items[i] == null ? 0 : 1;
     }
     for (var group : acks.keySet()) {
-      var outcomes = group.apply(writer);
+      var outcomes = group.acks.apply(writer);
       touched.add(group.queue(writer));
       writer.history.acked(group.queue(writer), outcomes.length, 0);
       for (int i = 0; i < outcomes.length; i++) {

@@ -111,7 +111,17 @@ public final class Writer {
             cache,
             counters,
             config.shares());
-    this.delivery = new Deliveries(commit, alarms, reader, directory, history, counters, config);
+    this.delivery =
+        new Deliveries(
+            commit,
+            messageClock,
+            this::append,
+            alarms,
+            reader,
+            directory,
+            history,
+            counters,
+            config);
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
     this.entries = new Entries(term.epoch, commit, messageClock, entryCache);

@@ -58,6 +58,15 @@ SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease
   attempts, attempt_base, retries
 FROM queen.cursors;
 
+-- name: open_messages
+SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros,
+  lease_high, lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+  coalesce(octet_length(frame), 0) AS copy_bytes
+FROM queen.open_messages;
+
+-- name: rates
+SELECT partition_id, group_id, rate_log FROM queen.cursors WHERE rate_log IS NOT NULL;
+
 -- name: dead_letters
 -- How many dead letters each partition has, and their size; there are few of them.
 SELECT queue_id, partition_id, count(*), sum(queen.dead_letter_bytes(payload, headers, transaction_id, error))::bigint AS bytes

@@ -49,6 +49,7 @@ FROM (
 WHERE s.partition_id = p.id;
 -- Deleted groups leave their cursors for a while.
 DELETE FROM in_cursors c WHERE NOT EXISTS (SELECT FROM new_groups WHERE former = c.group_id);
+DELETE FROM in_open_messages o WHERE NOT EXISTS (SELECT FROM new_groups WHERE former = o.group_id);
 
 -- name: adjust_streams
 -- The space of stream state is the number of its partition; a deleted partition leaves its state for a while.
@@ -70,3 +71,9 @@ UPDATE queen.cursors SET lease_until = clock_timestamp() + (lease_until - to_tim
 WHERE lease_until IS NOT NULL AND partition_id IN (SELECT id FROM new_partitions);
 -- The next term stamps messages and versions above all those of the former cell.
 UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?);
+
+-- name: resume_open_messages
+-- The lease of an open message keeps the time that it had left in the snapshot, too. Primary key.
+UPDATE queen.open_messages
+SET due_at_micros = due_at_micros + greatest(0, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint - ?)
+WHERE leased AND partition_id IN (SELECT id FROM new_partitions);

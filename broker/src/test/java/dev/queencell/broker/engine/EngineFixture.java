@@ -189,7 +189,7 @@ final class EngineFixture implements AutoCloseable {
                   frame.transactionId().text(),
                   claim.partitionId().toString(),
                   result.leaseId() == null ? "" : result.leaseId().toString(),
-                  claim.deliveryAttempt(),
+                  run.deliveries(),
                   run.firstOffset() + i));
         }
       }

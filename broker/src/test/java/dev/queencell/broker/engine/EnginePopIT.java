@@ -70,7 +70,8 @@ class EnginePopIT {
         true,
         null,
         GroupLimit.NONE,
-        Caller.UNKNOWN);
+        Caller.UNKNOWN,
+        MessageTerms.ordinary(OpenLimit.NONE));
   }
 
   private List<Got> pop(long waitMs) throws Exception {
@@ -303,7 +304,7 @@ class EnginePopIT {
     assertEquals(3600, options.ttlInForceSeconds());
     assertFalse(options.retryDelayEnforced());
     assertEquals(1000, options.retryDelay());
-    assertEquals(0, options.retryDelayInForceMs());
+    assertEquals(0, options.retryDelayMs(1));
     cell.engine.configure(TENANT, queue, "", "", Json.object().put("ttlEnforced", false), false);
     assertTrue(cell.engine.queue(TENANT, queue, null).orElseThrow().options().ttlEnforced());
     cell.engine.configure(TENANT, queue, "", "", Json.object(), true);

@@ -41,7 +41,8 @@ public final class PopRequests {
         false,
         null,
         GroupLimit.NONE,
-        Caller.UNKNOWN);
+        Caller.UNKNOWN,
+        MessageTerms.ordinary(OpenLimit.NONE));
   }
 
   /** A pop for one message that brings a new lease id. */
@@ -64,6 +65,7 @@ public final class PopRequests {
         false,
         UUID.randomUUID(),
         GroupLimit.NONE,
-        Caller.UNKNOWN);
+        Caller.UNKNOWN,
+        MessageTerms.ordinary(OpenLimit.NONE));
   }
 }

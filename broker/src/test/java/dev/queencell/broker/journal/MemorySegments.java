@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
@@ -89,5 +90,13 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
   private static Segment unpacked(SegmentRow row) {
     var frames = SegmentCodec.unpack(row.codec(), row.frames());
     return new Segment(row.base(), row.count(), row.createdAtMicros(), frames);
+  }
+
+  @Override
+  public Optional<Segment> copy(long partitionId, long groupId, long offset) {
+    var key = new OpenKey(partitionId, groupId, offset);
+    return Optional.ofNullable(tables.copies.get(key))
+        .map(
+            frame -> new Segment(offset, 1, tables.openMessages.get(key).createdAtMicros(), frame));
   }
 }

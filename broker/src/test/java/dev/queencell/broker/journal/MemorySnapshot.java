@@ -6,8 +6,10 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import java.util.Arrays;
 import java.util.List;
@@ -89,6 +91,36 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
               row.attemptBase(),
               row.retries()));
     }
+  }
+
+  @Override
+  public void openMessages(Consumer<OpenRow> each) {
+    for (var row : tables.openMessages.values()) {
+      var copy = tables.copies.get(MemoryTables.keyOf(row));
+      each.accept(
+          new OpenRow(
+              row.partitionId(),
+              row.groupId(),
+              row.offset(),
+              row.keyHigh(),
+              row.keyLow(),
+              row.createdAtMicros(),
+              row.openedAtMicros(),
+              row.leaseHigh(),
+              row.leaseLow(),
+              row.leased(),
+              row.leasedAtMicros(),
+              row.dueAtMicros(),
+              row.deliveries(),
+              row.failures(),
+              row.firstDeliveredMicros(),
+              copy == null ? 0 : copy.length));
+    }
+  }
+
+  @Override
+  public void rates(Consumer<RateRow> each) {
+    tables.rates.values().forEach(each);
   }
 
   @Override

@@ -7,8 +7,11 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import java.sql.SQLException;
@@ -38,6 +41,9 @@ final class MemoryTables {
   final Map<Long, PartitionRow> partitions = new TreeMap<>();
   final Map<Long, Contents> checkpoints = new HashMap<>();
   final Map<CursorKey, StoredCursor> cursors = new LinkedHashMap<>();
+  final Map<OpenKey, OpenRow> openMessages = new LinkedHashMap<>();
+  final Map<OpenKey, byte[]> copies = new HashMap<>();
+  final Map<CursorKey, RateRow> rates = new LinkedHashMap<>();
   final Map<UUID, DeadLetterRow> deadLetters = new LinkedHashMap<>();
   final Map<UUID, TraceRow> traces = new LinkedHashMap<>();
   final Map<EntryKey, Entry> entries = new TreeMap<>();
@@ -86,6 +92,7 @@ final class MemoryTables {
     for (var rows : List.of(commit.newCursors, commit.changedCursors)) {
       rows.forEach(row -> cursors.put(CursorKey.of(row), new StoredCursor(row, wallMicros)));
     }
+    writeOpen(commit.open);
     writeEntries(commit.entries);
     commit.contents.forEach(row -> checkpoints.replace(row.partitionId(), row.contents()));
     commit.deletedPartitions.forEach(partitions::remove);
@@ -111,6 +118,24 @@ final class MemoryTables {
     if (commit.checkpointMicros != 0) {
       checkpointMicros = commit.checkpointMicros;
     }
+  }
+
+  private void writeOpen(OpenRows rows) {
+    rows.closed.forEach(openMessages::remove);
+    rows.closed.forEach(copies::remove);
+    rows.opened.forEach(row -> openMessages.put(keyOf(row), row));
+    rows.changed.forEach(row -> openMessages.replace(keyOf(row), row));
+    for (var row : rows.copies) {
+      var key = new OpenKey(row.partitionId(), row.groupId(), row.offset());
+      if (openMessages.containsKey(key)) {
+        copies.put(key, row.frame());
+      }
+    }
+    rows.rates.forEach(row -> rates.put(new CursorKey(row.partitionId(), row.groupId()), row));
+  }
+
+  static OpenKey keyOf(OpenRow row) {
+    return new OpenKey(row.partitionId(), row.groupId(), row.offset());
   }
 
   private void writeEntries(EntryRows rows) {
@@ -158,6 +183,11 @@ final class MemoryTables {
     for (var row : commit.newCursors) {
       require(!cursors.containsKey(CursorKey.of(row)), UNIQUE_VIOLATION, row);
     }
+    requireUnique(commit.open.opened, MemoryTables::keyOf);
+    for (var row : commit.open.opened) {
+      boolean free = !openMessages.containsKey(keyOf(row));
+      require(free || commit.open.closed.contains(keyOf(row)), UNIQUE_VIOLATION, row);
+    }
     requireUnique(commit.changedCursors, CursorKey::of);
     for (var row : commit.changedCursors) {
       var stored = cursors.get(CursorKey.of(row));
@@ -189,6 +219,9 @@ final class MemoryTables {
     copy.partitions.putAll(partitions);
     copy.checkpoints.putAll(checkpoints);
     copy.cursors.putAll(cursors);
+    copy.openMessages.putAll(openMessages);
+    copy.copies.putAll(copies);
+    copy.rates.putAll(rates);
     copy.deadLetters.putAll(deadLetters);
     copy.traces.putAll(traces);
     copy.entrySpaces.putAll(entrySpaces);

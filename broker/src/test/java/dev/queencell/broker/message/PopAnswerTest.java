@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -45,7 +46,7 @@ class PopAnswerTest {
     frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""), 0);
     long micros =
         ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse("2026-01-02T03:04:05.000456Z"));
-    var run = new Run(41, micros, frames.toBytes(), 0, 3);
+    var run = new Run(41, micros, frames.toBytes(), 0, 3, 1, 0);
     var json = read(new PopResult(LEASE, List.of(claim("p\"1", 2, run))), "q\"", "g\\");
 
     assertEquals(true, json.get("success").booleanValue());
@@ -86,8 +87,9 @@ class PopAnswerTest {
             new PopResult(
                 null,
                 List.of(
-                    claim("a", 1, new Run(7, 0, bytes, 7, 2), new Run(9, 0, bytes, 9, 1)),
-                    claim("b", 1, new Run(0, 0, bytes, 0, 1)))),
+                    claim(
+                        "a", 1, new Run(7, 0, bytes, 7, 2, 1, 0), new Run(9, 0, bytes, 9, 1, 1, 0)),
+                    claim("b", 1, new Run(0, 0, bytes, 0, 1, 1, 0)))),
             "",
             "g");
     assertEquals("", json.get("leaseId").stringValue());
@@ -111,7 +113,7 @@ class PopAnswerTest {
     var frames = new Frames.Writer(16);
     frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0);
     var result =
-        new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1))));
+        new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0))));
     var out = PopAnswer.write(result, "q", "g", Chosen.NOTHING, PayloadCipher.NONE);
     var text = new String(out.toBytes(), UTF_8);
     int at = text.indexOf(",\"data\":") + 8;
@@ -146,7 +148,8 @@ class PopAnswerTest {
     for (var run : runs) {
       count += run.count();
     }
-    return new Claim("q", partition, PARTITION, attempt, count, List.of(runs));
+    var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0)).toList();
+    return new Claim("q", partition, PARTITION, null, count, delivered);
   }
 
   private static JsonNode read(PopResult result, String queue, String group) {

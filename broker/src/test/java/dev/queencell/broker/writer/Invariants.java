@@ -119,7 +119,7 @@ final class Invariants {
   }
 
   private static boolean isReady(GroupCursor cursor) {
-    return !cursor.isHeld() && cursor.hasPending();
+    return cursor.isReady();
   }
 
   private void checkCounts() {

@@ -21,7 +21,10 @@ public enum PlantedFault {
                 writer ->
                     cursors(writer).stream()
                         .filter(PlantedFault::skips)
-                        .forEach(cursor -> writer.delivery.move(cursor, cursor.committed + 1)));
+                        .forEach(
+                            cursor ->
+                                writer.delivery.move(
+                                    cursor, cursor.committed + 1, Long.MAX_VALUE)));
       }
     }
   },
@@ -32,7 +35,7 @@ public enum PlantedFault {
     void afterLoad(Term term) {
       for (var cursor : cursors(term.writer)) {
         if (cursor.processing() > 0) {
-          term.writer.delivery.move(cursor, cursor.committed);
+          term.writer.delivery.move(cursor, cursor.committed, Long.MAX_VALUE);
         }
       }
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Segment;
@@ -105,6 +106,7 @@ class TailCacheTest {
 
   @Test
   void onlySegmentsThatEveryGroupHasCompletedLeaveEarly() {
+    partition.queue.options = QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
     partition.addCursor(group(1), 19);
     var slower = partition.addCursor(group(2), 9);
     for (int i = 0; i < 20; i++) {

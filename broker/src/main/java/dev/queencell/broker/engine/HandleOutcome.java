@@ -1,0 +1,13 @@
+package dev.queencell.broker.engine;
+
+/** What became of a call that names a message by its {@link Received.Handle}. */
+public enum HandleOutcome {
+  DONE,
+  NO_QUEUE,
+  /** The message is gone, or has been delivered again. */
+  NOT_HELD,
+  /** The queue keeps order, and the lease has ended. */
+  EXPIRED,
+  /** The deadline would be too long after the delivery. */
+  TOO_LONG
+}

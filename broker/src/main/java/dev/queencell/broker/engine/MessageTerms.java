@@ -1,0 +1,30 @@
+package dev.queencell.broker.engine;
+
+import java.util.function.Function;
+
+/**
+ * What a pop asks of a queue with a lease for each message. A queue that leases spans ignores it.
+ *
+ * @param openMax the pop opens no message beyond so many of its tenant, see {@link OpenLimit}
+ * @param leaseSeconds the exact length of the leases, also 0; or {@link #QUEUE_LEASE}
+ * @param passesDelayed on a {@code shared} queue, a message whose own delay is not over is set
+ *     aside; false for partitions whose messages fall due in order
+ * @param redrive null for none
+ */
+public record MessageTerms(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
+  /** The lease of an ordinary pop: the request's, or else the queue's. */
+  public static final int QUEUE_LEASE = -1;
+
+  /** The terms of an ordinary pop. */
+  public static MessageTerms ordinary(int openMax) {
+    return new MessageTerms(openMax, QUEUE_LEASE, true, null);
+  }
+
+  /**
+   * Moves a message to another queue of the tenant instead of delivering it once more, in one
+   * commit. While that queue is missing or takes no pushes, the message is delivered.
+   *
+   * @param moved makes the message to append; runs on the writer's thread, and must not throw
+   */
+  public record Redrive(String toQueue, int deliveriesMax, Function<Received, PushItem> moved) {}
+}

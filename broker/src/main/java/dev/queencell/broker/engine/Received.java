@@ -1,0 +1,61 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Slice;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/**
+ * One message of a pop on a queue with a lease for each message.
+ *
+ * @param deliveries so far, with this one
+ * @param createdAtMicros the time of its segment
+ * @param index its place in the segment; 0 when the message was read alone
+ * @param frame stands on the message as it is stored
+ * @param payload as its producer sent it
+ * @param headers as its producer sent them; null for none
+ */
+public record Received(
+    Handle handle,
+    String partition,
+    int deliveries,
+    long firstDeliveredMicros,
+    long createdAtMicros,
+    int index,
+    Frames.Reader frame,
+    Slice payload,
+    Slice headers) {
+
+  /** One delivery of a message; valid across restarts and moves. */
+  public record Handle(UUID partitionId, long offset, UUID leaseId) {}
+
+  /**
+   * The messages of a result.
+   *
+   * @param opened decrypts what is sealed, and returns other text and null unchanged
+   */
+  public static List<Received> of(PopResult result, UnaryOperator<Slice> opened) {
+    var messages = new ArrayList<Received>();
+    for (var claim : result.claims()) {
+      for (var run : claim.runs()) {
+        for (int i = 0; i < run.count(); i++) {
+          var frame = Frames.at(run.frames(), run.skip() + i);
+          messages.add(
+              new Received(
+                  new Handle(claim.partitionId(), run.firstOffset() + i, result.leaseId()),
+                  claim.partition(),
+                  run.deliveries(),
+                  run.firstDeliveredMicros(),
+                  run.createdAtMicros(),
+                  run.skip() + i,
+                  frame,
+                  opened.apply(frame.payload()),
+                  opened.apply(frame.headers())));
+        }
+      }
+    }
+    return messages;
+  }
+}

@@ -1,0 +1,88 @@
+package dev.queencell.broker.journal;
+
+import static dev.queencell.broker.journal.Part.ints;
+import static dev.queencell.broker.journal.Part.longs;
+
+import dev.queencell.broker.store.Rows.CopyRow;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What a commit changes of open messages, in the order of writing. Each of these rows comes with a
+ * row of its cursor, whose revision settles a commit in doubt.
+ */
+public final class OpenRows {
+  /** Before the new rows: a seek and a pop may close and open one offset in the same commit. */
+  public final List<OpenKey> closed = new ArrayList<>();
+
+  public final List<OpenRow> opened = new ArrayList<>();
+
+  /** A change leaves the row's copy as it is. */
+  public final List<OpenRow> changed = new ArrayList<>();
+
+  public final List<CopyRow> copies = new ArrayList<>();
+  public final List<RateRow> rates = new ArrayList<>();
+
+  /** Adds the statements, which follow those of the cursors. */
+  void addTo(List<Part> parts) {
+    if (!closed.isEmpty()) {
+      parts.add(
+          Part.of(
+              "open_messages/delete",
+              longs(closed, OpenKey::partitionId),
+              longs(closed, OpenKey::groupId),
+              longs(closed, OpenKey::offset)));
+    }
+    if (!opened.isEmpty()) {
+      var columns = changingColumns(opened);
+      columns.add(longs(opened, OpenRow::keyHigh));
+      columns.add(longs(opened, OpenRow::keyLow));
+      columns.add(longs(opened, OpenRow::createdAtMicros));
+      columns.add(longs(opened, OpenRow::openedAtMicros));
+      parts.add(new Part("open_messages/insert", columns));
+    }
+    if (!changed.isEmpty()) {
+      parts.add(new Part("open_messages/update", changingColumns(changed)));
+    }
+    if (!copies.isEmpty()) {
+      parts.add(
+          Part.of(
+              "open_messages/copy",
+              longs(copies, CopyRow::partitionId),
+              longs(copies, CopyRow::groupId),
+              longs(copies, CopyRow::offset),
+              copies.stream().map(CopyRow::frame).toArray(byte[][]::new)));
+    }
+    if (!rates.isEmpty()) {
+      parts.add(
+          Part.of(
+              "open_messages/rates",
+              longs(rates, RateRow::partitionId),
+              longs(rates, RateRow::groupId),
+              rates.stream().map(RateRow::log).toArray(byte[][]::new)));
+    }
+  }
+
+  private static List<Object> changingColumns(List<OpenRow> rows) {
+    var leased = new boolean[rows.size()];
+    for (int i = 0; i < leased.length; i++) {
+      leased[i] = rows.get(i).leased();
+    }
+    return new ArrayList<>(
+        List.of(
+            longs(rows, OpenRow::partitionId),
+            longs(rows, OpenRow::groupId),
+            longs(rows, OpenRow::offset),
+            longs(rows, OpenRow::leaseHigh),
+            longs(rows, OpenRow::leaseLow),
+            leased,
+            longs(rows, OpenRow::leasedAtMicros),
+            longs(rows, OpenRow::dueAtMicros),
+            ints(rows, OpenRow::deliveries),
+            ints(rows, OpenRow::failures),
+            longs(rows, OpenRow::firstDeliveredMicros)));
+  }
+}

@@ -1,0 +1,19 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.rule.AckRules.Verdict;
+
+/** The decision on an {@link AckGroup}, by the rules of its cursor's way of delivery. */
+sealed interface Acks permits SpanAcks, MessageAcks {
+  /** Decides and changes nothing; called anew after each read, against what is true by then. */
+  AckGroup.Step prepare(Writer writer, WriterWork<?> waiter);
+
+  /** What becomes of an item; after a {@link #prepare} that was ready, like the next two. */
+  Verdict verdict(int index);
+
+  /** The size of the messages that become dead letters. */
+  long deadLetterBytes();
+
+  /** Does what was decided; nothing may have changed since {@link #prepare}. */
+  AckOutcome[] apply(Writer writer);
+}

@@ -1,0 +1,292 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.AckRules;
+import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.AckGroup.Step;
+import dev.queencell.broker.writer.OpenMessage.State;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * Acknowledgements on a {@link MessageCursor}. Each concerns one message, which {@link AckRules}
+ * judges like a span of its own; nothing is completed or released with it.
+ */
+final class MessageAcks implements Acks {
+  /** The dead letters of one call and lease; a failure beyond them is refused. */
+  private static final long DEAD_LETTER_BYTES_MAX = 32L * 1024 * 1024;
+
+  private final MessageCursor cursor;
+  private final AckGroup request;
+  private final List<AckItem> items;
+  private final UUID[] leaseIds;
+
+  /** For each item its open message, or null. */
+  private final OpenMessage[] messages;
+
+  private final Verdict[] verdicts;
+
+  /** For each message the item that decides: of several, the first with the strongest status. */
+  private final Map<OpenMessage, Integer> deciding = new LinkedHashMap<>();
+
+  /** The messages that become dead letters, by offset; empty for one that is gone. */
+  private final Map<Long, Segment> letters = new HashMap<>(0);
+
+  private long letterBytes;
+
+  /** An id under a lease, or under none; its n-th acknowledgement is for its n-th message. */
+  private record Name(UUID leaseId, TransactionKey key) {}
+
+  MessageAcks(MessageCursor cursor, AckGroup request) {
+    this.cursor = cursor;
+    this.request = request;
+    this.items = request.items;
+    this.leaseIds = new UUID[items.size()];
+    this.messages = new OpenMessage[items.size()];
+    this.verdicts = new Verdict[items.size()];
+    for (int i = 0; i < leaseIds.length; i++) {
+      var text = items.get(i).leaseId();
+      boolean same = i > 0 && Objects.equals(text, items.get(i - 1).leaseId());
+      leaseIds[i] = same ? leaseIds[i - 1] : AckGroup.LeaseRule.of(text).id();
+    }
+  }
+
+  @Override
+  public Step prepare(Writer writer, WriterWork<?> waiter) {
+    long now = writer.delivery.nowMicros();
+    var lookup = request.lookedUp();
+    var named = new HashMap<Name, OpenMessage>();
+    deciding.clear();
+    for (int i = 0; i < messages.length; i++) {
+      messages[i] = find(i, named, now);
+      verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : Verdict.DONE;
+      if (verdicts[i] == null) {
+        request.lookUp(writer, waiter);
+        return Step.READING;
+      }
+      if (messages[i] != null) {
+        deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
+      }
+    }
+    if (readsLetters(writer, waiter)) {
+      return Step.READING;
+    }
+    for (int i = 0; i < messages.length; i++) {
+      if (messages[i] != null && lacksLetter(messages[i])) {
+        verdicts[i] = Verdict.NOT_FILED;
+      } else if (messages[i] != null && status(i) == AckStatus.COMPLETED) {
+        boolean wins = status(deciding.get(messages[i])) == AckStatus.COMPLETED;
+        verdicts[i] = wins ? Verdict.DONE : Verdict.CONTRADICTED;
+      }
+    }
+    return Step.READY;
+  }
+
+  private AckStatus status(int index) {
+    return items.get(index).status();
+  }
+
+  /** The open message that an item may act on, or null. */
+  private OpenMessage find(int index, Map<Name, OpenMessage> named, long now) {
+    var key = request.keys[index];
+    var leaseId = leaseIds[index];
+    if (items.get(index).offset() >= 0) {
+      var message = cursor.open.at(items.get(index).offset());
+      return message != null && message.hasKey(key) && mayActOn(message, leaseId, now)
+          ? message
+          : null;
+    }
+    var name = new Name(leaseId, key);
+    var last = named.get(name);
+    if (last == null && named.containsKey(name)) {
+      return null;
+    }
+    var message = following(name, last == null ? -1 : last.offset);
+    while (message != null && !mayActOn(message, leaseId, now)) {
+      message = following(name, message.offset);
+    }
+    named.put(name, message == null ? last : message);
+    return message == null ? last : message;
+  }
+
+  private OpenMessage following(Name name, long offset) {
+    return name.leaseId() == null
+        ? cursor.open.withKey(name.key(), offset)
+        : cursor.open.withKey(name.leaseId(), name.key(), offset);
+  }
+
+  private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
+    var accepted = request.unnamed.accepted();
+    if (leaseId == null && accepted.isEmpty()) {
+      return true;
+    }
+    return message.isHeld(now)
+        && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
+  }
+
+  /** Why an item has no message; null when only a search in the segments can tell. */
+  private Verdict whyNot(int index, AckLookup lookup, long now) {
+    var key = request.keys[index];
+    long offset = items.get(index).offset();
+    var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
+    if (atOffset != null) {
+      return atOffset.hasKey(key) ? Verdict.NOT_HELD : Verdict.UNKNOWN;
+    }
+    var ofLease = leaseIds[index] == null ? null : cursor.open.anyOf(leaseIds[index]);
+    if (leaseIds[index] != null && (ofLease == null || !ofLease.isHeld(now))) {
+      return Verdict.NOT_HELD;
+    }
+    if (offset < 0 && lookup == null) {
+      return null;
+    }
+    long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
+    if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {
+      return status(index) == AckStatus.COMPLETED ? Verdict.DONE_BEFORE : Verdict.TOO_LATE;
+    }
+    return found == AckRules.UNKNOWN ? Verdict.UNKNOWN : Verdict.BEYOND_LEASE;
+  }
+
+  private AckRules.Decision decide(OpenMessage message) {
+    var options = cursor.partition.queue.options;
+    var before =
+        new AckRules.Before(
+            message.offset - 1,
+            true,
+            message.offset,
+            message.failures,
+            options.retryLimit(),
+            options.deadLetters(),
+            options.countsDeliveries());
+    var statuses = new AckStatus[] {status(deciding.get(message))};
+    return AckRules.decide(before, new long[] {message.offset}, statuses);
+  }
+
+  private boolean becomesLetter(OpenMessage message) {
+    return status(deciding.get(message)) != AckStatus.COMPLETED
+        && decide(message).deadLetter() >= 0;
+  }
+
+  private boolean lacksLetter(OpenMessage message) {
+    var letter = letters.get(message.offset);
+    return becomesLetter(message) && (letter == null || letter.count() == 0);
+  }
+
+  /** Collects the messages that become dead letters; true when the work waits for a read. */
+  private boolean readsLetters(Writer writer, WriterWork<?> waiter) {
+    var missing = new ArrayList<Long>(0);
+    for (var message : deciding.keySet()) {
+      long offset = message.offset;
+      if (hasLetterRoom() && becomesLetter(message) && !letters.containsKey(offset)) {
+        var cached = cursor.partition.cachedAt(offset);
+        if (cached == null) {
+          missing.add(offset);
+        } else {
+          keep(cached.only(offset));
+        }
+      }
+    }
+    if (missing.isEmpty() || !hasLetterRoom()) {
+      return false;
+    }
+    missing.sort(null);
+    writer.hold(waiter);
+    read(writer, waiter, missing);
+    return true;
+  }
+
+  private void read(Writer writer, WriterWork<?> waiter, List<Long> offsets) {
+    writer.reader.messages(
+        cursor,
+        offsets,
+        found -> {
+          found.forEach(this::keep);
+          if (found.size() < offsets.size() && hasLetterRoom()) {
+            read(writer, waiter, offsets.subList(found.size(), offsets.size()));
+          } else {
+            writer.resume(waiter);
+          }
+        });
+  }
+
+  private void keep(Segment letter) {
+    letters.put(letter.base(), letter);
+    letterBytes += letter.frames().length;
+  }
+
+  private boolean hasLetterRoom() {
+    return letterBytes < DEAD_LETTER_BYTES_MAX;
+  }
+
+  @Override
+  public long deadLetterBytes() {
+    return letterBytes;
+  }
+
+  @Override
+  public Verdict verdict(int index) {
+    return verdicts[index];
+  }
+
+  @Override
+  public AckOutcome[] apply(Writer writer) {
+    var delivery = writer.delivery;
+    var filed = new boolean[messages.length];
+    var heldBy = new UUID[messages.length];
+    for (int i = 0; i < messages.length; i++) {
+      filed[i] = verdicts[i] == Verdict.DONE && becomesLetter(messages[i]);
+      heldBy[i] =
+          messages[i] != null && messages[i].state == State.LEASED ? messages[i].leaseId : null;
+    }
+    deciding.forEach(
+        (message, index) -> {
+          if (status(index) == AckStatus.COMPLETED) {
+            cursor.close(delivery, message);
+          } else if (verdicts[index] == Verdict.DONE) {
+            fail(delivery, message, items.get(index).error());
+          }
+        });
+    cursor.group.lastAckMicros = delivery.nowMicros();
+    delivery.commit.serves(cursor.group);
+    cursor.settle(delivery);
+    var outcomes = new AckOutcome[messages.length];
+    for (int i = 0; i < outcomes.length; i++) {
+      boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
+      outcomes[i] = AckGroup.outcome(verdicts[i], released, filed[i]);
+    }
+    return outcomes;
+  }
+
+  private void fail(Deliveries delivery, OpenMessage message, String error) {
+    var decision = decide(message);
+    var queue = cursor.partition.queue;
+    long offset = message.offset;
+    long now = delivery.nowMicros();
+    delivery.history.add(queue, QueueCount.FAILURES, 1);
+    if (decision.deadLetter() >= 0) {
+      var cause = Objects.requireNonNullElse(error, AckGroup.RETRIES_EXHAUSTED);
+      DeadLetterFiling.file(delivery, cursor, letters.get(offset), offset, cause, message.failures);
+    }
+    if (decision.committed() == offset) {
+      cursor.close(delivery, message);
+      return;
+    }
+    long delayMicros = queue.options.retryDelayMs(message.deliveries) * 1_000;
+    message.failures = decision.retries();
+    message.unanswered = 0;
+    var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
+    cursor.place(delivery, message, state, null, now + delayMicros);
+    if (error != null) {
+      delivery.errors.add(cursor, offset, error, now);
+    }
+  }
+}

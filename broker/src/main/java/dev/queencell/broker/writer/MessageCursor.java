@@ -1,0 +1,449 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.rule.DeliveryLog;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.OpenMessage.State;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
+ * {@link OpenMessages}; what was handed out and is not open is completed. {@link #committed} stays
+ * the offset up to which no segment is needed.
+ *
+ * <p>Whoever changes open messages calls {@link #settle} after the last change. The cursor has one
+ * alarm, at the earliest instant at which something changes by itself.
+ */
+abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, OrderedCursor {
+  static final long MICROS = 1_000_000;
+
+  OpenMessages open = OpenMessages.NONE;
+
+  /** No new message is due before this time; 0 when nothing is known. */
+  long headDueMicros;
+
+  /** New messages wait for room in the {@link OpenBudget}. */
+  boolean starved;
+
+  /** {@link OpenChores} is reading messages. */
+  boolean inChore;
+
+  private long handedOut = -1;
+  private List<OpenMessage> unwritten = List.of();
+  private DeliveryLog log = DeliveryLog.EMPTY;
+  private boolean logChanged;
+  private Alarms.Alarm<Runnable> alarm;
+  private long alarmMicros;
+
+  MessageCursor(Group group, Partition partition, long committed) {
+    super(group, partition, committed);
+  }
+
+  /** The open messages that a pop may take now, in the order of their delivery. */
+  abstract Iterator<OpenMessage> returned();
+
+  /** Whether new messages may follow, once all {@link #returned} ones are taken. */
+  abstract boolean admitsNew();
+
+  /** Whether no message may overtake another, and no lease act after its deadline. */
+  abstract boolean keepsOrder();
+
+  @Override
+  long passed() {
+    return Math.max(handedOut, committed);
+  }
+
+  @Override
+  void pass(long last) {
+    handedOut = last;
+    advance();
+  }
+
+  private void advance() {
+    var first = open.after(committed);
+    while (first != null && first.copyBytes > 0) {
+      first = open.after(first.offset);
+    }
+    handedOut = passed();
+    committed = first == null ? handedOut : first.offset - 1;
+  }
+
+  @Override
+  int openCount() {
+    return open.size();
+  }
+
+  @Override
+  int waitingCount() {
+    return open.waitingCount();
+  }
+
+  @Override
+  public long processing() {
+    return open.leasedCount();
+  }
+
+  @Override
+  long firstPending() {
+    return open.size() == 0 ? nextWanted() : open.after(-1).offset;
+  }
+
+  @Override
+  boolean isPending(long offset) {
+    return offset >= nextWanted() || open.at(offset) != null;
+  }
+
+  @Override
+  boolean needs(Segment segment) {
+    var first = open.after(segment.base() - 1);
+    return passed() < segment.end() - 1 || (first != null && first.offset < segment.end());
+  }
+
+  @Override
+  boolean wasDelivered() {
+    return revision > 0 || dirty;
+  }
+
+  @Override
+  boolean isIdle(long nowMicros) {
+    return open.size() == 0 && log.isOver(nowMicros, rateWindowMicros());
+  }
+
+  @Override
+  long deliverable() {
+    long messages = returned().hasNext() ? open.visible().size() : 0;
+    if (!starved && headDueMicros == 0 && admitsNew()) {
+      messages += undelivered();
+    }
+    return Math.min(messages, concurrencyRoom());
+  }
+
+  /** How many more messages {@code partitionConcurrency} lets be leased. */
+  int concurrencyRoom() {
+    int limit = partition.queue.options.partitionConcurrency();
+    return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leasedCount());
+  }
+
+  /** How many deliveries {@code partitionRate} allows now; at 0 the partition begins to rest. */
+  int rateRoom(Deliveries delivery) {
+    int limit = partition.queue.options.partitionRate();
+    if (limit == 0) {
+      return Integer.MAX_VALUE;
+    }
+    long now = delivery.nowMicros();
+    int room = log.room(now, limit, rateWindowMicros());
+    if (room == 0) {
+      long free = log.nextRoomMicros(limit, rateWindowMicros());
+      delivery.rest(this, CursorRest.Why.RATE, delivery.nanosAt(free));
+    }
+    return room;
+  }
+
+  /** Counts deliveries towards {@code partitionRate}. */
+  void delivered(int messages, long nowMicros) {
+    if (partition.queue.options.partitionRate() > 0) {
+      log = log.plus(nowMicros, messages, rateWindowMicros());
+      logChanged = true;
+    }
+  }
+
+  private long rateWindowMicros() {
+    return partition.queue.options.partitionRateSeconds() * MICROS;
+  }
+
+  @Override
+  void look(PopClaims claims) {
+    new MessageOffer(this, claims).look();
+  }
+
+  @Override
+  Acks acks(AckGroup request) {
+    return new MessageAcks(this, request);
+  }
+
+  /** Opens a new message, whose state, lease and due time are set. */
+  void add(Deliveries delivery, OpenMessage message) {
+    message.openedAtMicros = delivery.nowMicros();
+    keep(delivery, message);
+    changed(delivery, message);
+  }
+
+  private void keep(Deliveries delivery, OpenMessage message) {
+    if (open.size() == 0) {
+      open = new OpenMessages();
+    }
+    open.add(message);
+    list(delivery, message);
+    delivery.budget.opened(this);
+    partition.queue.copyBytes += message.copyBytes;
+  }
+
+  /** Gives an open message another state, lease or due time. */
+  void place(Deliveries delivery, OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    unlist(delivery, message);
+    message.state = state;
+    message.leaseId = leaseId;
+    message.dueMicros = dueMicros;
+    list(delivery, message);
+    changed(delivery, message);
+  }
+
+  /** Completes an open message. */
+  void close(Deliveries delivery, OpenMessage message) {
+    forget(delivery, message);
+    changed(delivery, message);
+  }
+
+  /** Completes the message at an offset and settles; false when that message is not open. */
+  boolean complete(Deliveries delivery, long offset) {
+    var message = open.at(offset);
+    if (message != null) {
+      close(delivery, message);
+      settle(delivery);
+    }
+    return message != null;
+  }
+
+  private void forget(Deliveries delivery, OpenMessage message) {
+    unlist(delivery, message);
+    open.remove(message);
+    message.state = State.CLOSED;
+    delivery.budget.closed(this);
+    partition.queue.copyBytes -= message.copyBytes;
+  }
+
+  private void list(Deliveries delivery, OpenMessage message) {
+    if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
+      delivery.leases.add(message.leaseId, this);
+    }
+    open.list(message);
+  }
+
+  private void unlist(Deliveries delivery, OpenMessage message) {
+    open.unlist(message);
+    if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
+      delivery.leases.remove(message.leaseId, this);
+    }
+  }
+
+  private void changed(Deliveries delivery, OpenMessage message) {
+    if (unwritten.isEmpty()) {
+      unwritten = new ArrayList<>();
+      delivery.commit.dirty(this);
+    }
+    if (!message.dirty) {
+      message.dirty = true;
+      unwritten.add(message);
+    }
+  }
+
+  /** Follows up on changes of open messages: the committed offset, the alarm and the next turn. */
+  void settle(Deliveries delivery) {
+    advance();
+    var nextDue = open.nextDue();
+    long at = Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, OpenChores.due(this));
+    at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
+    if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
+      cancelAlarm();
+      alarmMicros = at;
+      alarm = delivery.alarms.at(delivery.nanosAt(at), () -> ring(delivery));
+    }
+    if (open.size() == 0) {
+      open = OpenMessages.NONE;
+    }
+    delivery.ready(this);
+  }
+
+  private void cancelAlarm() {
+    if (alarm != null) {
+      alarm.cancel();
+      alarm = null;
+    }
+  }
+
+  private void ring(Deliveries delivery) {
+    alarm = null;
+    headDueMicros = headDueMicros <= delivery.nowMicros() ? 0 : headDueMicros;
+    delivery.chores.begin(this);
+    settle(delivery);
+  }
+
+  @Override
+  Renewal renew(Deliveries delivery, UUID leaseId, int seconds) {
+    long now = delivery.nowMicros();
+    long wished = now + seconds * MICROS;
+    int renewed = 0;
+    long earliest = Long.MAX_VALUE;
+    for (var message : open.of(leaseId)) {
+      if (message.isHeld(now)) {
+        if (wished > message.dueMicros) {
+          place(delivery, message, State.LEASED, leaseId, wished);
+        }
+        renewed++;
+        earliest = Math.min(earliest, (message.dueMicros - now) * 1_000);
+      }
+    }
+    return new Renewal(renewed, earliest);
+  }
+
+  @Override
+  void giveBack(Deliveries delivery, UUID leaseId, long popNanos) {
+    for (var message : open.of(leaseId)) {
+      if (popNanos == 0 || message.popNanos == 0 || message.popNanos == popNanos) {
+        message.deliveries = Math.max(0, message.deliveries - 1);
+        place(delivery, message, State.VISIBLE, null, delivery.nowMicros());
+      }
+    }
+    settle(delivery);
+  }
+
+  @Override
+  boolean endLease(Deliveries delivery, UUID leaseId) {
+    var leased = open.of(leaseId);
+    leased.forEach(message -> place(delivery, message, State.VISIBLE, null, delivery.nowMicros()));
+    settle(delivery);
+    return !leased.isEmpty();
+  }
+
+  @Override
+  boolean mayGiveUp(long offset) {
+    return offset == nextWanted() || open.at(offset) != null;
+  }
+
+  @Override
+  int failuresOf(long offset) {
+    return open.at(offset) == null ? 0 : open.at(offset).failures;
+  }
+
+  @Override
+  void giveUp(Deliveries delivery, long offset) {
+    if (!complete(delivery, offset)) {
+      headDueMicros = 0;
+      pass(offset);
+      delivery.commit.dirty(this);
+      settle(delivery);
+    }
+  }
+
+  /** Keeps the stragglers that the move asks for and that only their rows still hold. */
+  @Override
+  void reset(Deliveries delivery, long newCommitted, long sinceMicros) {
+    for (var message : List.copyOf(open.all())) {
+      boolean onlyCopy = message.offset < partition.firstOffset && message.offset <= newCommitted;
+      if (onlyCopy && message.createdAtMicros >= sinceMicros) {
+        message.deliveries = 0;
+        message.failures = 0;
+        message.unanswered = 0;
+        place(delivery, message, State.VISIBLE, null, delivery.nowMicros());
+      } else {
+        close(delivery, message);
+      }
+    }
+    committed = newCommitted;
+    handedOut = newCommitted;
+    headDueMicros = 0;
+    settle(delivery);
+  }
+
+  @Override
+  void discard(Deliveries delivery) {
+    gone = true;
+    delivery.budget.unstarve(this);
+    List.copyOf(open.all()).forEach(message -> forget(delivery, message));
+    cancelAlarm();
+  }
+
+  @Override
+  public void reconsider(Deliveries delivery) {
+    var message = open.after(committed);
+    while (message != null && message.offset < partition.firstOffset) {
+      close(delivery, message);
+      message = open.after(message.offset);
+    }
+    headDueMicros = 0;
+    settle(delivery);
+  }
+
+  @Override
+  Head head(Deliveries delivery) {
+    boolean rests = rest != null && rest.why() == CursorRest.Why.RATE;
+    boolean limited = pending() > processing() && (starved || rests || concurrencyRoom() == 0);
+    var first = open.after(-1);
+    if (first == null) {
+      return new Head(null, null, 0, 0, 0, 0, 0, limited);
+    }
+    long leftNanos = Math.max(0, first.dueMicros - delivery.nowMicros()) * 1_000;
+    boolean leased = first.state == State.LEASED;
+    boolean retries = first.state == State.WAITING && first.deliveries > 0;
+    return new Head(
+        leased ? first.leaseId : null,
+        leased ? first.holder : null,
+        leased ? leftNanos : 0,
+        first.deliveries,
+        first.failures,
+        retries ? leftNanos : 0,
+        first.deliveries == 0 && first.state == State.WAITING
+            ? first.dueMicros
+            : first.createdAtMicros,
+        limited);
+  }
+
+  @Override
+  ReadPosition position(Deliveries delivery) {
+    return open.position(group.name, passed(), delivery.nowMicros());
+  }
+
+  @Override
+  CursorRow toRow(long nanoTime) {
+    return new CursorRow(partition.id, group.id, revision, committed, 0, 0, passed(), 0, 0, -1, 0);
+  }
+
+  @Override
+  void write(Commit rows, long nanoTime) {
+    rows.cursor(toRow(nanoTime));
+    for (var message : unwritten) {
+      message.dirty = false;
+      if (message.state != State.CLOSED) {
+        (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(this));
+        message.stored = true;
+      } else if (message.stored) {
+        rows.open.closed.add(new OpenKey(partition.id, group.id, message.offset));
+      }
+    }
+    unwritten = List.of();
+    if (logChanged) {
+      logChanged = false;
+      rows.open.rates.add(new RateRow(partition.id, group.id, log.toBytes()));
+    }
+  }
+
+  @Override
+  public void load(Deliveries delivery, CursorRow row) {
+    handedOut = row.leaseEnd();
+  }
+
+  /** Takes a stored message into memory; after a wall clock that went back, no lease is endless. */
+  void load(Deliveries delivery, OpenRow row, long nowMicros) {
+    var message = new OpenMessage(row);
+    if (message.state == State.LEASED) {
+      long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
+      message.dueMicros = Math.min(message.dueMicros, latest);
+    } else if (message.dueMicros <= nowMicros) {
+      message.state = State.VISIBLE;
+    }
+    keep(delivery, message);
+  }
+
+  void load(RateRow row, long nowMicros) {
+    log = DeliveryLog.of(row.log(), nowMicros);
+  }
+}

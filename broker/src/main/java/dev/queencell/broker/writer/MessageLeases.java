@@ -1,0 +1,178 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.HandleOutcome;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.Received.Handle;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.writer.OpenMessage.State;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Completes and hides delivered messages by their {@link Handle}, in queue mode. Unlike an
+ * acknowledgement, a handle outlives its lease where the queue keeps no order. Thread-safe; every
+ * result is durable.
+ */
+record MessageLeases(WriterCalls calls) {
+  /** A new deadline for a message, in seconds from now; 0 makes the message visible. */
+  record Hiding(Handle handle, int seconds) {}
+
+  /**
+   * The answer to a pop that is sent again.
+   *
+   * @param result the messages of the first answer; without claims when it can't be repeated
+   * @param leaseIdFree no message is leased under the id, so a new pop may take the id
+   */
+  record Repeated(PopResult result, boolean leaseIdFree) {}
+
+  /** Completes messages. A message that is gone counts as completed. */
+  CompletableFuture<List<HandleOutcome>> complete(UUID tenant, String queue, List<Handle> handles) {
+    return start(tenant, () -> new Completion(tenant, queue, handles));
+  }
+
+  /**
+   * Gives messages new deadlines, sooner or later ones.
+   *
+   * @param sinceDeliverySecondsMax how long after its delivery a deadline may be
+   */
+  CompletableFuture<List<HandleOutcome>> hide(
+      UUID tenant, String queue, List<Hiding> changes, int sinceDeliverySecondsMax) {
+    return start(tenant, () -> new DeadlineChange(tenant, queue, changes, sinceDeliverySecondsMax));
+  }
+
+  /** Answers a pop again with a new deadline, if none of its messages was completed or changed. */
+  CompletableFuture<Repeated> repeat(
+      UUID tenant, String queue, UUID leaseId, int leaseSeconds, int withinSeconds) {
+    return start(tenant, () -> new PopRepeat(tenant, queue, leaseId, leaseSeconds, withinSeconds));
+  }
+
+  private <T> CompletableFuture<T> start(UUID tenant, Supplier<WriterWork<T>> work) {
+    return calls.start(tenant, term -> term.start(work.get()));
+  }
+
+  /** Work on the messages of some handles, each for itself. */
+  private abstract static class ByHandles extends WriterWork<List<HandleOutcome>> {
+    private final String queueName;
+    private final List<Handle> handles;
+
+    ByHandles(UUID tenant, String queueName, List<Handle> handles) {
+      super(tenant);
+      this.queueName = queueName;
+      this.handles = handles;
+    }
+
+    /** Acts on one message; cursor and message are null for a message that is gone. */
+    abstract HandleOutcome act(
+        Deliveries delivery, int index, MessageCursor cursor, OpenMessage message);
+
+    @Override
+    final WorkKind kind() {
+      return WorkKind.ACK;
+    }
+
+    @Override
+    final int messages() {
+      return handles.size();
+    }
+
+    @Override
+    final void process(Writer writer) {
+      var queue = writer.directory.find(tenant, queueName);
+      var outcomes = new HandleOutcome[handles.size()];
+      for (int i = 0; i < outcomes.length; i++) {
+        var cursor = queue == null ? null : cursor(writer, queue, handles.get(i));
+        var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
+        outcomes[i] =
+            queue == null ? HandleOutcome.NO_QUEUE : act(writer.delivery, i, cursor, message);
+        if (message != null) {
+          cursor.group.lastAckMicros = writer.delivery.nowMicros();
+          writer.commit.serves(cursor.group);
+          cursor.settle(writer.delivery);
+        }
+      }
+      finish(writer, List.of(outcomes));
+    }
+
+    private MessageCursor cursor(Writer writer, Queue queue, Handle handle) {
+      var id = writer.moving.present(tenant, PartitionId.of(handle.partitionId()));
+      var partition = id.queue() == queue.id ? queue.partitionsById.get(id.partition()) : null;
+      var group = queue.groups.get(PopRequest.QUEUE_MODE);
+      return partition != null
+              && group != null
+              && partition.cursor(group) instanceof MessageCursor c
+          ? c
+          : null;
+    }
+
+    /** Whether the handle is of the message's last delivery. */
+    final boolean isLast(int index, OpenMessage message) {
+      return handles.get(index).leaseId().equals(message.leaseId);
+    }
+
+    /** Whether a deadline has passed; a lease of no length hid nothing, and never ends. */
+    static boolean hasEnded(OpenMessage message, long nowMicros) {
+      return !message.isHeld(nowMicros) && message.dueMicros != message.leasedAtMicros;
+    }
+  }
+
+  private static final class Completion extends ByHandles {
+    Completion(UUID tenant, String queueName, List<Handle> handles) {
+      super(tenant, queueName, handles);
+    }
+
+    @Override
+    HandleOutcome act(Deliveries delivery, int index, MessageCursor cursor, OpenMessage message) {
+      if (message == null) {
+        return HandleOutcome.DONE;
+      }
+      boolean late =
+          cursor.keepsOrder()
+              && (!isLast(index, message) || hasEnded(message, delivery.nowMicros()));
+      delivery.history.acked(cursor.partition.queue, late ? 0 : 1, late ? 1 : 0);
+      if (late) {
+        return HandleOutcome.EXPIRED;
+      }
+      delivery.counters.ackMessages.increment();
+      cursor.close(delivery, message);
+      return HandleOutcome.DONE;
+    }
+  }
+
+  private static final class DeadlineChange extends ByHandles {
+    private final List<Hiding> changes;
+    private final long sinceDeliveryMicrosMax;
+
+    DeadlineChange(UUID tenant, String queueName, List<Hiding> changes, int secondsMax) {
+      super(tenant, queueName, changes.stream().map(Hiding::handle).toList());
+      this.changes = changes;
+      this.sinceDeliveryMicrosMax = secondsMax * MessageCursor.MICROS;
+    }
+
+    @Override
+    HandleOutcome act(Deliveries delivery, int index, MessageCursor cursor, OpenMessage message) {
+      if (message == null || !isLast(index, message) || message.state == State.SPENT) {
+        return HandleOutcome.NOT_HELD;
+      }
+      long now = delivery.nowMicros();
+      int seconds = changes.get(index).seconds();
+      long due = now + seconds * MessageCursor.MICROS;
+      if (cursor.keepsOrder() && hasEnded(message, now)) {
+        return HandleOutcome.EXPIRED;
+      }
+      if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
+        return HandleOutcome.TOO_LONG;
+      }
+      if (seconds > 0 && message.state != State.LEASED && cursor.concurrencyRoom() == 0) {
+        return HandleOutcome.NOT_HELD;
+      }
+      message.leaseSize = -1;
+      var state = seconds == 0 ? State.VISIBLE : State.LEASED;
+      cursor.place(delivery, message, state, message.leaseId, due);
+      return HandleOutcome.DONE;
+    }
+  }
+}

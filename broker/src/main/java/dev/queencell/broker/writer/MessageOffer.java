@@ -1,0 +1,319 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.OpenMessage.State;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What one {@link MessageCursor} has for one pop: first the open messages that came back, then new
+ * ones, within the partition's limits and the {@link OpenBudget}. Nothing is leased before {@link
+ * #take}.
+ */
+final class MessageOffer implements PopClaims.Offer {
+  /** Messages that a read brings at least, since the next pops want the messages that follow. */
+  private static final int READ_AHEAD_MESSAGES = 1_024;
+
+  /** When a partition is looked at again whose delayed head found no room to be set aside. */
+  private static final long NO_ROOM_MICROS = MessageCursor.MICROS;
+
+  private final MessageCursor cursor;
+  private final PopClaims claims;
+  private final Deliveries delivery;
+  private final Visibility visible;
+  private final boolean autoAck;
+  private final List<Piece> pieces = new ArrayList<>(1);
+  private final List<OpenMessage> setAside = new ArrayList<>(0);
+  private final List<OpenMessage> tooOld = new ArrayList<>(0);
+  private final List<Segment> seen = new ArrayList<>(1);
+
+  /** How many more messages the offer may hold. */
+  private int left;
+
+  /** How many more messages may be opened. */
+  private int places;
+
+  /** The first new message that the offer does not cover. */
+  private long next;
+
+  private long headDueMicros;
+  private boolean starved;
+
+  private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
+
+  /** How a search for messages has ended. */
+  private enum End {
+    /** It may go on with new messages. */
+    EXHAUSTED,
+    COMPLETE,
+    /** The pop waits for a read. */
+    READING
+  }
+
+  MessageOffer(MessageCursor cursor, PopClaims claims) {
+    this.cursor = cursor;
+    this.claims = claims;
+    this.delivery = claims.delivery;
+    this.visible = claims.visibility(cursor);
+    this.autoAck = claims.pop.request.autoAck();
+    this.next = cursor.nextWanted();
+  }
+
+  void look() {
+    if (cursor.concurrencyRoom() == 0 || !cursor.hasPending()) {
+      return;
+    }
+    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom(delivery)));
+    if (left == 0 || delivery.chores.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+      return;
+    }
+    var end = addReturned();
+    tooOld.forEach(message -> cursor.close(delivery, message));
+    if (end == End.EXHAUSTED && cursor.admitsNew()) {
+      end = addNew();
+    }
+    if (end == End.READING) {
+      cursor.settle(delivery);
+    } else if (pieces.isEmpty()) {
+      delivery.reader.drop(cursor);
+      pass();
+    } else {
+      claims.offer(this);
+    }
+  }
+
+  private boolean wantsMore() {
+    return left > 0 && claims.hasRoom();
+  }
+
+  private End addReturned() {
+    for (var returned = cursor.returned(); returned.hasNext(); ) {
+      var message = returned.next();
+      // One of the messages of an expired lease may have killed its consumer.
+      boolean alone = message.unanswered > 0;
+      if (!wantsMore() || (alone && !pieces.isEmpty())) {
+        return End.COMPLETE;
+      }
+      var segment = segmentAt(message.offset);
+      if (segment == null) {
+        return readsMore() ? readReturned(message) : End.COMPLETE;
+      }
+      int index = (int) (message.offset - segment.base());
+      if (visible.isExpired(segment, index)) {
+        tooOld.add(message);
+        continue;
+      }
+      claims.fit(segment, index, 1);
+      add(new Piece(message, segment, false));
+      if (alone) {
+        return End.COMPLETE;
+      }
+    }
+    return End.EXHAUSTED;
+  }
+
+  private void add(Piece piece) {
+    pieces.add(piece);
+    left--;
+  }
+
+  private Segment segmentAt(long offset) {
+    if (!seen.isEmpty() && seen.getLast().holds(offset)) {
+      return seen.getLast();
+    }
+    var segment = cursor.segmentAt(offset);
+    if (segment != null) {
+      seen.add(segment);
+    }
+    return segment;
+  }
+
+  private boolean readsMore() {
+    return pieces.isEmpty() || claims.waitsForReads();
+  }
+
+  private End readReturned(OpenMessage first) {
+    var offsets = new ArrayList<Long>();
+    var message = first;
+    for (int i = 0; i < READ_AHEAD_MESSAGES && message != null; i++) {
+      if (message.state == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
+        offsets.add(message.offset);
+      }
+      message = cursor.open.after(message.offset);
+    }
+    delivery.reader.fetchAt(
+        claims.pop,
+        cursor,
+        seen,
+        offsets,
+        gone -> cursor.complete(delivery, gone),
+        () -> delivery.fetched(cursor));
+    return End.READING;
+  }
+
+  private End addNew() {
+    places = delivery.budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
+    while (wantsMore() && next < cursor.partition.nextOffset && headDueMicros == 0 && !starved) {
+      var segment = segmentAt(next);
+      if (segment != null) {
+        addNew(segment);
+      } else if (readsMore()) {
+        return readNew();
+      } else {
+        break;
+      }
+    }
+    return End.COMPLETE;
+  }
+
+  private End readNew() {
+    if (pieces.isEmpty()) {
+      // What was set aside so far is not read again.
+      pass();
+      seen.clear();
+    }
+    int messages = Math.max(left, READ_AHEAD_MESSAGES);
+    delivery.reader.fetch(claims.pop, cursor, seen, next, messages, () -> delivery.fetched(cursor));
+    return End.READING;
+  }
+
+  private void addNew(Segment segment) {
+    long hiddenMicros = visible.untilVisibleMicros(segment);
+    if (hiddenMicros > 0) {
+      headDueMicros = visible.nowMicros() + hiddenMicros;
+      return;
+    }
+    var frame = new Frames.Reader(segment.frames());
+    frame.skip((int) (next - segment.base()));
+    for (; wantsMore() && frame.next(); next++) {
+      var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
+      message.dueMicros = segment.createdAtMicros() + frame.delaySeconds() * MessageCursor.MICROS;
+      if (message.dueMicros > visible.nowMicros()) {
+        if (!setsAside(message)) {
+          return;
+        }
+      } else if (!visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
+        starved = places <= 0 && !autoAck;
+        if (starved) {
+          return;
+        }
+        opens(autoAck ? 0 : 1);
+        claims.count(frame.sizeBytes());
+        add(new Piece(message, segment, true));
+      }
+    }
+  }
+
+  private void opens(int messages) {
+    places -= messages;
+    claims.opening += messages;
+  }
+
+  /**
+   * Passes a message whose own delay is not over, or stops before it. Delayed messages are set
+   * aside only while half of the room is free, so they never keep due messages from a lease.
+   */
+  private boolean setsAside(OpenMessage delayed) {
+    if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
+      headDueMicros = delayed.dueMicros;
+    } else if (setAside.size() == Limits.BATCH_MAX) {
+      headDueMicros = visible.nowMicros() + 1;
+    } else if (places - 1 <= delivery.budget.held(cursor.group) + claims.opening) {
+      headDueMicros = Math.min(delayed.dueMicros, visible.nowMicros() + NO_ROOM_MICROS);
+    } else {
+      opens(1);
+      setAside.add(delayed);
+    }
+    return headDueMicros == 0;
+  }
+
+  /** Moves the cursor over the new messages of the offer. */
+  private void pass() {
+    for (var message : setAside) {
+      message.state = State.WAITING;
+      cursor.add(delivery, message);
+    }
+    setAside.clear();
+    if (next > cursor.nextWanted()) {
+      PopTtl.complete(delivery, cursor, next);
+    }
+    if (headDueMicros != 0) {
+      cursor.headDueMicros = headDueMicros;
+    }
+    if (starved) {
+      delivery.budget.starve(cursor);
+    }
+    cursor.settle(delivery);
+  }
+
+  @Override
+  public GroupCursor cursor() {
+    return cursor;
+  }
+
+  @Override
+  public int count() {
+    return pieces.size();
+  }
+
+  @Override
+  public List<Run> take() {
+    long now = visible.nowMicros();
+    var runs = new ArrayList<Run>(1);
+    for (var piece : pieces) {
+      var message = piece.message();
+      message.firstDeliveredMicros = message.deliveries == 0 ? now : message.firstDeliveredMicros;
+      message.deliveries = Math.max(message.deliveries, message.deliveries + 1);
+      if (message.deliveries > 1) {
+        delivery.counters.redeliveries.increment();
+      }
+      if (!autoAck) {
+        lease(message, piece.isNew(), now);
+      } else if (!piece.isNew()) {
+        cursor.close(delivery, message);
+      }
+      extend(runs, message, piece.segment());
+    }
+    cursor.delivered(pieces.size(), now);
+    pass();
+    return runs;
+  }
+
+  private void lease(OpenMessage message, boolean isNew, long now) {
+    long due = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
+    message.leasedAtMicros = now;
+    message.holder = claims.pop.request.caller();
+    message.popNanos = claims.pop.cameNanos;
+    message.leaseSize = claims.messages();
+    if (isNew) {
+      message.state = State.LEASED;
+      message.leaseId = claims.leaseId;
+      message.dueMicros = due;
+      cursor.add(delivery, message);
+    } else {
+      cursor.place(delivery, message, State.LEASED, claims.leaseId, due);
+    }
+  }
+
+  /** Adds a message to the last run if it continues that run, else as a run of its own. */
+  static void extend(List<Run> runs, OpenMessage message, Segment segment) {
+    var last = runs.isEmpty() ? null : runs.getLast();
+    int skip = (int) (message.offset - segment.base());
+    int before =
+        last != null
+                && last.firstOffset() + last.count() == message.offset
+                && last.skip() + last.count() == skip
+                && last.deliveries() == message.deliveries
+                && last.firstDeliveredMicros() == message.firstDeliveredMicros
+            ? runs.removeLast().count()
+            : 0;
+    runs.add(
+        Run.of(segment, skip - before, before + 1)
+            .delivered(message.deliveries, message.firstDeliveredMicros));
+  }
+}

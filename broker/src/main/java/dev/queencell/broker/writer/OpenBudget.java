@@ -1,0 +1,155 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageTerms;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.UUID;
+
+/**
+ * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by an
+ * eighth of the heap, of which a tenant may hold as much as is still free. A bound only keeps new
+ * messages from being opened; open ones are always delivered again and completed.
+ *
+ * <p>A cursor without room <em>starves</em>: it leaves its group's turns until its tenant closes a
+ * message. Used by the writer's thread.
+ */
+final class OpenBudget {
+  /** The heap of an open message with its indexes and a lease of its own. */
+  static final int MESSAGE_BYTES = 512;
+
+  private static final int HEAP_PARTS = 8;
+
+  /** A tenant may open so many messages also when other tenants have taken the memory. */
+  private static final int TENANT_MESSAGES_MIN = 10;
+
+  /** How often starved cursors try again, since other tenants and a new plan make room too. */
+  private static final long RETRY_NANOS = 100_000_000;
+
+  private static final int RETRY_CURSORS = 64;
+
+  private final Deliveries delivery;
+  private final long capacity;
+  private final Map<UUID, Account> accounts = new HashMap<>();
+  private volatile int total;
+
+  private static final class Account {
+    final Map<Group, SequencedSet<MessageCursor>> starved = new LinkedHashMap<>();
+    int open;
+
+    /** Messages that were closed since starved cursors were last woken. */
+    int freed;
+
+    boolean retries;
+  }
+
+  OpenBudget(Deliveries delivery, long heapBytes) {
+    this.delivery = delivery;
+    this.capacity = heapBytes / HEAP_PARTS / MESSAGE_BYTES;
+  }
+
+  /** The open messages of all tenants; for any thread. */
+  int total() {
+    return total;
+  }
+
+  /** The open messages of a group's tenant. */
+  int held(Group group) {
+    var account = accounts.get(group.queue.key.tenant());
+    return account == null ? 0 : account.open;
+  }
+
+  /** How many more messages a group may open. */
+  int room(Group group, MessageTerms terms) {
+    int held = held(group);
+    int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
+    long ofTenant = Math.min(terms.openMax() - held, share(capacity, total, held));
+    return (int) Math.max(0, Math.min(ofGroup, ofTenant));
+  }
+
+  /** How many more a tenant may open, until it holds as many as remain free. */
+  static long share(long capacity, int total, int held) {
+    return Math.max((capacity - total - held) / 2, TENANT_MESSAGES_MIN - held);
+  }
+
+  void opened(MessageCursor cursor) {
+    count(cursor, 1);
+  }
+
+  void closed(MessageCursor cursor) {
+    var account = count(cursor, -1);
+    if (!account.starved.isEmpty() && account.freed++ == 0) {
+      delivery.alarms.at(
+          delivery.clock.nanoTime(),
+          () -> {
+            wake(account, account.freed);
+            account.freed = 0;
+          });
+    }
+    forgetIfEmpty(cursor, account);
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the writer's thread changes the total.
+  private Account count(MessageCursor cursor, int more) {
+    var account = account(cursor);
+    account.open += more;
+    cursor.group.openMessages += more;
+    total += more;
+    return account;
+  }
+
+  private Account account(MessageCursor cursor) {
+    return accounts.computeIfAbsent(cursor.group.queue.key.tenant(), _ -> new Account());
+  }
+
+  private void forgetIfEmpty(MessageCursor cursor, Account account) {
+    if (account.open == 0 && account.starved.isEmpty()) {
+      accounts.remove(cursor.group.queue.key.tenant());
+    }
+  }
+
+  void starve(MessageCursor cursor) {
+    var account = account(cursor);
+    cursor.starved = true;
+    account.starved.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
+    retrySoon(account);
+  }
+
+  void unstarve(MessageCursor cursor) {
+    if (cursor.starved) {
+      cursor.starved = false;
+      var account = account(cursor);
+      var ofGroup = account.starved.get(cursor.group);
+      if (ofGroup.remove(cursor) && ofGroup.isEmpty()) {
+        account.starved.remove(cursor.group);
+      }
+      forgetIfEmpty(cursor, account);
+    }
+  }
+
+  private void retrySoon(Account account) {
+    if (!account.retries && !account.starved.isEmpty()) {
+      account.retries = true;
+      delivery.alarms.at(
+          delivery.clock.nanoTime() + RETRY_NANOS,
+          () -> {
+            account.retries = false;
+            wake(account, RETRY_CURSORS);
+            retrySoon(account);
+          });
+    }
+  }
+
+  /** Gives each group's longest starved cursors their next turn. */
+  private void wake(Account account, int cursorsMax) {
+    var woken =
+        account.starved.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();
+    for (var cursor : woken) {
+      unstarve(cursor);
+      delivery.ready(cursor);
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.MessageTerms.Redrive;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.store.Rows.CopyRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.OpenMessage.State;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+
+/**
+ * What happens to open messages without an acknowledgement: leases and waits end, a spent message
+ * becomes a dead letter, a straggler's row takes a copy, a redrive moves a message to another
+ * queue. For the last three the messages are read beside the writer, some at a time, and may be
+ * closed by the time they arrive. Used by the writer's thread.
+ *
+ * <p>Retention frees only the head of a partition, so one open message would keep all segments
+ * behind it. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
+ * copy of its frame, and the committed offset passes it. A queue that deletes no completed messages
+ * needs no copies.
+ */
+final class OpenChores {
+  static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
+
+  /** Deadlines that one pass handles; more wait for the next commit. */
+  private static final int EXPIRIES_MAX = 10_000;
+
+  private final Deliveries delivery;
+  private final Appender appender;
+
+  /** Appends a message like {@link Writer#append}. */
+  interface Appender {
+    void append(Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key);
+  }
+
+  OpenChores(Deliveries delivery, Appender appender) {
+    this.delivery = delivery;
+    this.appender = appender;
+  }
+
+  /** When a cursor's next chore is due; {@link Long#MAX_VALUE} for never. */
+  static long due(MessageCursor cursor) {
+    if (cursor.inChore || cursor.open.size() == 0) {
+      return Long.MAX_VALUE;
+    }
+    return cursor.open.spent().isEmpty()
+        ? Math.min(copyDue(cursor, cursor.open.after(cursor.committed)), copyEnd(cursor))
+        : 0;
+  }
+
+  private static long copyDue(MessageCursor cursor, OpenMessage message) {
+    return message == null || cursor.partition.queue.retention.completedSeconds() == 0
+        ? Long.MAX_VALUE
+        : message.openedAtMicros + STRAGGLER_MICROS;
+  }
+
+  /** When retention by age takes the oldest straggler, whose segment it may no longer see. */
+  private static long copyEnd(MessageCursor cursor) {
+    int seconds = cursor.partition.queue.retention.allSeconds();
+    var oldest = seconds == 0 ? null : cursor.open.after(-1);
+    return oldest == null || oldest.copyBytes == 0
+        ? Long.MAX_VALUE
+        : oldest.createdAtMicros + seconds * MessageCursor.MICROS;
+  }
+
+  private void passDeadlines(MessageCursor cursor, long now) {
+    for (int i = 0; i < EXPIRIES_MAX; i++) {
+      var message = cursor.open.nextDue();
+      if (message == null || message.dueMicros > now) {
+        break;
+      }
+      if (message.state == State.LEASED) {
+        expire(cursor, message);
+      } else {
+        cursor.open.show(message);
+      }
+    }
+  }
+
+  private void expire(MessageCursor cursor, OpenMessage message) {
+    var options = cursor.partition.queue.options;
+    var decision = LeaseEnd.decide(options, true, message.failures, message.unanswered);
+    delivery.counters.leasesExpired.increment();
+    delivery.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
+    var state = State.SPENT;
+    if (!decision.givesUp()) {
+      state = State.VISIBLE;
+      message.failures = decision.retries();
+      message.unanswered = options.countsDeliveries() ? 1 : decision.unanswered();
+    }
+    cursor.place(delivery, message, state, message.leaseId, message.dueMicros);
+  }
+
+  /** Does what is due, and begins the read that this needs. */
+  void begin(MessageCursor cursor) {
+    long now = delivery.nowMicros();
+    passDeadlines(cursor, now);
+    while (copyEnd(cursor) <= now) {
+      cursor.close(delivery, cursor.open.after(-1));
+    }
+    if (cursor.inChore) {
+      return;
+    }
+    var due = new ArrayList<OpenMessage>();
+    cursor.open.spent().stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
+    BiConsumer<OpenMessage, Segment> chore = (message, alone) -> giveUp(cursor, message, alone);
+    if (due.isEmpty()) {
+      chore = (message, alone) -> copy(cursor, message, alone);
+      var next = cursor.open.after(cursor.committed);
+      while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
+        due.add(next);
+        next = cursor.open.after(next.offset);
+      }
+    }
+    if (!due.isEmpty()) {
+      cursor.inChore = true;
+      read(cursor, due, chore, () -> cursor.inChore = false);
+    }
+  }
+
+  /** Reads messages, and acts on those that are still open; one that is gone is closed. */
+  private void read(
+      MessageCursor cursor,
+      List<OpenMessage> messages,
+      BiConsumer<OpenMessage, Segment> chore,
+      Runnable then) {
+    delivery.reader.messages(
+        cursor,
+        messages.stream().map(message -> message.offset).toList(),
+        found -> {
+          for (int i = 0; i < found.size(); i++) {
+            var message = messages.get(i);
+            if (message.state != State.CLOSED && found.get(i).count() == 0) {
+              cursor.close(delivery, message);
+            } else if (message.state != State.CLOSED) {
+              chore.accept(message, found.get(i));
+            }
+          }
+          then.run();
+          cursor.settle(delivery);
+        });
+  }
+
+  private void giveUp(MessageCursor cursor, OpenMessage message, Segment alone) {
+    var options = cursor.partition.queue.options;
+    if (message.state != State.SPENT) {
+      return;
+    }
+    if (options.deadLetters()) {
+      var cause = LeaseEnd.cause(options, message.unanswered);
+      int leases = Math.max(message.failures, message.unanswered) + 1;
+      DeadLetterFiling.file(delivery, cursor, alone, message.offset, cause, leases);
+    }
+    cursor.close(delivery, message);
+  }
+
+  private void copy(MessageCursor cursor, OpenMessage message, Segment alone) {
+    var partition = cursor.partition;
+    partition.queue.copyBytes += alone.frames().length - message.copyBytes;
+    message.copyBytes = alone.frames().length;
+    var row = new CopyRow(partition.id, cursor.group.id, message.offset, alone.frames());
+    delivery.commit.rows().open.copies.add(row);
+    delivery.commit.dirty(cursor);
+  }
+
+  /**
+   * Begins to move those of a pop's next messages that have had all their deliveries; false when
+   * there are none. The cursor is held meanwhile, so the pop is answered no sooner than the move.
+   *
+   * @param redrive null for none
+   */
+  boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
+    if (redrive == null || target(cursor, redrive) == null) {
+      return false;
+    }
+    var due = new ArrayList<OpenMessage>();
+    var returned = cursor.returned();
+    for (int kept = 0;
+        kept < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && returned.hasNext(); ) {
+      var message = returned.next();
+      if (message.deliveries >= redrive.deliveriesMax()) {
+        due.add(message);
+      } else {
+        kept++;
+      }
+    }
+    if (!due.isEmpty()) {
+      cursor.beginFetch();
+      read(
+          cursor,
+          due,
+          (message, alone) -> move(cursor, redrive, message, alone),
+          () -> delivery.fetched(cursor));
+    }
+    return !due.isEmpty();
+  }
+
+  /** The queue of a redrive; null when it is missing or takes no messages. */
+  private Queue target(MessageCursor cursor, Redrive redrive) {
+    var source = cursor.partition.queue;
+    var sealing = delivery.commit.sealing;
+    var queue = delivery.directory.find(source.key.tenant(), redrive.toQueue());
+    boolean takes =
+        queue != null
+            && queue != source
+            && !queue.options.paused().pushes()
+            && sealing.refusal(queue.options) == null
+            && sealing.refusal(source.options) == null;
+    return takes ? queue : null;
+  }
+
+  private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {
+    var target = target(cursor, redrive);
+    if (target == null || message.state != State.VISIBLE) {
+      return;
+    }
+    var partition = cursor.partition;
+    var sealing = delivery.commit.sealing;
+    var frame = alone.frameAt(message.offset);
+    var item =
+        redrive
+            .moved()
+            .apply(
+                new Received(
+                    new Received.Handle(partition.uuid(), message.offset, message.leaseId),
+                    partition.name,
+                    message.deliveries,
+                    message.firstDeliveredMicros,
+                    message.createdAtMicros,
+                    0,
+                    frame,
+                    sealing.opened(frame.payload()),
+                    sealing.openedHeaders(frame.headers())));
+    // A message that was sealed stays sealed in any queue.
+    boolean seals = target.options.encryptionEnabled();
+    append(target, seals ? item : sealing.stored(item, partition.queue.options));
+    delivery.history.deadLettered(partition.queue);
+    cursor.close(delivery, message);
+  }
+
+  /** A moved message is never a duplicate. */
+  private void append(Queue queue, PushItem item) {
+    var key = queue.key;
+    var partition = delivery.directory.partition(key.tenant(), key.name(), item.partition(), null);
+    if (item.delaySeconds() > 0) {
+      delivery.directory.delaysMessages(queue);
+    }
+    var id = item.id() == null ? delivery.commit.mint() : item.id();
+    appender.append(partition, id, item, null, null);
+    delivery.history.pushed(queue, 1);
+    delivery.commit.messagesAppended++;
+  }
+}

@@ -1,0 +1,119 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Rows.OpenRow;
+import java.util.UUID;
+
+/**
+ * A message that a group has been handed, or has set aside until its delay is over, and has not
+ * completed. Times are microseconds of the {@link MessageClock}. State, lease and due time place
+ * the message in its {@link OpenMessages}, and change only through {@link MessageCursor}.
+ */
+final class OpenMessage {
+  enum State {
+    /** A consumer holds the message until it is due. */
+    LEASED,
+    /** The message waits until it is due, after a failure or for its own delay. */
+    WAITING,
+    /** The next pop may take the message. */
+    VISIBLE,
+    /** Its last allowed lease has expired; the message is being read to become a dead letter. */
+    SPENT,
+    CLOSED
+  }
+
+  final long offset;
+  final long keyHigh;
+  final long keyLow;
+
+  /** The time of its segment. */
+  final long createdAtMicros;
+
+  long openedAtMicros;
+  State state = State.VISIBLE;
+  long dueMicros;
+
+  /** The last lease, also after its expiry; null when its consumer has given the message up. */
+  UUID leaseId;
+
+  long leasedAtMicros;
+  long firstDeliveredMicros;
+  int deliveries;
+
+  /** What counts towards {@code retryLimit}. */
+  int failures;
+
+  /** The size of the copy in a straggler's row; 0 without a copy. */
+  int copyBytes;
+
+  /** Leases in a row that have expired. In memory only, like the following fields. */
+  int unanswered;
+
+  /** Who popped, and when that pop came; null and 0 for a lease that was loaded. */
+  Caller holder;
+
+  long popNanos;
+
+  /** The messages that the pop took in all; 0 for unknown, -1 after a change of the deadline. */
+  int leaseSize;
+
+  /** The message has a row. */
+  boolean stored;
+
+  /** The open commit writes or deletes the row. */
+  boolean dirty;
+
+  OpenMessage(long offset, TransactionKey key, long createdAtMicros) {
+    this.offset = offset;
+    this.keyHigh = key.high();
+    this.keyLow = key.low();
+    this.createdAtMicros = createdAtMicros;
+  }
+
+  /** A stored message; one that waits becomes visible with its cursor's next alarm. */
+  OpenMessage(OpenRow row) {
+    this(row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
+    boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
+    openedAtMicros = row.openedAtMicros();
+    state = row.leased() ? State.LEASED : State.WAITING;
+    dueMicros = row.dueAtMicros();
+    leaseId = hasLease || row.leased() ? new UUID(row.leaseHigh(), row.leaseLow()) : null;
+    leasedAtMicros = row.leasedAtMicros();
+    firstDeliveredMicros = row.firstDeliveredMicros();
+    deliveries = row.deliveries();
+    failures = row.failures();
+    copyBytes = row.copyBytes();
+    stored = true;
+  }
+
+  boolean hasKey(TransactionKey key) {
+    return keyHigh == key.high() && keyLow == key.low();
+  }
+
+  /** Whether a consumer holds the message; the deadline counts, not the alarm that follows it. */
+  boolean isHeld(long nowMicros) {
+    return state == State.LEASED && dueMicros > nowMicros;
+  }
+
+  /** A spent message is stored as leased, so the next term sees the same expiry. */
+  OpenRow toRow(GroupCursor cursor) {
+    return new OpenRow(
+        cursor.partition.id,
+        cursor.group.id,
+        offset,
+        keyHigh,
+        keyLow,
+        createdAtMicros,
+        openedAtMicros,
+        leaseId == null ? 0 : leaseId.getMostSignificantBits(),
+        leaseId == null ? 0 : leaseId.getLeastSignificantBits(),
+        state == State.LEASED || state == State.SPENT,
+        leasedAtMicros,
+        dueMicros,
+        deliveries,
+        failures,
+        firstDeliveredMicros,
+        copyBytes);
+  }
+}

@@ -1,0 +1,190 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.engine.TransactionKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/**
+ * The open messages of one cursor, in every order in which they are looked for. A step costs the
+ * logarithm of their number, whatever their distance from the cursor, and also when all have the
+ * same transaction id. Used by the writer's thread.
+ */
+final class OpenMessages {
+  /** Shared by all cursors without open messages; nothing is ever added to it. */
+  static final OpenMessages NONE = new OpenMessages();
+
+  private static final TransactionKey LOWEST_KEY =
+      new TransactionKey(Long.MIN_VALUE, Long.MIN_VALUE);
+
+  private final TreeMap<Long, OpenMessage> byOffset = new TreeMap<>();
+  private final TreeSet<OpenMessage> byKey = new TreeSet<>(OpenMessages::byKey);
+  private final TreeSet<OpenMessage> leased = new TreeSet<>(OpenMessages::byLease);
+
+  /** The leased and the waiting messages. */
+  private final TreeSet<OpenMessage> hidden = new TreeSet<>(OpenMessages::byDueTime);
+
+  private final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::byOffset);
+  private final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
+
+  private static int byOffset(OpenMessage a, OpenMessage b) {
+    return Long.compare(a.offset, b.offset);
+  }
+
+  private static int byDueTime(OpenMessage a, OpenMessage b) {
+    return a.dueMicros == b.dueMicros ? byOffset(a, b) : Long.compare(a.dueMicros, b.dueMicros);
+  }
+
+  private static int byKey(OpenMessage a, OpenMessage b) {
+    if (a.keyHigh != b.keyHigh) {
+      return Long.compare(a.keyHigh, b.keyHigh);
+    }
+    return a.keyLow == b.keyLow ? byOffset(a, b) : Long.compare(a.keyLow, b.keyLow);
+  }
+
+  private static int byLease(OpenMessage a, OpenMessage b) {
+    int order = a.leaseId.compareTo(b.leaseId);
+    return order == 0 ? byKey(a, b) : order;
+  }
+
+  /** Adds a message, which must be listed next. */
+  void add(OpenMessage message) {
+    byOffset.put(message.offset, message);
+    byKey.add(message);
+  }
+
+  /** Removes a message that is not listed. */
+  void remove(OpenMessage message) {
+    byOffset.remove(message.offset);
+    byKey.remove(message);
+  }
+
+  /** Enters a message into the sets of its state. */
+  void list(OpenMessage message) {
+    setOf(message).add(message);
+    if (message.state == OpenMessage.State.LEASED) {
+      leased.add(message);
+    }
+  }
+
+  /** Takes a message out of the sets of its state, before state, lease or due time change. */
+  void unlist(OpenMessage message) {
+    setOf(message).remove(message);
+    if (message.state == OpenMessage.State.LEASED) {
+      leased.remove(message);
+    }
+  }
+
+  /** Ends a wait. The message's row says the same by its due time, and needs no change. */
+  void show(OpenMessage waiting) {
+    unlist(waiting);
+    waiting.state = OpenMessage.State.VISIBLE;
+    list(waiting);
+  }
+
+  private Collection<OpenMessage> setOf(OpenMessage message) {
+    return switch (message.state) {
+      case LEASED, WAITING -> hidden;
+      case VISIBLE -> visible;
+      case SPENT -> spent;
+      case CLOSED -> throw new IllegalStateException("offset " + message.offset + " is closed");
+    };
+  }
+
+  int size() {
+    return byOffset.size();
+  }
+
+  int leasedCount() {
+    return leased.size();
+  }
+
+  int waitingCount() {
+    return hidden.size() - leased.size();
+  }
+
+  /** All messages by offset; a view. */
+  Collection<OpenMessage> all() {
+    return byOffset.values();
+  }
+
+  /** The visible messages by offset; a view. */
+  Collection<OpenMessage> visible() {
+    return visible;
+  }
+
+  /** The spent messages by offset; a view. */
+  Collection<OpenMessage> spent() {
+    return spent;
+  }
+
+  /** The message at an offset, or null. */
+  OpenMessage at(long offset) {
+    return byOffset.get(offset);
+  }
+
+  /** The first message above an offset, or null. */
+  OpenMessage after(long offset) {
+    var entry = byOffset.higherEntry(offset);
+    return entry == null ? null : entry.getValue();
+  }
+
+  /** The leased or waiting message that is due first, or null. */
+  OpenMessage nextDue() {
+    return hidden.isEmpty() ? null : hidden.first();
+  }
+
+  /** The first message with a key above an offset, or null. */
+  OpenMessage withKey(TransactionKey key, long above) {
+    var found = byKey.higher(new OpenMessage(above, key, 0));
+    return found != null && found.hasKey(key) ? found : null;
+  }
+
+  /** The same among the messages of a lease. */
+  OpenMessage withKey(UUID leaseId, TransactionKey key, long above) {
+    var found = leasedAfter(leaseId, key, above);
+    return found != null && found.hasKey(key) ? found : null;
+  }
+
+  /** Some message of a lease, or null. */
+  OpenMessage anyOf(UUID leaseId) {
+    return leasedAfter(leaseId, LOWEST_KEY, -1);
+  }
+
+  /** The messages of a lease, or of all leases for null; a copy. */
+  List<OpenMessage> of(UUID leaseId) {
+    if (leaseId == null) {
+      return List.copyOf(leased);
+    }
+    var messages = new ArrayList<OpenMessage>();
+    for (var each = anyOf(leaseId);
+        each != null && each.leaseId.equals(leaseId);
+        each = leased.higher(each)) {
+      messages.add(each);
+    }
+    return messages;
+  }
+
+  /** A copy of what the status of each message follows from. */
+  ReadPosition position(String group, long handedOut, long nowMicros) {
+    var offsets = new long[size()];
+    var heldUntilMicros = new long[offsets.length];
+    int at = 0;
+    for (var message : all()) {
+      offsets[at] = message.offset;
+      heldUntilMicros[at++] = message.isHeld(nowMicros) ? message.dueMicros : 0;
+    }
+    return new ReadPosition.Open(group, handedOut, offsets, heldUntilMicros);
+  }
+
+  private OpenMessage leasedAfter(UUID leaseId, TransactionKey key, long above) {
+    var probe = new OpenMessage(above, key, 0);
+    probe.leaseId = leaseId;
+    var found = leased.higher(probe);
+    return found != null && found.leaseId.equals(leaseId) ? found : null;
+  }
+}

@@ -1,0 +1,106 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.MessageLeases.Repeated;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Answers a pop once more: the messages of its lease get a new deadline, and no delivery is
+ * counted. That a message of the lease was completed or changed is known in memory only; a new term
+ * repeats what is left of the lease.
+ */
+final class PopRepeat extends WriterWork<Repeated> {
+  private final String queueName;
+  private final UUID leaseId;
+  private final int leaseSeconds;
+  private final int withinSeconds;
+
+  /** The messages that had to be read. */
+  private final Map<OpenMessage, Segment> read = new HashMap<>();
+
+  PopRepeat(UUID tenant, String queueName, UUID leaseId, int leaseSeconds, int withinSeconds) {
+    super(tenant);
+    this.queueName = queueName;
+    this.leaseId = leaseId;
+    this.leaseSeconds = leaseSeconds;
+    this.withinSeconds = withinSeconds;
+  }
+
+  @Override
+  WorkKind kind() {
+    return WorkKind.POP;
+  }
+
+  @Override
+  void process(Writer writer) {
+    var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
+    for (var holder : writer.delivery.leases.held(tenant, leaseId)) {
+      if (holder instanceof MessageCursor cursor
+          && cursor.group.name.equals(PopRequest.QUEUE_MODE)
+          && cursor.group.queue.key.name().equals(queueName)) {
+        var messages = cursor.open.of(leaseId);
+        messages.sort(Comparator.comparingLong(message -> message.offset));
+        held.put(cursor, messages);
+      }
+    }
+    var all = held.values().stream().flatMap(List::stream).toList();
+    long now = writer.delivery.nowMicros();
+    if (all.isEmpty() || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
+      finish(writer, new Repeated(PopResult.EMPTY, all.isEmpty()));
+    } else if (held.entrySet().stream().noneMatch(e -> reads(writer, e.getKey(), e.getValue()))) {
+      finish(writer, new Repeated(renew(writer.delivery, held), false));
+    }
+  }
+
+  private boolean isIntact(OpenMessage message, int stillLeased, long now) {
+    return (message.leaseSize == 0 || message.leaseSize == stillLeased)
+        && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS
+        && (!read.containsKey(message) || read.get(message).count() > 0);
+  }
+
+  /** Takes a cursor's messages from the cache; true when the work waits for a read instead. */
+  private boolean reads(Writer writer, MessageCursor cursor, List<OpenMessage> messages) {
+    messages.forEach(m -> read.computeIfAbsent(m, _ -> cursor.partition.cachedAt(m.offset)));
+    var missing = messages.stream().filter(message -> !read.containsKey(message)).toList();
+    if (!missing.isEmpty()) {
+      writer.hold(this);
+      writer.reader.messages(
+          cursor,
+          missing.stream().map(message -> message.offset).toList(),
+          found -> {
+            for (int i = 0; i < found.size(); i++) {
+              read.put(missing.get(i), found.get(i));
+            }
+            writer.resume(this);
+          });
+    }
+    return !missing.isEmpty();
+  }
+
+  private PopResult renew(Deliveries delivery, Map<MessageCursor, List<OpenMessage>> held) {
+    long due = delivery.nowMicros() + leaseSeconds * MessageCursor.MICROS;
+    var claims = new ArrayList<Claim>();
+    held.forEach(
+        (cursor, messages) -> {
+          var runs = new ArrayList<Run>();
+          for (var message : messages) {
+            cursor.place(delivery, message, OpenMessage.State.LEASED, leaseId, due);
+            MessageOffer.extend(runs, message, read.get(message));
+          }
+          cursor.settle(delivery);
+          claims.add(PopClaims.claimOf(cursor, messages.size(), runs));
+        });
+    return new PopResult(leaseId, claims);
+  }
+}

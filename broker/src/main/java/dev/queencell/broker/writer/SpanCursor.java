@@ -1,0 +1,240 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Segment;
+import java.util.UUID;
+
+/**
+ * Delivery {@code span}: one consumer at a time holds the messages that follow the cursor, and an
+ * acknowledgement completes all messages before its own.
+ */
+final class SpanCursor extends GroupCursor {
+  /** The live lease, or null. */
+  Lease lease;
+
+  /** Delivery attempts of the batch that began at {@link #attemptBase}. */
+  int attempts;
+
+  long attemptBase = -1;
+
+  /** What has been counted towards {@code retryLimit} for the batch at the cursor. */
+  int retries;
+
+  /** Leases in a row that have ended without a word, see {@link LeaseEnd}. */
+  int unanswered;
+
+  /** Up to here messages are leased one by one; -1: nowhere. */
+  long singlyUpTo = -1;
+
+  SpanCursor(Group group, Partition partition, long committed) {
+    super(group, partition, committed);
+  }
+
+  @Override
+  boolean isHeld() {
+    return lease != null || super.isHeld();
+  }
+
+  @Override
+  long passed() {
+    return committed;
+  }
+
+  @Override
+  void pass(long last) {
+    committed = last;
+    attempts = 0;
+    retries = 0;
+    unanswered = 0;
+  }
+
+  @Override
+  long deliverable() {
+    // Of a conflated partition only the newest message is delivered.
+    return group.conflation ? Math.min(1, undelivered()) : undelivered();
+  }
+
+  @Override
+  int openCount() {
+    return 0;
+  }
+
+  @Override
+  int waitingCount() {
+    return 0;
+  }
+
+  @Override
+  long firstPending() {
+    return nextWanted();
+  }
+
+  @Override
+  boolean isPending(long offset) {
+    return offset >= nextWanted();
+  }
+
+  @Override
+  boolean needs(Segment segment) {
+    return committed < segment.end() - 1;
+  }
+
+  @Override
+  boolean wasDelivered() {
+    return attemptBase >= 0;
+  }
+
+  @Override
+  boolean isIdle(long nowMicros) {
+    return lease == null;
+  }
+
+  @Override
+  Head head(Deliveries delivery) {
+    long nanoTime = delivery.clock.nanoTime();
+    boolean retrying = rest != null && rest.why() == CursorRest.Why.RETRY;
+    return new Head(
+        lease == null ? null : lease.id,
+        lease == null ? null : lease.holder,
+        lease == null ? 0 : lease.deadlineNanos - nanoTime,
+        lease != null || attemptBase == nextWanted() ? attempts : 0,
+        retries,
+        retrying ? Math.max(0, rest.alarm().at - nanoTime) : 0,
+        0,
+        false);
+  }
+
+  @Override
+  ReadPosition position(Deliveries delivery) {
+    long leftNanos = lease == null ? 0 : lease.deadlineNanos - delivery.clock.nanoTime();
+    var expiresAt = delivery.clock.instant().plusNanos(leftNanos);
+    return new ReadPosition.Span(group.name, committed, leftNanos > 0 ? lease.end : -1, expiresAt);
+  }
+
+  @Override
+  void look(PopClaims claims) {
+    new SpanOffer(this, claims).look();
+  }
+
+  @Override
+  Acks acks(AckGroup request) {
+    return new SpanAcks(this, request);
+  }
+
+  @Override
+  Renewal renew(Deliveries delivery, UUID leaseId, int seconds) {
+    long now = delivery.clock.nanoTime();
+    if (!lease.isLive(now)) {
+      return new Renewal(0, Long.MAX_VALUE);
+    }
+    long wished = now + seconds * 1_000_000_000L;
+    if (wished - lease.deadlineNanos > 0) {
+      lease.deadlineNanos = wished;
+      delivery.commit.dirty(this);
+    }
+    return new Renewal(1, lease.deadlineNanos - now);
+  }
+
+  @Override
+  void giveBack(Deliveries delivery, UUID leaseId, long popNanos) {
+    if (popNanos == 0 || lease.popNanos == 0 || lease.popNanos == popNanos) {
+      attempts = Math.max(0, attempts - 1);
+      endLease(delivery, leaseId);
+    }
+  }
+
+  @Override
+  boolean endLease(Deliveries delivery, UUID leaseId) {
+    if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
+      return false;
+    }
+    delivery.leases.release(this);
+    delivery.commit.dirty(this);
+    delivery.ready(this);
+    return true;
+  }
+
+  @Override
+  boolean mayGiveUp(long offset) {
+    return group.conflation ? offset >= nextWanted() : offset == nextWanted();
+  }
+
+  @Override
+  int failuresOf(long offset) {
+    return retries;
+  }
+
+  @Override
+  void giveUp(Deliveries delivery, long offset) {
+    delivery.move(this, offset, Long.MAX_VALUE);
+  }
+
+  @Override
+  void reset(Deliveries delivery, long newCommitted, long sinceMicros) {
+    delivery.leases.release(this);
+    pass(newCommitted);
+    singlyUpTo = -1;
+    delivery.ready(this);
+  }
+
+  @Override
+  public void reconsider(Deliveries delivery) {
+    delivery.ready(this);
+  }
+
+  @Override
+  void discard(Deliveries delivery) {
+    delivery.leases.release(this);
+  }
+
+  /** The last leased offset; -1 without a lease. */
+  long leaseEnd() {
+    return lease == null ? -1 : lease.end;
+  }
+
+  @Override
+  public long processing() {
+    return lease == null
+        ? 0
+        : Math.max(0, lease.end - Math.max(committed, partition.firstOffset - 1));
+  }
+
+  @Override
+  void write(Commit rows, long nanoTime) {
+    if (lease != null) {
+      lease.unwritten = false;
+    }
+    rows.cursor(toRow(nanoTime));
+  }
+
+  @Override
+  CursorRow toRow(long nanoTime) {
+    boolean leased = lease != null;
+    return new CursorRow(
+        partition.id,
+        group.id,
+        revision,
+        committed,
+        leased ? lease.id.getMostSignificantBits() : 0,
+        leased ? lease.id.getLeastSignificantBits() : 0,
+        leaseEnd(),
+        leased ? Math.max(1, (lease.deadlineNanos - nanoTime) / 1_000_000) : 0,
+        attempts,
+        attemptBase,
+        retries);
+  }
+
+  @Override
+  public void load(Deliveries delivery, CursorRow row) {
+    attempts = row.attempts();
+    attemptBase = row.attemptBase();
+    retries = row.retries();
+    if (row.leaseMs() > 0) {
+      var id = new UUID(row.leaseHigh(), row.leaseLow());
+      lease = new Lease(id, row.leaseEnd(), delivery.clock.nanoTime() + row.leaseMs() * 1_000_000);
+      delivery.leases.watch(this);
+    }
+  }
+}

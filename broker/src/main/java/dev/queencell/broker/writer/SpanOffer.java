@@ -1,0 +1,214 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Segment;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What one {@link SpanCursor} has for one pop: the messages from the cursor on, without gaps; for a
+ * conflating group only the newest. Nothing is leased before {@link #take}.
+ */
+final class SpanOffer implements PopClaims.Offer {
+  /** Hidden segments that are passed in memory on the way to the newest that may be seen. */
+  private static final int NEWEST_LOOKS_MAX = 64;
+
+  /** How long a partition rests at most whose newest messages are all hidden. */
+  private static final long NEWEST_REST_MICROS_MAX = 1_000_000;
+
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
+  private final SpanCursor cursor;
+  private final PopClaims claims;
+  private final Deliveries delivery;
+  private final PopWork pop;
+  private final Visibility visible;
+  private List<Run> runs;
+  private int count;
+  private long last;
+  private int attempt = 1;
+
+  SpanOffer(SpanCursor cursor, PopClaims claims) {
+    this.cursor = cursor;
+    this.claims = claims;
+    this.delivery = claims.delivery;
+    this.pop = claims.pop;
+    this.visible = claims.visibility(cursor);
+  }
+
+  void look() {
+    if (cursor.group.conflation) {
+      claimNewest();
+    } else {
+      claimSpan();
+    }
+  }
+
+  private void claimSpan() {
+    var partition = cursor.partition;
+    var found = new ArrayList<Run>(1);
+    long start = cursor.nextWanted();
+    long offset = start;
+    boolean singly = start <= cursor.singlyUpTo && !pop.request.autoAck();
+    int left = singly ? 1 : claims.wanted();
+
+    var seen = new ArrayList<Segment>(1);
+
+    boolean missing = false;
+    boolean hidden = false;
+    while (!hidden && left > 0 && claims.hasRoom() && offset < partition.nextOffset) {
+      var segment = cursor.segmentAt(offset);
+      if (segment == null) {
+        missing = true;
+        break;
+      }
+      seen.add(segment);
+      int skip = (int) (offset - segment.base());
+      if (offset == start && rests(segment, skip)) {
+        return;
+      }
+      int there = Math.min(left, segment.count() - skip);
+      int due =
+          visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
+      hidden = due < there;
+      if (due > 0) {
+        int taken = claims.fit(segment, skip, due);
+        found.add(Run.of(segment, skip, taken));
+        left -= taken;
+        offset += taken;
+      }
+    }
+    if (missing && (found.isEmpty() || claims.waitsForReads())) {
+      delivery.reader.fetch(pop, cursor, seen, offset, left, () -> delivery.fetched(cursor));
+      return;
+    }
+
+    offer(found, (int) (offset - start), offset - 1);
+  }
+
+  /** Whether the partition's head is not to be seen yet; then it rests until it is. */
+  private boolean rests(Segment head, int index) {
+    long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
+    if (delay > 0) {
+      rest(CursorRest.Why.DELAY, delay);
+    }
+    return delay > 0 || gathers(head);
+  }
+
+  private boolean gathers(Segment head) {
+    long gathering = visible.untilGatheredMicros(head);
+    if (gathering > 0 && cursor.pending() < Deliveries.WINDOW_MESSAGES) {
+      rest(CursorRest.Why.WINDOW, gathering);
+      return true;
+    }
+    return false;
+  }
+
+  private void rest(CursorRest.Why why, long micros) {
+    // One more: what is due within a microsecond must not be looked at within the same one.
+    delivery.rest(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
+  }
+
+  /** Takes the newest message that may be seen; what is below is completed with it. */
+  private void claimNewest() {
+    long start = cursor.nextWanted();
+    var head = cursor.partition.cachedAt(start);
+    if (head != null && gathers(head)) {
+      return;
+    }
+    long soonest = Long.MAX_VALUE;
+    long end = cursor.partition.nextOffset;
+    for (int looks = 0; end > start; looks++) {
+      var segment = looks < NEWEST_LOOKS_MAX ? cursor.partition.cachedAt(end - 1) : null;
+      boolean read = segment == null && !cursor.fetched.isEmpty();
+      if (read) {
+        segment = cursor.fetched.getLast();
+      }
+      if (segment == null || segment.base() >= end) {
+        long notAfter = visible.nowMicros() - visible.delayMicros();
+        delivery.reader.newest(pop, cursor, end, notAfter, () -> delivery.fetched(cursor));
+        return;
+      }
+      long hidden = visible.untilVisibleMicros(segment);
+      int from = (int) Math.max(0, start - segment.base());
+      int to = (int) Math.min(segment.count(), end - segment.base());
+      if (from >= to) {
+        // It lies below what is wanted: all that is wanted is hidden.
+        break;
+      }
+      int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
+      if (at >= 0 && visible.isExpired(segment, at)) {
+        PopTtl.complete(delivery, cursor, segment.base() + at + 1);
+        break;
+      }
+      if (at >= 0) {
+        claims.fit(segment, at, 1);
+        offer(List.of(Run.of(segment, at, 1)), 1, segment.base() + at);
+        return;
+      }
+      soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
+      end = read ? start : segment.base();
+    }
+    delivery.reader.drop(cursor);
+    if (cursor.hasPending()) {
+      rest(CursorRest.Why.DELAY, Math.min(soonest, NEWEST_REST_MICROS_MAX));
+    }
+  }
+
+  private void offer(List<Run> found, int messages, long lastOffset) {
+    runs = found;
+    count = messages;
+    last = lastOffset;
+    claims.offer(this);
+  }
+
+  @Override
+  public GroupCursor cursor() {
+    return cursor;
+  }
+
+  @Override
+  public int count() {
+    return count;
+  }
+
+  @Override
+  public List<Run> take() {
+    boolean durable = true;
+    long start = cursor.nextWanted();
+    if (pop.request.autoAck()) {
+      cursor.pass(last);
+      cursor.attemptBase = start;
+    } else {
+      if (cursor.attemptBase == start) {
+        attempt = Math.max(1, cursor.attempts + 1);
+      } else {
+        // What retention took away meanwhile accuses nobody behind it.
+        cursor.unanswered = 0;
+      }
+      cursor.attempts = attempt;
+      cursor.attemptBase = start;
+      cursor.lease =
+          new Lease(
+              claims.leaseId,
+              last,
+              claims.nanoTime + Math.max(1, claims.leaseSeconds(cursor)) * NANOS_PER_SECOND);
+      cursor.lease.popNanos = pop.cameNanos;
+      cursor.lease.holder = pop.request.caller();
+      cursor.lease.index(runs);
+      durable = !cursor.partition.queue.options.relaxesLeases();
+      cursor.lease.unwritten = !durable;
+      delivery.leases.watch(cursor);
+      if (attempt > 1) {
+        delivery.counters.redeliveries.add(count);
+      }
+    }
+    if (durable) {
+      delivery.commit.dirty(cursor);
+    }
+    // Auto-acknowledged, it may have more; leased, this does nothing.
+    delivery.ready(cursor);
+    return attempt == 1 ? runs : runs.stream().map(run -> run.delivered(attempt, 0)).toList();
+  }
+}

@@ -1,0 +1,39 @@
+-- name: delete
+-- By primary key, like all statements here. ANY keeps the planner from passing over a table that it believes to be tiny.
+DELETE FROM queen.open_messages o
+USING (SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])) AS n (partition_id, group_id, message_offset)
+WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
+
+-- name: insert
+INSERT INTO queen.open_messages (partition_id, group_id, message_offset, lease_high, lease_low, leased,
+  leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+  key_high, key_low, created_at_micros, opened_at_micros)
+SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
+  unnest(?::boolean[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::integer[]),
+  unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])
+
+-- name: update
+UPDATE queen.open_messages o
+SET lease_high = n.lease_high, lease_low = n.lease_low, leased = n.leased, leased_at_micros = n.leased_at_micros,
+  due_at_micros = n.due_at_micros, deliveries = n.deliveries, failures = n.failures,
+  first_delivered_micros = n.first_delivered_micros
+FROM (
+  SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
+    unnest(?::boolean[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::integer[]),
+    unnest(?::bigint[])
+) AS n (partition_id, group_id, message_offset, lease_high, lease_low, leased, leased_at_micros, due_at_micros,
+  deliveries, failures, first_delivered_micros)
+WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
+
+-- name: copy
+UPDATE queen.open_messages o SET frame = n.frame
+FROM (
+  SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bytea[])
+) AS n (partition_id, group_id, message_offset, frame)
+WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
+
+-- name: rates
+-- A statement of its own, so that cursors without a rate pay nothing for the column.
+UPDATE queen.cursors c SET rate_log = n.rate_log
+FROM (SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bytea[])) AS n (partition_id, group_id, rate_log)
+WHERE c.partition_id = ANY (ARRAY[n.partition_id]) AND c.group_id = n.group_id

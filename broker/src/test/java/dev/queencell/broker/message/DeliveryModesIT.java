@@ -1,0 +1,353 @@
+package dev.queencell.broker.message;
+
+import static dev.queencell.broker.WireClient.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.WireClient;
+import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.OpenLimit;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Queues with a lease for each message, over HTTP. The neighbour's queue leases spans. */
+@Timeout(120)
+class DeliveryModesIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static final String GROUP = "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE;
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+
+  private final WireNeighbour neighbour =
+      WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
+  private WireClient client = new WireClient(api, UUID.randomUUID());
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    api.close();
+  }
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    neighbour.check(api);
+  }
+
+  private void restart() {
+    close();
+    open();
+    client = new WireClient(api, client.tenant());
+  }
+
+  private void queue(String delivery, String more, String... texts) {
+    var answer = client.configure("q", "{\"delivery\":\"%s\"%s}".formatted(delivery, more));
+    assertEquals(delivery, answer.at("/options/delivery").asString(), answer.toString());
+    client.push("q", "p", texts);
+  }
+
+  private List<Message> pop(int batch) {
+    return client.pop("q", "batch=" + batch);
+  }
+
+  private static void assertDone(JsonNode outcome) {
+    assertTrue(outcome.get("success").booleanValue(), outcome.toString());
+  }
+
+  private JsonNode group() {
+    return client.get("/api/v1/consumer-groups").json().get(0);
+  }
+
+  @Test
+  void workersShareAPartitionAndCompleteInAnyOrderAcrossARestart() {
+    queue("shared", "", "a", "b", "c", "d", "e");
+    var a = pop(1).getFirst();
+    var bc = pop(2);
+    var d = pop(1).getFirst();
+    assertEquals("shared", a.json().get("delivery").stringValue());
+    assertDone(client.ack(d, "completed"));
+    assertDone(client.ack(bc.get(0), "failed"));
+
+    restart();
+
+    var rest = pop(10);
+    assertEquals(List.of("b", "e"), texts(rest));
+    assertEquals(List.of(2, 1), rest.stream().map(Message::attempt).toList());
+    assertEquals(4, group().get("leasedMessages").intValue());
+    var late = client.ack(bc.get(0), "completed");
+    assertEquals(AckOutcome.LEASE_INVALID, late.get("error").stringValue());
+    client.ackBatch(rest, "completed", "completed").forEach(DeliveryModesIT::assertDone);
+    assertTrue(client.ack(bc.get(1), "completed").get("leaseReleased").booleanValue());
+    assertTrue(client.ack("d", d.partitionId(), "", "completed").get("noop").booleanValue());
+    assertEquals(
+        Map.of(
+            "a",
+            "processing",
+            "b",
+            "completed",
+            "c",
+            "completed",
+            "d",
+            "completed",
+            "e",
+            "completed"),
+        statuses());
+    assertEquals(1, group().get("totalLag").intValue());
+  }
+
+  private Map<String, String> statuses() {
+    return client
+        .get("/api/v1/messages?queue=q")
+        .json()
+        .get("messages")
+        .valueStream()
+        .collect(
+            Collectors.toMap(
+                row -> row.get("transactionId").stringValue(),
+                row -> row.get("status").stringValue()));
+  }
+
+  @Test
+  void anOrderedPartitionIsServedUpToItsFirstHiddenMessage() {
+    queue("ordered", "", "a", "b", "c", "d");
+    var first = pop(3);
+    assertEquals(List.of(), pop(10));
+    assertDone(client.ack(first.get(2), "retry"));
+    assertEquals(List.of(), pop(10));
+    assertDone(client.ack(first.get(0), "retry"));
+
+    var again = pop(10);
+    assertEquals(List.of("a"), texts(again));
+    assertDone(client.ack(again.getFirst(), "completed"));
+    assertDone(client.ack(first.get(1), "completed"));
+    assertEquals(List.of("c", "d"), texts(pop(10)));
+  }
+
+  @Test
+  void theLimitsOfAPartitionHoldAcrossARestartAndPartitionsTakeTurns() {
+    queue(
+        "shared",
+        ",\"partitionConcurrency\":2,\"partitionRate\":3,\"partitionRateSeconds\":3600",
+        "a",
+        "b",
+        "c",
+        "d");
+    client.push("q", "small", "x");
+    var a = pop(1);
+    assertEquals(List.of("x"), texts(pop(1)));
+    var b = pop(10);
+    assertEquals(List.of("b"), texts(b));
+
+    restart();
+    assertEquals(List.of(), pop(10));
+    assertDone(client.ack(a.getFirst(), "completed"));
+    assertDone(client.ack(b.getFirst(), "completed"));
+    var c = pop(10);
+    assertEquals(List.of("c"), texts(c));
+    assertDone(client.ack(c.getFirst(), "completed"));
+
+    restart();
+    assertEquals(List.of(), pop(10));
+    assertEquals("limited", group().get("reason").stringValue());
+    client.configure("q", "{\"partitionRate\":4}");
+    assertEquals(List.of("d"), texts(pop(10)));
+  }
+
+  @Test
+  void eachMessageUsesUpItsOwnRetriesAndItsDeadLetterIsReplayed() {
+    queue("shared", ",\"retryLimit\":1", "a", "b", "c");
+    client.ackBatch(pop(3), "failed", "completed", "failed").forEach(DeliveryModesIT::assertDone);
+    var again = pop(3);
+    restart();
+
+    var outcomes = client.ackBatch(again, "failed", "failed");
+    outcomes.forEach(outcome -> assertTrue(outcome.get("dlq").booleanValue(), outcome.toString()));
+    assertEquals(List.of(), pop(3));
+    assertEquals(2, client.get("/api/v1/dlq?queue=q").json().get("messages").size());
+    var retry = "/api/v1/messages/" + again.get(1).partitionId() + "/c/retry";
+    assertEquals(200, client.post(retry, Json.object()).status());
+    assertEquals(List.of("c"), texts(pop(3)));
+  }
+
+  @Test
+  void aTransactionCompletesMessagesOfSeveralLeasesOrNone() {
+    queue("shared", "", "a", "b", "c");
+    var a = pop(1).getFirst();
+    var b = pop(1).getFirst();
+    var c = pop(1).getFirst();
+
+    assertTrue(transaction(a, c));
+    assertFalse(transaction(b, c));
+    assertEquals(Map.of("a", "completed", "b", "processing", "c", "completed"), statuses());
+    assertEquals(1, client.pop("next", "").size());
+  }
+
+  private boolean transaction(Message... completed) {
+    var body = Json.object();
+    var operations = body.putArray("operations");
+    for (var message : completed) {
+      operations.add(ack(message).put("type", "ack"));
+    }
+    var push = operations.addObject().put("type", "push");
+    push.putArray("items").addObject().put("queue", "next").put("payload", "n");
+    return client.post("/api/v1/transaction", body).json().get("success").booleanValue();
+  }
+
+  private static ObjectNode ack(Message message) {
+    return Json.object()
+        .put("transactionId", message.transactionId())
+        .put("partitionId", message.partitionId())
+        .put("leaseId", message.leaseId());
+  }
+
+  @Test
+  void anOffsetTellsMessagesWithOneTransactionIdApart() {
+    queue("shared", ",\"dedupWindowSeconds\":0", "same");
+    client.push("q", "p", "same");
+    var both = pop(2);
+
+    assertDone(client.post("/api/v1/ack", ack(both.get(1)).put("offset", 1)).json().get(0));
+    var extend = "/api/v1/lease/" + both.getFirst().leaseId() + "/extend";
+    assertEquals(1, client.post(extend, Json.object()).json().get("renewed").intValue());
+    assertDone(client.ack(both.getFirst(), "retry"));
+    assertEquals(0, pop(2).getFirst().json().get("offset").intValue());
+  }
+
+  @Test
+  void aSeekAndAPurgeEndAllOpenMessages() {
+    queue("shared", "", "a", "b");
+    var held = pop(2);
+    assertDone(client.ack(held.get(1), "completed"));
+    var since = Json.object().put("timestamp", "2020-01-01T00:00:00Z");
+    assertEquals(200, client.post(GROUP + "/queues/q/seek", since).status());
+    assertFalse(client.ack(held.getFirst(), "completed").get("success").booleanValue());
+    assertEquals(List.of(1, 1), pop(2).stream().map(Message::attempt).toList());
+
+    client.delete("/api/v1/resources/queues/q/messages");
+    restart();
+    assertEquals(0, group().get("openMessages").intValue());
+  }
+
+  @Test
+  void aPersonGivesUpAnyOpenMessageAndEndsOneLease() {
+    queue("shared", "", "a", "b", "c");
+    pop(1);
+    pop(1);
+    var c = pop(1).getFirst();
+    var cursor = GROUP + "/queues/q/partitions/p";
+
+    assertEquals(
+        200, client.post(cursor + "/dead-letter", Json.object().put("offset", 1)).status());
+    var lease = Json.object().put("leaseId", c.leaseId());
+    assertEquals(200, client.post(cursor + "/end-lease", lease).status());
+    assertEquals(Map.of("a", "processing", "b", "dead_letter", "c", "pending"), statuses());
+  }
+
+  @Test
+  void atThePlansBoundOnlyOpenMessagesAreDelivered() {
+    queue("shared", "", "a", "b", "c");
+    var held = popWithin(2);
+    assertEquals(List.of("a", "b"), texts(held));
+    assertEquals(List.of(), popWithin(2));
+    assertDone(client.ack(held.get(1), "retry"));
+    assertEquals(List.of("b"), texts(popWithin(2)));
+
+    assertDone(client.ack(held.getFirst(), "completed"));
+    assertEquals(
+        List.of("c"), texts(Await.value("room", () -> popWithin(2), got -> !got.isEmpty())));
+  }
+
+  private List<Message> popWithin(int openMax) {
+    var request =
+        api.request("/api/v1/pop/queue/q")
+            .header("x-queen-tenant", client.tenant().toString())
+            .header(OpenLimit.HEADER, Integer.toString(openMax));
+    var answer = api.send(request);
+    return answer.status() == 204
+        ? List.of()
+        : answer.json().get("messages").valueStream().map(Message::new).toList();
+  }
+
+  @Test
+  void theRowsOfOpenMessagesGoWithTheirGroupOrQueue() {
+    queue("shared", "", "a", "b");
+    var partition = PartitionId.parse(pop(2).getFirst().partitionId()).partition();
+    client.pop("q", "consumerGroup=g&subscriptionMode=all&batch=1");
+
+    assertEquals(3, openRows(partition));
+
+    client.delete("/api/v1/consumer-groups/g");
+    Await.until("the group's row is gone", () -> openRows(partition) == 2);
+    client.delete("/api/v1/resources/queues/q");
+    Await.until("the queue's rows are gone", () -> openRows(partition) == 0);
+  }
+
+  private static long openRows(long partition) {
+    var sql = "SELECT count(*) FROM queen.open_messages WHERE partition_id = " + partition;
+    try (var connection = DATABASE.connect();
+        var rows = connection.createStatement().executeQuery(sql)) {
+      rows.next();
+      return rows.getLong(1);
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void whatCannotGoWithTheWayOfDeliveryIsRefusedWithTheReason() {
+    assertRefused(configure("{\"partitionRate\":1}"), "options.partitionRate can't go with");
+    assertEquals(List.of(), pop(1));
+    queue("shared", "", "a");
+    assertRefused(configure("{\"windowBuffer\":1}"), "use minPopWaitTime");
+    assertRefused(configure("{\"leaseDurability\":\"relaxed\"}"), "always durable");
+    assertRefused(configure("{\"retryDelayMax\":10}"), "at least options.retryDelay");
+    assertRefused(configure("{\"delivery\":\"span\"}"), "delete its consumer groups");
+    assertRefused(
+        client.get("/api/v1/pop/queue/q?consumerGroup=g&conflation=true"),
+        "conflation can't go with");
+
+    var replace = Json.object().put("queue", "q").put("mode", "replace");
+    replace.putObject("options");
+    assertEquals(
+        "shared",
+        client.post("/api/v1/configure", replace).json().at("/options/delivery").asString());
+  }
+
+  private ApiFixture.Answer configure(String options) {
+    var body = Json.object().put("queue", "q");
+    return client.post("/api/v1/configure", body.set("options", Json.mapper().readTree(options)));
+  }
+
+  private static void assertRefused(ApiFixture.Answer answer, String reason) {
+    assertEquals(400, answer.status(), answer.body());
+    assertTrue(answer.body().contains(reason), answer.body());
+  }
+}
