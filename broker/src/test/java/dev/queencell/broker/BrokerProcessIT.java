@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Brokers as processes: start, stand by, take over, stop. */
 @Timeout(180)
 class BrokerProcessIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String MAIN = "dev.queencell.broker.BrokerMain";
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(10);

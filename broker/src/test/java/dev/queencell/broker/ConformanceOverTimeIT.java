@@ -33,7 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Timeout(120)
 class ConformanceOverTimeIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String READERS = "consumerGroup=g&subscriptionMode=all";
   private static final String ALL = "subscriptionMode=all&batch=10";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Encrypted queues from push to pop, with keys that come and go. */
 class EncryptionIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final UUID ANN = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");
   private static final String KEY = "0f".repeat(32);

@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(300)
 class EphemeralIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String WAITING = "queencell_ephemeral_waiting";
   private static final String WAIT = "&wait=true&timeout=300000";

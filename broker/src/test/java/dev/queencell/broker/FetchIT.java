@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
 /** Reading by offset, on a broker whose tail cache is so small that most reads are cold. */
 @Timeout(180)
 class FetchIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String WAITING = "queencell_fetch_waiting";
   private static final String WAIT_AT_1 =

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Reading by offset through a standby, while the owner is killed. */
 @Timeout(300)
 class FetchTakeOverIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String PUSH = "{'items':[{'queue':'q','payload':1}]}";
 

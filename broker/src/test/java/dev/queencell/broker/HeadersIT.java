@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
 /** A message's headers on every way into a queue and out of it. */
 @Timeout(180)
 class HeadersIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String SENT = ",'headers':{'type':'paid-ü'}";
   private static final String SHOWN = "{\"type\":\"paid-ü\"}";

@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
 /** The key-value state over HTTP, alone and as a rider of transactions. */
 @Timeout(180)
 class KvIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static StateFixture cell;
 

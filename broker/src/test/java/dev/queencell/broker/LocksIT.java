@@ -21,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 /** Locks and semaphores; a neighbour uses the same names. */
 @Timeout(180)
 class LocksIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String HOUR = ",'ttlSeconds':3600";
 

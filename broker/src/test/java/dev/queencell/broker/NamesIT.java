@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Names as people choose them, on every route that carries one in its path. */
 @Timeout(120)
 class NamesIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static OwnerEngine engine;
   private static ApiFixture api;

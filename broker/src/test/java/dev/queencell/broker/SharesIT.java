@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(120)
 class SharesIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
   private static final int MIB = 1 << 20;
   private static final int BUDGET_BYTES = 8 * MIB;
   private static final Shares SHARES = new Shares(BUDGET_BYTES);

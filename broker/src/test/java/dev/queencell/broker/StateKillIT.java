@@ -38,7 +38,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(400)
 class StateKillIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final int CALLERS = 50;
   private static final int ROUNDS = 8;

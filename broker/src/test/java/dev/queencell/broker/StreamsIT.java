@@ -22,7 +22,7 @@ import tools.jackson.databind.JsonNode;
 /** Queries, state and cycles of streams over HTTP. */
 @Timeout(180)
 class StreamsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static StateFixture cell;
 

@@ -29,7 +29,7 @@ import tools.jackson.databind.JsonNode;
 /** Timers over HTTP. */
 @Timeout(180)
 class TimersIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static StateFixture cell;
 

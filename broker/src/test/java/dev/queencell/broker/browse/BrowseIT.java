@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -28,7 +29,7 @@ import tools.jackson.databind.JsonNode;
 /** Browsing over HTTP on a real PostgreSQL; a second tenant has the same names, and other fates. */
 @Timeout(120)
 class BrowseIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String MESSAGES = "/api/v1/messages";
 

@@ -2,6 +2,7 @@ package dev.queencell.broker.deadletters;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -32,7 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Timeout(600)
 class ReplayCrashIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final int LETTERS = 10_000;
   private static final int PARTITIONS = 200;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.ReplayJob;
@@ -35,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Timeout(120)
 class ReplayJobsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String JOBS = "/api/v1/dlq/replay";
 

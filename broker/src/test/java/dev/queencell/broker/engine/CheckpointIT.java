@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A start finds the segments behind the checkpoint, whichever marks a killed broker has left. */
 @Timeout(120)
 class CheckpointIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String NO_MARK = "DELETE FROM queen.checkpoints";
   private static final String AN_OLDER_MARK_OF_A_SECOND_WRITER =

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Slice;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Deduplication with memory for a handful of keys, and for ids that the broker minted itself. */
 @Timeout(120)
 class DedupBudgetIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final int KEYS_IN_MEMORY = 8;
   private static final int KEYS = 60;

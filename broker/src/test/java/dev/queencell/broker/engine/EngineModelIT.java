@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.testsupport.TestDatabase;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * of commits, loads, seeks and retention, the threads, firing timers, and sessions that are cut.
  */
 class EngineModelIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final RetentionConfig RETENTION = new RetentionConfig(50, 10, 30, 30);
 

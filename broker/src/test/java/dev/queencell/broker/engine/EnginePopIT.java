@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PopRequest.Width;
 import dev.queencell.broker.store.Caller;
@@ -30,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Timeout(120)
 class EnginePopIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private EngineFixture cell;
   private String queue;

@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Pops without a wait in a group that is polled far more often than messages come. */
 @Timeout(120)
 class HeldPollsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   @Test
   void theFirstHeldPollWhoseClientStaysGetsTheNextMessage() throws Exception {

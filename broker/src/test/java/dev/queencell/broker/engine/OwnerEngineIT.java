@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitProbe;
@@ -32,7 +33,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /** The engine's promises on a real PostgreSQL. Each test has a queue of its own. */
 class OwnerEngineIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static EngineFixture cell;
 

@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
@@ -21,7 +22,7 @@ class PartitionMemoryIT {
   /** Less than any partition takes, and far more than nothing. */
   private static final int BYTES_MIN = 128;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   @Test
   void anIdleResidentPartitionKeepsItsBudget() throws Exception {

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -21,7 +22,7 @@ class PopFillIT {
   private static final long WAIT_MS = 1000;
   private static final int CACHE_BYTES = 1 << 20;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   @Test
   void aHoldThatASlowCommitOutlastsEndsWithWhatIsThere() throws Exception {

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Json;
@@ -28,7 +29,7 @@ class RingsIT {
   private static final String ASKED_FOR_SNAPSHOTS =
       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() AND query LIKE '%age(backend' || '_xmin)%'";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private EngineFixture cell;
 

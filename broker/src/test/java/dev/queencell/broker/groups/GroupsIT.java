@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -36,7 +37,7 @@ import tools.jackson.databind.JsonNode;
 class GroupsIT {
   private static final String ALL = "consumerGroup=g&subscriptionMode=all";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static OwnerEngine engine;
   private static ApiFixture api;

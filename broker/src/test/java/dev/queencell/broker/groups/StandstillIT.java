@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.GroupCommands;
@@ -32,7 +33,7 @@ import tools.jackson.databind.JsonNode;
 /** Why a group stands still, in the list of groups and in the metrics. */
 @Timeout(240)
 class StandstillIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String CURSOR =
       "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE + "/queues/q/partitions/p";

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
@@ -30,7 +31,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(120)
 class AnalyticsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String ANALYTICS = "/api/v1/analytics/";
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnerRow;
@@ -11,16 +12,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The storage in PostgreSQL keeps the contract. */
 class PostgresStorageIT extends StorageContract {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final UUID HOLDER = UUID.randomUUID();
 
   private static Database database;
 
   @BeforeAll
-  static void migrate() {
+  static void open() {
     database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
-    database.migrate();
   }
 
   @Override

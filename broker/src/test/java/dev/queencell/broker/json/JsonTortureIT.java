@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.crypto.PayloadCipher;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Payloads that parsers and printers change, from push to pop on the wire: bytes in, bytes out. */
 class JsonTortureIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final List<String> PAYLOADS =
       List.of(

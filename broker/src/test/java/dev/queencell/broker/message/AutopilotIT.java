@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
@@ -27,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(120)
 class AutopilotIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String NEW_GROUP = "?subscriptionMode=all&consumerGroup=";
 

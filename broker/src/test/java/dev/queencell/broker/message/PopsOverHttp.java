@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -35,7 +36,7 @@ abstract class PopsOverHttp {
   /** The broker counts delays on the clock of its commits. */
   private static final long CLOCK_SLACK_MS = 100;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   static OwnerEngine engine;
   static ApiFixture api;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.engine.Engine;
@@ -34,7 +35,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Transactions: each test has eight queues, and a tenant with the same names. */
 @Timeout(120)
 class TransactionIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final int QUEUES = 8;
   private static final UUID TENANT = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");

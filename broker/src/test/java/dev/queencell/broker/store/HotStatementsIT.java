@@ -3,6 +3,7 @@ package dev.queencell.broker.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.retention.RetentionStore;
 import dev.queencell.http.Json;
@@ -31,7 +32,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(300)
 class HotStatementsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final int[] BACKLOGS = {0, 10_000, 1_000_000};
   private static final int BATCH = 10;

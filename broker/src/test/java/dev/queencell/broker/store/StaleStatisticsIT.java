@@ -2,6 +2,7 @@ package dev.queencell.broker.store;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.Resources;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * ANALYZE. Such a plan must look rows up, although a pass over the whole table seems cheaper.
  */
 class StaleStatisticsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final Pattern WHOLE_TABLE =
       Pattern.compile("Seq Scan|Index (Only )?Scan .*\n(?! *Index Cond)");

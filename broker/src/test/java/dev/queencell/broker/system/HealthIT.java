@@ -3,6 +3,7 @@ package dev.queencell.broker.system;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What {@code /health} says of a database that takes no new connection. */
 class HealthIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   @Test
   void aBrokerIsHealthyForAsLongAsItStoresPushes() throws SQLException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
@@ -35,7 +36,7 @@ import tools.jackson.databind.JsonNode;
 /** The two pauses, over HTTP. */
 @Timeout(120)
 class MaintenanceIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final UUID ANN = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");
   private static final UUID BOB = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
@@ -23,7 +24,7 @@ import tools.jackson.databind.util.RawValue;
 /** Traces over HTTP on a real PostgreSQL; a second tenant uses the same names throughout. */
 @Timeout(120)
 class TracesIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String TRACES = "/api/v1/traces";
 

@@ -1,0 +1,55 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.http.Waits;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The system's threads and clock, but a test can skip time in place of waiting for it. For tests
+ * that need PostgreSQL or HTTP; PostgreSQL's own clock skips nothing. Thread-safe.
+ */
+public final class SkippingHost implements Host, Clock {
+  private final Host system = Host.system();
+  private final AtomicLong skippedNanos = new AtomicLong();
+
+  /** Skips time, and returns once the engine's writer, if it runs, has rung the due alarms. */
+  public void skip(Engine engine, Duration time) {
+    skippedNanos.addAndGet(time.toNanos());
+    if (engine.role() == Engine.Role.OWNER) {
+      engine.queues(new UUID(0, 0));
+    }
+  }
+
+  @Override
+  public Clock clock() {
+    return this;
+  }
+
+  @Override
+  public long randomSeed() {
+    return system.randomSeed();
+  }
+
+  @Override
+  public ExecutorService newReadExecutor() {
+    return system.newReadExecutor();
+  }
+
+  @Override
+  public long nanoTime() {
+    return System.nanoTime() + skippedNanos.get();
+  }
+
+  @Override
+  public Instant instant() {
+    return Instant.now().plusNanos(skippedNanos.get());
+  }
+
+  @Override
+  public void poll(Waits.Wait wait) {
+    system.clock().poll(_ -> wait.check(nanoTime()));
+  }
+}
