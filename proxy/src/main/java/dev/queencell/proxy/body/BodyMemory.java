@@ -18,10 +18,10 @@ import java.util.concurrent.TimeUnit;
  * The memory that request bodies take together. A body takes it as its bytes come, so that a client
  * which announces much and sends little holds little, and keeps it until its request is done.
  *
- * <p>The last quarter is for tenants that hold no more than a sixteenth, so that a tenant's stalled
- * uploads hold up that tenant alone. A body that gets no memory waits. One waiting body at a time
- * goes on without being counted, tenants in turn: so there is always a body that ends and gives its
- * memory back. A body that stands still is given up.
+ * <p>The last quarter is for tenants that hold no more than a sixteenth, or a single body of up to
+ * three sixteenths, so that a tenant's stalled uploads hold up that tenant alone. A body that gets
+ * no memory waits. One waiting body at a time goes on without being counted, tenants in turn: so
+ * there is always a body that ends and gives its memory back. A body that stands still is given up.
  *
  * <p>Tiny bodies are not counted: connections bound them. Thread-safe.
  */
@@ -127,11 +127,14 @@ public final class BodyMemory {
 
   private synchronized boolean grant(Share share, long bytes) {
     long left = freeBytes - bytes;
+    long held = heldByTenant.getOrDefault(share.tenant, 0L);
+    long reserve = totalBytes / RESERVE_PARTS;
+    long modest = totalBytes / MODEST_PARTS;
+    boolean isOnlyBody = held == share.heldBytes;
     boolean granted =
-        left >= totalBytes / RESERVE_PARTS
-            || (left >= 0
-                && heldByTenant.getOrDefault(share.tenant, 0L) + bytes
-                    <= totalBytes / MODEST_PARTS);
+        left >= reserve
+            || (left >= 0 && held + bytes <= modest)
+            || (isOnlyBody && left >= modest && held + bytes <= reserve - modest);
     if (granted) {
       count(share, bytes);
     }

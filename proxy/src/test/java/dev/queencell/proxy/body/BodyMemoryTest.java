@@ -128,6 +128,19 @@ class BodyMemoryTest {
   }
 
   @Test
+  void aTenantsOnlyBodyMayBeLargeBesideStalledUploadsAndLeavesRoomForSmallOnes() {
+    try (var stalled = memory.share("heavy");
+        var only = memory.share("large");
+        var second = memory.share("large");
+        var small = memory.share("small")) {
+      assertTrue(stalled.tryTake(BYTES * 3 / 4));
+      assertTrue(only.tryTake(BYTES * 3 / 16));
+      assertFalse(second.tryTake(20_000));
+      assertTrue(small.tryTake(BYTES / 16));
+    }
+  }
+
+  @Test
   void aWaitThatEndsIs503WithRetryAfter() {
     var impatient = new BodyMemory(BYTES, 1);
     try (var first = impatient.share("a");
