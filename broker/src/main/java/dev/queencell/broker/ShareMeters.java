@@ -1,8 +1,8 @@
 package dev.queencell.broker;
 
+import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Meters;
-import dev.queencell.broker.writer.TenantSums;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.function.DoubleSupplier;
@@ -21,19 +21,19 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "answers",
         () ->
             shares.answers.waiting()
-                + ofTerm(term -> term.writer.delivery.popsWithoutRoom()).getAsDouble());
+                + ofTerm(Term::popsWithoutRoom).getAsDouble());
     waiting("sessions", shares.sessions::waiting);
     waiting("listings", shares.listings::waiting);
-    waiting("cold_reads", ofTerm(term -> term.writer.reader.waiting()));
+    waiting("cold_reads", ofTerm(Term::coldReadsWaiting));
     refusals("answers", shares.answers::refusals);
     refusals("sessions", shares.sessions::refusals);
     refusals("listings", shares.listings::refusals);
-    sum("queencell.named.groups", "Named groups, once for each queue", TenantSums.Sum::groups);
+    sum("queencell.named.groups", "Named groups, once for each queue", TenantTotals::groups);
     sum(
         "queencell.dead.letter.bytes",
         "Stored bytes of dead letters",
-        TenantSums.Sum::deadLetterBytes);
-    sum("queencell.trace.bytes", "Stored bytes of traces", TenantSums.Sum::traceBytes);
+        TenantTotals::deadLetterBytes);
+    sum("queencell.trace.bytes", "Stored bytes of traces", TenantTotals::traceBytes);
   }
 
   private void waiting(String resource, DoubleSupplier value) {
@@ -54,8 +54,8 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         resource);
   }
 
-  private void sum(String name, String text, ToDoubleFunction<TenantSums.Sum> part) {
-    meters.gauge(name, text, ofTerm(term -> part.applyAsDouble(term.queues.sums.total())));
+  private void sum(String name, String text, ToDoubleFunction<TenantTotals> part) {
+    meters.gauge(name, text, ofTerm(term -> part.applyAsDouble(term.totals(null))));
   }
 
   /** A value of the term that serves; 0 between terms. */

@@ -1,6 +1,7 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
@@ -155,7 +156,7 @@ public final class DueEntries implements AutoCloseable {
   /** Returns the tenants whose rider has failed. */
   private Set<UUID> workOff(Term term, List<UUID> tenants) {
     long now = term.writer.entries.nowMicros();
-    int rows = EntryRemoval.ENTRIES_MAX / tenants.size();
+    int rows = Limits.ENTRY_REMOVALS_MAX / tenants.size();
     long bytes = STEP_BYTES / tenants.size();
     var due =
         calls.readAtOnce(

@@ -1,6 +1,7 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
@@ -203,7 +204,7 @@ public final class EntryStore {
               last.key(),
               prefix,
               belowVersion,
-              EntryRemoval.ENTRIES_MAX);
+              Limits.ENTRY_REMOVALS_MAX);
       if (some.isEmpty()) {
         break;
       }

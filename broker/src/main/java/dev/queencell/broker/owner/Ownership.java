@@ -97,7 +97,7 @@ final class Ownership {
   /** Hands the writer the works of earlier terms, and starts its thread and retention's. */
   void start(EngineConfig config) throws SQLException {
     try {
-      retention = Retention.open(term, config, new MessageClock(term.clock, newestMicros));
+      retention = Retention.open(term, config);
     } catch (SQLException | RuntimeException e) {
       term.writer.journal().close();
       throw e;

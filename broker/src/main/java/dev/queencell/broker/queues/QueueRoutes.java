@@ -1,13 +1,13 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Window;
-import dev.queencell.broker.writer.TenantSums;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -19,7 +19,7 @@ import java.util.function.ToLongFunction;
  * @param stateBytes the stored bytes of a tenant's keys, timers and streams
  */
 public record QueueRoutes(
-    Engine engine, ToLongFunction<UUID> stateBytes, Function<UUID, TenantSums.Sum> sums) {
+    Engine engine, ToLongFunction<UUID> stateBytes, Function<UUID, TenantTotals> sums) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
   private static final String STATUS = "/api/v1/status/queues";
   private static final int LIMIT_DEFAULT = 100;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.retention;
 
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.RetentionCommands;
 import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.writer.EntryRemoval;
-import dev.queencell.broker.writer.RetentionDue;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -28,8 +28,8 @@ public final class Reclaimer {
 
   private final int batchSize;
 
-  /** Runs a removal on the writer, which alone changes entries. */
-  private final Consumer<EntryRemoval> writer;
+  /** Removes entries through the writer, which alone changes entries. */
+  private final Consumer<List<Entry>> writer;
 
   private final Walk queueWalk = new Walk();
   private final Walk groupWalk = new Walk();
@@ -59,7 +59,7 @@ public final class Reclaimer {
     }
   }
 
-  public Reclaimer(int batchSize, Consumer<EntryRemoval> writer) {
+  public Reclaimer(int batchSize, Consumer<List<Entry>> writer) {
     this.writer = writer;
     this.batchSize = batchSize;
   }
@@ -113,13 +113,13 @@ public final class Reclaimer {
       partitionsDoneTo = 0;
       return false;
     }
-    var state = tx.list("reclaim_stream_state", Entry::of, ids, EntryRemoval.ENTRIES_MAX);
+    var state = tx.list("reclaim_stream_state", Entry::of, ids, Limits.ENTRY_REMOVALS_MAX);
     if (!state.isEmpty()) {
-      writer.accept(new EntryRemoval(state));
+      writer.accept(state);
       return true;
     }
     var starts =
-        ids.stream().map(id -> new RetentionDue.Start(id, Long.MAX_VALUE, (short) 0)).toList();
+        ids.stream().map(id -> new RetentionCommands.Start(id, Long.MAX_VALUE, (short) 0)).toList();
     var array = ids.stream().mapToLong(Long::longValue).toArray();
     boolean all = segments.sweep(starts, batchSize) < batchSize;
     for (var statement :

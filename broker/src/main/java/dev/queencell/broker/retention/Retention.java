@@ -4,19 +4,11 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.MessageClock;
-import dev.queencell.broker.writer.Partition;
+import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.RetentionConfig;
-import dev.queencell.broker.writer.RetentionDue;
-import dev.queencell.broker.writer.RetentionDue.Dead;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.TransactionCalls;
-import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.WriterTask;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +43,8 @@ public final class Retention implements Runnable {
 
   private final Term term;
   private final RetentionConfig config;
-  private final Slots slots;
+  private final RetentionCalls writer;
+private final Slots slots;
   private final Reclaimer reclaimer;
   private final HistoryPruner pruner;
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
@@ -64,22 +57,20 @@ public final class Retention implements Runnable {
   /** Some traces may have outlived their retention. */
   private boolean tracesDue;
 
-  private Retention(Term term, EngineConfig engine, MessageClock clock) {
+  private Retention(Term term, EngineConfig engine) {
     this.term = term;
     this.nextCleanupNanos = term.clock.nanoTime();
     this.config = engine.retention();
-    this.slots = new Slots(term, clock, config.batchSize());
-    this.reclaimer =
-        new Reclaimer(
-            config.batchSize(),
-            removal -> WriterCalls.joined(TransactionCalls.start(term, null, removal)));
-    this.pruner = new HistoryPruner(engine.database());
+    this.slots = new Slots(term, config.batchSize());
+    this.writer = new RetentionCalls(term);
+this.reclaimer = new Reclaimer(config.batchSize(), writer::removeEntries);
+this.pruner = new HistoryPruner(engine.database());
   }
 
   /** Opens the session of a term that is being loaded, and tells the writer where to write. */
-  public static Retention open(Term term, EngineConfig engine, MessageClock clock)
+  public static Retention open(Term term, EngineConfig engine)
       throws SQLException {
-    var retention = new Retention(term, engine, clock);
+    var retention = new Retention(term, engine);
     retention.connection = enter(term);
     try {
       retention.slots.load(retention.connection);
@@ -109,7 +100,7 @@ public final class Retention implements Runnable {
             connection = enter(term);
           }
           cycle(connection);
-          waitMs = term.queues.rowsLeft.get() || tracesDue ? 0 : waitMs;
+          waitMs = writer.hasOrphanedRows() || tracesDue ? 0 : waitMs;
         } catch (SQLException | EngineUnavailableException e) {
           if (!term.isOver()) {
             LOG.warn("retention is held up: {}", e.getMessage());
@@ -124,7 +115,7 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    while (!term.isOver() && term.writer.retention.nextMicros() <= slots.nowMicros()) {
+    while (!term.isOver() && writer.isDue()) {
       if (!expire(store)) {
         break;
       }
@@ -132,22 +123,22 @@ public final class Retention implements Runnable {
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
       nextCleanupNanos = term.clock.nanoTime() + CLEANUP_INTERVAL_NANOS;
       cleanUp(store);
-      tracesDue = config.traceDays() > 0 && term.queues.sums.total().traceBytes() > 0;
+      tracesDue = config.traceDays() > 0 && term.totals(null).traceBytes() > 0;
     }
     if (tracesDue) {
       var traces = new TraceRemoval(term, session);
       tracesDue = inSteps(() -> traces.expire(config.traceDays()));
     }
     slots.tend(session);
-    pruner.tick(term.sampler.minute());
-    if (term.queues.rowsLeft.getAndSet(false)) {
+    pruner.tick(writer.historyMinute());
+    if (writer.takeOrphanedRows()) {
       boolean left = true;
       try {
         left = inSteps(() -> reclaimer.step(session));
       } finally {
         // Somebody may have said meanwhile that there is more.
         if (left) {
-          term.queues.rowsLeft.set(true);
+          writer.orphanedRowsRemain();
         }
       }
     }
@@ -155,36 +146,32 @@ public final class Retention implements Runnable {
 
   /** Takes away what is due of some partitions; false when there were none. */
   private boolean expire(RetentionStore store) throws SQLException {
-    var due = onWriter(writer -> writer.retention.take(PARTITIONS_MAX));
+    var due = writer.takeDue(PARTITIONS_MAX);
     if (due.isEmpty()) {
       return false;
     }
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
-      var heads = store.heads(due.stream().map(RetentionDue::start).toList(), headsMax);
-      var dead = onWriter(writer -> writer.retention.expire(due, heads));
-      var starts = dead.stream().map(Dead::start).toList();
-      while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
+      var starts = writer.expire(store.heads(due, headsMax));
+while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
         // There may be more.
       }
-      WriterCalls.joined(term.tell(null, writer -> writer.retention.swept(dead)));
+      writer.swept();
       return true;
     } catch (SQLException e) {
-      putBack(due);
+      writer.putBack();
       throw e;
     }
   }
 
   private void cleanUp(RetentionStore store) throws SQLException {
-    var unused = new ArrayList<Partition>();
-    if (term.writer.retention.unused.drainTo(unused, config.batchSize()) > 0) {
-      var ids = unused.stream().mapToLong(partition -> partition.id).toArray();
-      try {
-        var kept = store.stillNeeded(ids);
-        int removed = onWriter(writer -> writer.retention.removeUnused(unused, kept));
-        LOG.info("removed {} partitions that were empty and unused", removed);
+    var unused = writer.takeUnused(config.batchSize());
+if (unused.length > 0) {
+try {
+int removed = writer.removeUnused(store.stillNeeded(unused));
+LOG.info("removed {} partitions that were empty and unused", removed);
       } catch (SQLException e) {
-        putBack(unused);
+        writer.putBack();
         throw e;
       }
     }
@@ -209,15 +196,9 @@ public final class Retention implements Runnable {
     boolean take() throws SQLException;
   }
 
-  /** Gives partitions back that could not be looked at. */
-  private void putBack(List<Partition> partitions) {
-    WriterCalls.joined(term.tell(null, writer -> partitions.forEach(writer.retention::leave)));
-  }
 
-  /** Runs on the writer; returns after what it changed is durable. */
-  private <T> T onWriter(WriterTask.Body<T> body) {
-    return WriterCalls.joined(term.ask(null, body));
-  }
+
+
 
   /** Cuts the statement under way; the term is over, or never began. */
   public void close() {

@@ -1,7 +1,7 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.writer.RetentionDue.Head;
-import dev.queencell.broker.writer.RetentionDue.Start;
+import dev.queencell.broker.engine.RetentionCommands.Head;
+import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;

@@ -2,9 +2,8 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Ring.Kind;
-import dev.queencell.broker.writer.MessageClock;
+import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -37,7 +36,7 @@ final class Slots {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private final Term term;
-  private final MessageClock clock;
+  private final RetentionCalls writer;
   private final int batchSize;
   private final Map<Ring, Slot> open = new EnumMap<>(Ring.class);
   private final Map<Ring, List<Closed>> closed = new EnumMap<>(Ring.class);
@@ -67,16 +66,13 @@ final class Slots {
     }
   }
 
-  Slots(Term term, MessageClock clock, int batchSize) {
+  Slots(Term term,  int batchSize) {
     this.term = term;
-    this.clock = clock;
+    this.writer = new RetentionCalls(term);
     this.batchSize = batchSize;
   }
 
-  /** Now, by a clock like that of messages. */
-  long nowMicros() {
-    return clock.stamp(term.clock.nanoTime());
-  }
+
 
   /** Finds out which slots are in use, and tells the writer, which does not run yet. */
   void load(Connection connection) throws SQLException {
@@ -92,7 +88,7 @@ final class Slots {
     for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot, ring.lastSlot)) {
       if (slot.closedAtMicros() != null) {
         // Of one whose turn was cut short it is only known that nobody writes to it any more.
-        long newest = Math.min(slot.closedAtMicros(), nowMicros());
+        long newest = Math.min(slot.closedAtMicros(), term.nowMicros());
         if (newest != slot.closedAtMicros()) {
           tx.change("slots/close", newest, ring.kind.table, slot.number());
         }
@@ -105,10 +101,7 @@ final class Slots {
       open(tx, ring);
     }
     short current = open.get(ring).number();
-    term.writer.slots.moveOn(ring, current);
-    if (tx.onTables(table, current).holds("slots/used")) {
-      term.writer.slots.slot(ring);
-    }
+    writer.openSlot(ring, current, tx.onTables(table, current).holds("slots/used"));
   }
 
   private short free(Ring ring) {
@@ -126,7 +119,7 @@ final class Slots {
 
   private void open(Tx tx, Ring ring) throws SQLException {
     short number = free(ring);
-    long now = nowMicros();
+    long now = term.nowMicros();
     tx.change("slots/open", ring.kind.table, number, now);
     open.put(ring, new Slot(number, now, null));
   }
@@ -134,7 +127,7 @@ final class Slots {
   /** Does what is due; most often nothing. */
   void tend(Connection connection) throws SQLException {
     var tx = new Tx(connection, SQL);
-    long now = nowMicros();
+    long now = term.nowMicros();
     for (var ring : Ring.values()) {
       empty(tx, ring, now);
       if (now - open.get(ring).openedAtMicros() >= ring.periodSeconds * MICROS) {
@@ -144,7 +137,7 @@ final class Slots {
   }
 
   private void turn(Tx tx, Ring ring) throws SQLException {
-    if (free(ring) == 0 || !isWritten(ring)) {
+    if (free(ring) == 0 || !writer.isSlotWritten(ring)) {
       return;
     }
     var before = open.get(ring);
@@ -154,22 +147,12 @@ final class Slots {
     tx.change("slots/close", Long.MAX_VALUE, ring.kind.table, before.number());
     open(tx, ring);
     short next = open.get(ring).number();
-    // What went to the slot before is durable when this returns, and older than what it returns.
-    long newest =
-        WriterCalls.joined(
-            term.ask(
-                null,
-                writer -> {
-                  writer.slots.moveOn(ring, next);
-                  return writer.commit.createdAtMicros();
-                }));
-    tx.change("slots/close", newest, ring.kind.table, before.number());
+    long newest = writer.turnSlot(ring, next);
+tx.change("slots/close", newest, ring.kind.table, before.number());
     waiting.newestMicros = newest;
   }
 
-  private boolean isWritten(Ring ring) {
-    return WriterCalls.joined(term.ask(null, writer -> writer.slots.isWritten(ring)));
-  }
+
 
   private void empty(Tx tx, Ring ring, long now) throws SQLException {
     for (var slot : List.copyOf(closed.get(ring))) {

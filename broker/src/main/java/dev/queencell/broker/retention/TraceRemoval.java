@@ -1,6 +1,7 @@
 package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
@@ -30,7 +31,7 @@ public final class TraceRemoval {
 
   /** Deletes some of a tenant's traces; true when none is left. */
   public static boolean ofTenant(Term term, UUID tenant) {
-    if (term.queues.sums.of(tenant).traceBytes() == 0) {
+    if (term.totals(tenant).traceBytes() == 0) {
       return true;
     }
     try (var session = Retention.enter(term)) {
@@ -55,8 +56,8 @@ public final class TraceRemoval {
   private boolean remove(String which, UUID tenant, int days) throws SQLException {
     long bytes =
         tx.onTables(SQL.named(which)).number("traces/remove", tenant, STEP_ROWS, STEP_BYTES, days);
-    term.queues.sums.addTraceBytes(tenant, -bytes);
-    if (term.queues.sums.of(tenant).traceBytes() == 0) {
+    new RetentionCalls(term).tracesDeleted(tenant, bytes);
+    if (term.totals(tenant).traceBytes() == 0) {
       tx.change("traces/forget_sum", tenant);
     }
     return bytes > 0;

@@ -6,8 +6,7 @@ import java.util.List;
 
 /** Removes entries that were read beside the writer, but for those that have changed since. */
 public record EntryRemoval(List<Entry> read) implements Rider {
-  /** Entries that one removal takes. */
-  public static final int ENTRIES_MAX = 256;
+
 
   @Override
   public List<EntryKey> keys() {

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.RetentionCommands.Start;
+import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCount;
 import java.util.ArrayList;
@@ -20,15 +22,9 @@ import java.util.concurrent.LinkedBlockingQueue;
  * before the first row goes. Used by the writer's thread.
  */
 public final class RetentionDue {
-  /** A segment without its messages. */
-  public record Head(long end, long createdAtMicros, int bytes) {}
 
-  /**
-   * The first kept offset of a partition.
-   *
-   * @param slotMax the highest slot that its queue has ever written
-   */
-  public record Start(long partitionId, long firstOffset, short slotMax) {}
+
+
 
   private static final long MICROS = 1_000_000L;
   private static final long SECONDS_PER_DAY = 86_400L;

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.journal.Storage;
@@ -165,6 +166,26 @@ public final class Term {
   /** Sessions to the database that are open for the ownership, the journal and cold reads. */
   public int sessions() {
     return writer.reader.isOpen() ? 3 : 2;
+  }
+
+  /** The time by which messages and entries are due; no later message is older. */
+  public long nowMicros() {
+    return writer.entries.nowMicros();
+  }
+
+  /** The groups, dead letters and traces of a tenant; of all tenants for null. */
+  public TenantTotals totals(UUID tenant) {
+    return tenant == null ? queues.sums.total() : queues.sums.of(tenant);
+  }
+
+  /** Pops that wait for room for their answer. */
+  public int popsWithoutRoom() {
+    return writer.delivery.popsWithoutRoom();
+  }
+
+  /** Reads of the writer that wait for their turn. */
+  public int coldReadsWaiting() {
+    return writer.reader.waiting();
   }
 
   /** Partitions in memory, as of the writer's last pass. */

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
@@ -106,9 +107,9 @@ public final class WriterCalls {
   }
 
   /** The groups, dead letters and traces of a tenant; none between terms. Does not wait. */
-  public TenantSums.Sum sumsOf(UUID tenant) {
+  public TenantTotals sumsOf(UUID tenant) {
     var term = terms.now();
-    return term == null ? TenantSums.Sum.NONE : term.queues.sums.of(tenant);
+    return term == null ? TenantTotals.NONE : term.queues.sums.of(tenant);
   }
 
   /** When a request that comes now is to be answered at the latest. */

@@ -1,0 +1,18 @@
+package dev.queencell.broker.engine;
+
+/** What the writer and retention's thread tell each other about partitions. */
+public interface RetentionCommands {
+  /**
+   * A stored segment without its messages.
+   *
+   * @param end the offset after its last message
+   */
+  record Head(long end, long createdAtMicros, int bytes) {}
+
+  /**
+   * The first kept offset of a partition.
+   *
+   * @param slotMax the highest table slot that its queue has ever written
+   */
+  record Start(long partitionId, long firstOffset, short slotMax) {}
+}

@@ -1,0 +1,15 @@
+package dev.queencell.broker.engine;
+
+/**
+ * What a tenant has beside its messages and entries, for its quotas.
+ *
+ * @param groups named groups, each once for every queue that it reads
+ */
+public record TenantTotals(long groups, long deadLetterBytes, long traceBytes) {
+  public static final TenantTotals NONE = new TenantTotals(0, 0, 0);
+
+  public TenantTotals plus(TenantTotals more) {
+    return new TenantTotals(
+        groups + more.groups, deadLetterBytes + more.deadLetterBytes, traceBytes + more.traceBytes);
+  }
+}

@@ -1,0 +1,159 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.RetentionCommands.Head;
+import dev.queencell.broker.engine.RetentionCommands.Start;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.Ring;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The commands of retention's thread. The writer decides what goes; the caller reads the oldest
+ * segments for it and deletes the dead rows. A command returns once its changes are durable.
+ *
+ * <p>A round takes some partitions from the writer and must give them back: {@link #takeDue}, {@link
+ * #expire}, {@link #swept}; or {@link #takeUnused}, {@link #removeUnused}. {@link #putBack} ends a
+ * round that failed. Used by one thread.
+ */
+public final class RetentionCalls {
+  private final Term term;
+
+  /** The partitions of the round. Only the writer's thread reads what changes in them. */
+  private List<Partition> taken = List.of();
+
+  private List<RetentionDue.Dead> dead = List.of();
+
+  private record Due(List<Partition> partitions, List<Start> starts) {}
+
+  public RetentionCalls(Term term) {
+    this.term = term;
+  }
+
+  /** Whether some partition may be due. Does not wait for the writer. */
+  public boolean isDue() {
+    return term.writer.retention.nextMicros() <= term.nowMicros();
+  }
+
+  /** Begins a round with partitions that have a segment old enough to go. */
+  public List<Start> takeDue(int partitionsMax) {
+    var due =
+        onWriter(
+            writer -> {
+              var partitions = writer.retention.take(partitionsMax);
+              return new Due(partitions, partitions.stream().map(RetentionDue::start).toList());
+            });
+    taken = due.partitions();
+    return due.starts();
+  }
+
+  /**
+   * Moves the first offsets of the round's partitions past their expired segments.
+   *
+   * @param heads the oldest segments of each partition, by its number
+   * @return the partitions that have dead rows below their start
+   */
+  public List<Start> expire(Map<Long, List<Head>> heads) {
+    var partitions = taken;
+    dead = onWriter(writer -> writer.retention.expire(partitions, heads));
+    return dead.stream().map(RetentionDue.Dead::start).toList();
+  }
+
+  /** Ends the round: the dead rows have been deleted. */
+  public void swept() {
+    var deleted = dead;
+    endRound();
+    WriterCalls.joined(term.tell(null, writer -> writer.retention.swept(deleted)));
+  }
+
+  /** Begins a round with partitions that have long been empty; returns their numbers. */
+  public long[] takeUnused(int partitionsMax) {
+    taken = new ArrayList<>();
+    term.writer.retention.unused.drainTo(taken, partitionsMax);
+    return taken.stream().mapToLong(partition -> partition.id).toArray();
+  }
+
+  /**
+   * Ends the round: removes its partitions that are still unused, and returns how many.
+   *
+   * @param stillNeeded the numbers of partitions that have dead letters or a stream's state
+   */
+  public int removeUnused(Set<Long> stillNeeded) {
+    var partitions = endRound();
+    return onWriter(writer -> writer.retention.removeUnused(partitions, stillNeeded));
+  }
+
+  /** Ends a round whose reads or deletions failed; its partitions become due again. */
+  public void putBack() {
+    var partitions = endRound();
+    WriterCalls.joined(term.tell(null, writer -> partitions.forEach(writer.retention::leave)));
+  }
+
+  private List<Partition> endRound() {
+    var partitions = taken;
+    taken = List.of();
+    dead = List.of();
+    return partitions;
+  }
+
+  /** Whether a deleted queue, group or partition may have left rows. */
+  public boolean hasOrphanedRows() {
+    return term.queues.rowsLeft.get();
+  }
+
+  /** The same, and forgets it until the next deletion or {@link #orphanedRowsRemain}. */
+  public boolean takeOrphanedRows() {
+    return term.queues.rowsLeft.getAndSet(false);
+  }
+
+  public void orphanedRowsRemain() {
+    term.queues.rowsLeft.set(true);
+  }
+
+  /** Removes entries of deleted partitions, but for those that have changed since they were read. */
+  public void removeEntries(List<Entry> read) {
+    WriterCalls.joined(TransactionCalls.start(term, null, new EntryRemoval(read)));
+  }
+
+  /** Takes deleted traces out of their tenant's stored bytes. */
+  public void tracesDeleted(UUID tenant, long bytes) {
+    term.queues.sums.addTraceBytes(tenant, -bytes);
+  }
+
+  /** The newest minute since the epoch for which history was written in this term; 0 for none. */
+  public int historyMinute() {
+    return term.sampler.minute();
+  }
+
+  /**
+   * Names the table slot to which a ring is written, before the writer's thread starts.
+   *
+   * @param hasRows the slot was written in an earlier term
+   */
+  public void openSlot(Ring ring, short slot, boolean hasRows) {
+    term.writer.slots.moveOn(ring, slot);
+    if (hasRows) {
+      term.writer.slots.slot(ring);
+    }
+  }
+
+  /** Whether the current slot of a ring has rows. */
+  public boolean isSlotWritten(Ring ring) {
+    return onWriter(writer -> writer.slots.isWritten(ring));
+  }
+
+  /** Has a ring written to another slot. No row of the former slot is newer than the result. */
+  public long turnSlot(Ring ring, short next) {
+    return onWriter(
+        writer -> {
+          writer.slots.moveOn(ring, next);
+          return writer.commit.createdAtMicros();
+        });
+  }
+
+  private <T> T onWriter(WriterTask.Body<T> body) {
+    return WriterCalls.joined(term.ask(null, body));
+  }
+}
