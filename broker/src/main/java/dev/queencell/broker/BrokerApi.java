@@ -59,7 +59,7 @@ import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
 import dev.queencell.broker.writer.GroupCalls;
-import dev.queencell.broker.writer.QueuePurge;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.SqsCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
@@ -217,7 +217,7 @@ public final class BrokerApi implements AutoCloseable {
       Analytics analytics) {
     new ConfigureRoute(api.engine()).register(api);
     new QueueRoutes(api.engine(), store::bytesOf, calls::sumsOf).register(api);
-    new QueueRemovals(api.engine(), new QueuePurge(calls), new DeletedNames(calls)).register(api);
+    new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls)).register(api);
     new InventoryRoutes(calls).register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
     new ReplayRoutes(replays).register(api);

@@ -18,10 +18,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "queencell.heavy.tenants", "Tenants whose long work is paced", shares.pace::heavyTenants);
     waiting("bodies", bodies::waiting);
     waiting(
-        "answers",
-        () ->
-            shares.answers.waiting()
-                + ofTerm(Term::popsWithoutRoom).getAsDouble());
+        "answers", () -> shares.answers.waiting() + ofTerm(Term::popsWithoutRoom).getAsDouble());
     waiting("sessions", shares.sessions::waiting);
     waiting("listings", shares.listings::waiting);
     waiting("cold_reads", ofTerm(Term::coldReadsWaiting));

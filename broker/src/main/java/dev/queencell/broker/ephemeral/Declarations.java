@@ -93,7 +93,8 @@ final class Declarations {
                   name,
                   (queue, now, room) -> queue.declared && queue.options.equals(options));
           if (!same) {
-            store(tenant, "declare", tenant, name, Json.mapper().writeValueAsString(options));
+            calls.store(
+                tenant, SQL, "declare", tenant, name, Json.mapper().writeValueAsString(options));
             queues.declare(tenant, name, options);
           }
           return null;
@@ -106,22 +107,9 @@ final class Declarations {
           boolean declared =
               queues.find(tenant, name, (queue, now, room) -> queue.declared).orElse(false);
           if (declared) {
-            store(tenant, "undeclare", tenant, name);
+            calls.store(tenant, SQL, "undeclare", tenant, name);
           }
           return new Deleted(name, queues.delete(tenant, name), declared);
-        });
-  }
-
-  private void store(UUID tenant, String statement, Object... parameters) {
-    calls.onWriter(
-        tenant,
-        writer -> {
-          writer
-              .commit
-              .rows()
-              .changes
-              .add(session -> new Tx(session, SQL).change(statement, parameters));
-          return null;
         });
   }
 

@@ -4,9 +4,7 @@ import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Window;
-import dev.queencell.broker.writer.Queue;
-import dev.queencell.broker.writer.QueueMinutes;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
@@ -15,9 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BiFunction;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * The history and the present contents of queues. History comes from counts per minute, never from
@@ -36,22 +31,24 @@ public final class Analytics implements AutoCloseable {
   private static final int INTERVALS_MAX = 100_000;
 
   final WriterCalls calls;
+  final HistoryCalls history;
   final BacklogHistory backlogs;
   final String hostName = ProcessUse.hostName();
 
   public Analytics(WriterCalls calls) {
     this.calls = calls;
+    this.history = new HistoryCalls(calls);
     this.backlogs = new BacklogHistory(calls);
   }
 
   /** The counts of a scope, oldest first, by key. */
   List<Interval> intervals(Scope scope, Window window, GroupBy groupBy) {
-    var unwritten = unwritten(scope);
+    var unwritten = history.unwritten(scope);
     var all = new ArrayList<Interval>();
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       var before = unwritten;
       all = new ArrayList<>(written(scope, window, groupBy));
-      unwritten = unwritten(scope);
+      unwritten = history.unwritten(scope);
       if (unwritten.follows(before)) {
         break;
       }
@@ -86,10 +83,6 @@ public final class Analytics implements AutoCloseable {
     return calls.read(SQL, tx -> tx.list(statement, row, parameters));
   }
 
-  private QueueMinutes.Unwritten unwritten(Scope scope) {
-    return calls.onWriter(scope.tenant(), writer -> writer.history.snapshot(in(scope)));
-  }
-
   /** The queues of a scope together. */
   QueueSums now(Scope scope) {
     return now(scope, GroupBy.ALL).getOrDefault("", new QueueSums());
@@ -97,35 +90,13 @@ public final class Analytics implements AutoCloseable {
 
   /** The queues of a scope in the order of their keys. */
   Map<String, QueueSums> now(Scope scope, GroupBy groupBy) {
-    return calls.onWriter(
-        scope.tenant(),
-        writer -> {
-          var sums = new TreeMap<String, QueueSums>();
-          for (var queue : queues(writer, scope).toList()) {
-            var key = groupBy.key(queue.key.name(), queue.namespace, queue.task);
-            sums.computeIfAbsent(key, _ -> new QueueSums()).add(queue);
-          }
-          return sums;
-        });
-  }
-
-  /** Reads a value of each queue of a scope on the writer's thread. */
-  <T> List<T> ofEach(Scope scope, BiFunction<Writer, Queue, T> value) {
-    return calls.onWriter(
-        scope.tenant(),
-        writer -> queues(writer, scope).map(queue -> value.apply(writer, queue)).toList());
-  }
-
-  private static Stream<Queue> queues(Writer writer, Scope scope) {
-    var queues =
-        scope.tenant() == null
-            ? writer.directory.queues()
-            : writer.directory.queuesOf(scope.tenant());
-    return queues.stream().filter(in(scope));
-  }
-
-  private static Predicate<Queue> in(Scope scope) {
-    return queue -> scope.holds(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
+    var sums = new TreeMap<String, QueueSums>();
+    for (var activity : history.activity(scope)) {
+      var queue = activity.queue();
+      var key = groupBy.key(queue.name(), queue.namespace(), queue.task());
+      sums.computeIfAbsent(key, _ -> new QueueSums()).add(activity);
+    }
+    return sums;
   }
 
   /** Names the one broker that serves: this one. */

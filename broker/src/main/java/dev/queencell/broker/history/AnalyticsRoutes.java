@@ -1,5 +1,6 @@
 package dev.queencell.broker.history;
 
+import dev.queencell.broker.engine.History.Liveness;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -8,11 +9,11 @@ import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.http.HttpProblem;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -102,7 +103,7 @@ public record AnalyticsRoutes(Analytics analytics) {
     var history = intervals.stream().collect(Collectors.groupingBy(Interval::key));
     var now = analytics.now(scope, groupBy);
     history.keySet().forEach(key -> now.putIfAbsent(key, new QueueSums()));
-    var queueIds = Set.copyOf(analytics.ofEach(scope, (_, queue) -> queue.id));
+    var queueIds = analytics.history.queueIds(scope);
     return window
         .document()
         .put("groupBy", groupBy.word())
@@ -135,13 +136,13 @@ public record AnalyticsRoutes(Analytics analytics) {
     }
     int limit = Math.clamp(query.integer("limit", SIGNATURES_DEFAULT), 1, SIGNATURES_MAX);
     var group = query.storable("consumerGroup");
-    var queue = analytics.calls.onWriter(tenant, writer -> writer.directory.find(tenant, name));
-    if (queue == null) {
-      throw Refusals.notFound("Queue");
-    }
+    long queueId =
+        new QueueCalls(analytics.calls)
+            .idOf(tenant, name)
+            .orElseThrow(() -> Refusals.notFound("Queue"));
     var counts =
         analytics.list(
-            "count_dead_letters_of", DeadLetterCount::of, queue.id, group, SIGNATURES_MAX);
+            "count_dead_letters_of", DeadLetterCount::of, queueId, group, SIGNATURES_MAX);
     return DeadLetterCount.summary(name, counts, limit);
   }
 
@@ -149,7 +150,7 @@ public record AnalyticsRoutes(Analytics analytics) {
     int limit = Math.clamp(query.integer("limit", LIVENESS_DEFAULT), 1, LIVENESS_MAX);
     var largestFirst =
         Comparator.comparingInt(Liveness::partitions).reversed().thenComparing(Liveness::queue);
-    var rows = analytics.ofEach(scope, Liveness::of).stream().sorted(largestFirst).limit(limit);
+    var rows = analytics.history.liveness(scope).stream().sorted(largestFirst).limit(limit);
     return Document.of("capturedAt", Instant.now()).put("rows", rows.toList());
   }
 }

@@ -1,10 +1,10 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.History;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
-import dev.queencell.broker.writer.QueueTasks;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.time.Instant;
 import java.util.Map;
@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,26 +64,15 @@ final class BacklogHistory implements AutoCloseable {
       return;
     }
     try {
-      var sample = WriterCalls.joined(term.ask(null, BacklogHistory::take));
-      if (sample.queueIds().length <= QUEUES_MAX) {
-        byMinute.put(minute, sample);
+      var backlogs = HistoryCalls.backlogs(term);
+      if (backlogs.size() <= QUEUES_MAX) {
+        var ids = backlogs.stream().mapToLong(History.Pending::queueId).toArray();
+        var messages = backlogs.stream().mapToLong(History.Pending::messages).toArray();
+        byMinute.put(minute, new Sample(ids, messages));
       }
     } catch (EngineUnavailableException | IllegalStateException e) {
       LOG.debug("backlogs can't be sampled now: {}", e.getMessage());
     }
-  }
-
-  private static Sample take(Writer writer) {
-    var ids = LongStream.builder();
-    var backlogs = LongStream.builder();
-    for (var queue : writer.directory.queues()) {
-      long pending = QueueTasks.view(queue, null, false).pending();
-      if (pending > 0) {
-        ids.add(queue.id);
-        backlogs.add(pending);
-      }
-    }
-    return new Sample(ids.build().toArray(), backlogs.build().toArray());
   }
 
   /** The largest backlog of some queues in each interval that has a sample, oldest first. */

@@ -100,7 +100,7 @@ public record CellRoutes(Analytics analytics) {
 
   /** Writes what is counted so far, though the minute is not over. */
   private Document refresh() {
-    int queues = analytics.calls.onWriter(null, writer -> writer.history.flush());
+    int queues = analytics.history.flush();
     analytics.backlogs.sample();
     return Document.success()
         .put("engine", "segments")

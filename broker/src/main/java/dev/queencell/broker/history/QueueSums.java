@@ -1,19 +1,15 @@
 package dev.queencell.broker.history;
 
+import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.MessageCounts;
-import dev.queencell.broker.writer.Queue;
-import dev.queencell.broker.writer.QueueTasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/**
- * The contents of some queues at this moment, by watermark arithmetic. Summed on the writer's
- * thread, then only read.
- */
+/** The contents of some queues at this moment, by watermark arithmetic. */
 final class QueueSums {
   final List<QueueView> queues = new ArrayList<>();
 
@@ -23,14 +19,10 @@ final class QueueSums {
   /** Consumers that wait. */
   long parked;
 
-  void add(Queue queue) {
-    queues.add(QueueTasks.view(queue, null, false));
-    parked += queue.waiting().size();
-    for (var partition : queue.partitions.values()) {
-      for (var cursor : partition.cursors()) {
-        leases += cursor.processing() > 0 ? 1 : 0;
-      }
-    }
+  void add(History.Activity activity) {
+    queues.add(activity.queue());
+    parked += activity.parked();
+    leases += activity.leases();
   }
 
   long partitions() {

@@ -3,9 +3,8 @@ package dev.queencell.broker.move;
 import static dev.queencell.broker.move.TenantTable.SQL;
 import static dev.queencell.broker.move.TenantTable.refusal;
 
-import dev.queencell.broker.writer.MoveTasks;
+import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.Tx;
 import java.io.IOException;
@@ -41,6 +40,7 @@ final class Move implements AutoCloseable {
   private record Last(long move, String state) {}
 
   private final Term term;
+  private final MoveCalls writer;
   private final UUID tenant;
   private final long id;
   private final Connection session;
@@ -49,6 +49,7 @@ final class Move implements AutoCloseable {
 
   Move(Term term, UUID tenant, long id) throws SQLException {
     this.term = term;
+    this.writer = new MoveCalls(term);
     this.tenant = tenant;
     this.id = id;
     this.session = term.openFenced("move");
@@ -148,7 +149,7 @@ final class Move implements AutoCloseable {
       }
       boolean more = true;
       while (more) {
-        more = WriterCalls.joined(term.ask(null, writer -> MoveTasks.deleteQueue(writer, tenant)));
+        more = writer.deleteQueue(tenant);
       }
     } finally {
       term.end();
@@ -159,7 +160,7 @@ final class Move implements AutoCloseable {
   private TenantCopy copy() throws SQLException {
     session.setNetworkTimeout(Runnable::run, STATEMENT_MS_MAX);
     tx.change("moves/allow_time", Integer.toString(STATEMENT_MS_MAX));
-    return new TenantCopy(term, session);
+    return new TenantCopy(writer, session);
   }
 
   private boolean hasRows() throws SQLException {
@@ -175,10 +176,9 @@ final class Move implements AutoCloseable {
   private void become(String state) throws SQLException {
     tx.change("moves/set_state", tenant, id, state);
     if (state.equals(HERE)) {
-      term.moving.open(tenant);
+      writer.open(tenant);
     } else {
-      WriterCalls.joined(
-          term.ask(null, writer -> MoveTasks.shut(writer, tenant, state.equals(GONE))));
+      writer.shut(tenant, state.equals(GONE));
     }
   }
 

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.Routing;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
@@ -105,7 +106,7 @@ public final class MoveRoutes {
         case "describe" ->
             answer
                 .put("layout", move.layout())
-                .put("clockMicros", TenantCopy.clockMicros(term))
+                .put("clockMicros", new MoveCalls(term).clockMicros())
                 .putPOJO("keys", cipher.keyProofs());
         case "expect" -> {
           requireFit(
@@ -146,7 +147,7 @@ public final class MoveRoutes {
     }
     long aheadSeconds =
         TimeUnit.MICROSECONDS.toSeconds(
-            source.path("clockMicros").asLong(0) - TenantCopy.clockMicros(term));
+            source.path("clockMicros").asLong(0) - new MoveCalls(term).clockMicros());
     if (aheadSeconds > CLOCK_AHEAD_SECONDS_MAX) {
       throw refusal("its clock is %d s behind the source's".formatted(aheadSeconds));
     }

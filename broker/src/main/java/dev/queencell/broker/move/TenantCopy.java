@@ -2,8 +2,7 @@ package dev.queencell.broker.move;
 
 import static dev.queencell.broker.move.TenantTable.SQL;
 
-import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.http.sql.Tx;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -31,7 +30,7 @@ import org.postgresql.copy.CopyManager;
 final class TenantCopy {
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  private final Term term;
+  private final MoveCalls writer;
   private final Connection session;
   private final Tx tx;
   private final CopyManager copies;
@@ -40,17 +39,12 @@ final class TenantCopy {
   /**
    * @param session names its tenant
    */
-  TenantCopy(Term term, Connection session) throws SQLException {
-    this.term = term;
+  TenantCopy(MoveCalls writer, Connection session) throws SQLException {
+    this.writer = writer;
     this.session = session;
     this.tx = new Tx(session, SQL);
     this.copies = session.unwrap(PGConnection.class).getCopyAPI();
     this.tables = TenantTable.all(tx);
-  }
-
-  /** The time that the writer gives to messages now. */
-  static long clockMicros(Term term) {
-    return WriterCalls.joined(term.ask(null, writer -> writer.commit.createdAtMicros()));
   }
 
   void write(OutputStream stream) throws SQLException, IOException {
@@ -59,7 +53,7 @@ final class TenantCopy {
     session.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
     tx.change("copy/hold_slots");
     out.writeLong(tx.number("copy/now"));
-    out.writeLong(clockMicros(term));
+    out.writeLong(writer.clockMicros());
     for (var table : tables) {
       out.writeUTF(table.toString());
       var copy =
@@ -119,12 +113,7 @@ final class TenantCopy {
   private void renumber(Map<String, Long> rows) throws SQLException {
     long floor = tx.number("copy/highest_partition");
     var before =
-        WriterCalls.joined(
-            term.ask(
-                null,
-                writer ->
-                    writer.queues.reserve(
-                        rows.get("queues"), rows.get("partitions"), rows.get("groups"), floor)));
+        writer.reserveIds(rows.get("queues"), rows.get("partitions"), rows.get("groups"), floor);
     tx.onTables("queues").change("copy/number", before.queueId());
     tx.onTables("partitions").change("copy/number", before.partitionId());
     tx.onTables("groups").change("copy/number", before.groupId());

@@ -1,5 +1,6 @@
 package dev.queencell.broker.owner;
 
+import dev.queencell.broker.auth.Role;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Engine;
@@ -20,8 +21,7 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
 import dev.queencell.broker.writer.PopCalls;
 import dev.queencell.broker.writer.PushWork;
-import dev.queencell.broker.writer.Queue;
-import dev.queencell.broker.writer.QueueTasks;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
@@ -29,8 +29,6 @@ import dev.queencell.http.Interrupts;
 import dev.queencell.http.sql.PrimaryStatus;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -56,6 +54,7 @@ public final class OwnerEngine implements Engine {
   private final WriterCalls calls;
   private final PopCalls pops;
   private final AckCalls acks;
+  private final QueueCalls queues;
   private final Metering metering;
 
   /** An engine that serves whichever term {@code terms} is given; its loop has not started. */
@@ -66,6 +65,7 @@ public final class OwnerEngine implements Engine {
     calls = new WriterCalls(terms, reads);
     pops = new PopCalls(terms, calls, counters);
     acks = new AckCalls(calls, counters);
+    queues = new QueueCalls(calls);
 
     loop = new OwnerLoop(terms, counters, config);
     metering = new OwnerMetering(counters, calls, reads);
@@ -179,35 +179,27 @@ public final class OwnerEngine implements Engine {
       String task,
       ObjectNode options,
       boolean replace) {
-    return calls.onWriter(
-        tenant,
-        writer -> QueueTasks.configure(writer, tenant, queue, namespace, task, options, replace));
+    return queues.configure(tenant, queue, namespace, task, options, replace);
   }
 
   @Override
   public List<QueueView> queues(UUID tenant) {
-    return calls.onWriter(tenant, writer -> views(writer.directory.queuesOf(tenant))).stream()
-        .sorted(Comparator.comparing(QueueView::name))
-        .toList();
-  }
-
-  private static List<QueueView> views(Collection<Queue> queues) {
-    return queues.stream().map(queue -> QueueTasks.view(queue, null, false)).toList();
+    return queues.list(tenant);
   }
 
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onQueue(tenant, queue, found -> QueueTasks.view(found, group, true));
+    return queues.view(tenant, queue, group);
   }
 
   @Override
   public boolean isUsed(UUID tenant, String queue) {
-    return calls.onQueue(tenant, queue, found -> !found.partitions.isEmpty()).orElse(false);
+    return queues.isUsed(tenant, queue);
   }
 
   @Override
   public boolean deleteQueue(UUID tenant, String queue) {
-    return calls.onWriter(tenant, writer -> QueueTasks.delete(writer, tenant, queue));
+    return queues.delete(tenant, queue);
   }
 
   @Override

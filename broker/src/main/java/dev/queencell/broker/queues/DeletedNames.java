@@ -2,7 +2,6 @@ package dev.queencell.broker.queues;
 
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
 import java.util.UUID;
 
 /**
@@ -16,7 +15,7 @@ public record DeletedNames(WriterCalls calls) {
 
   /** Durable when it returns. */
   void remember(UUID tenant, String name) {
-    store(tenant, "deleted_names/remember", tenant, name, NAMES_MAX);
+    calls.store(tenant, SQL, "deleted_names/remember", tenant, name, NAMES_MAX);
   }
 
   boolean mayHold(UUID tenant, String name) {
@@ -25,17 +24,6 @@ public record DeletedNames(WriterCalls calls) {
 
   /** Removes the names of a tenant that is deleted. */
   public void forget(UUID tenant) {
-    store(tenant, "deleted_names/forget", tenant);
-  }
-
-  private void store(UUID tenant, String statement, Object... parameters) {
-    calls.onWriter(
-        tenant,
-        writer ->
-            writer
-                .commit
-                .rows()
-                .changes
-                .add(session -> new Tx(session, SQL).change(statement, parameters)));
+    calls.store(tenant, SQL, "deleted_names/forget", tenant);
   }
 }

@@ -1,14 +1,12 @@
 package dev.queencell.broker.queues;
 
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Numbers;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Gatherers;
@@ -35,9 +33,6 @@ final class InventoryChanges {
 
   private static final int STEP_TENANTS = 500;
 
-  /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
-  private static final long MIX = 0x9E3779B97F4A7C15L;
-
   /** Tenants that have nothing any more; beyond so many, all cursors are reset to forget them. */
   private static final int EMPTIED_MAX = 10_000;
 
@@ -63,7 +58,7 @@ final class InventoryChanges {
   }
 
   private Changes compare(Term term, String cursor) {
-    var tenants = tenantsOf(term);
+    var tenants = QueueCalls.tenants(term);
     if (term.epoch != epoch || seen.size() > tenants.size() + EMPTIED_MAX) {
       epoch = term.epoch;
       series = UUID.randomUUID() + ".";
@@ -72,11 +67,7 @@ final class InventoryChanges {
     round++;
     tenants.addAll(seen.keySet());
     for (var step : tenants.stream().gather(Gatherers.windowFixed(STEP_TENANTS)).toList()) {
-      var prints =
-          WriterCalls.joined(
-              term.ask(
-                  null,
-                  writer -> step.stream().mapToLong(one -> fingerprint(writer, one)).toArray()));
+      var prints = QueueCalls.fingerprints(term, step);
       for (int i = 0; i < prints.length; i++) {
         var before = seen.get(step.get(i));
         if (before == null || before.fingerprint() != prints[i]) {
@@ -90,24 +81,5 @@ final class InventoryChanges {
     long after = Numbers.parse(cursor.substring(series.length()), 0, round).orElse(0);
     var changed = seen.keySet().stream().filter(one -> seen.get(one).round() > after).toList();
     return new Changes(series + round, false, changed);
-  }
-
-  private static Set<UUID> tenantsOf(Term term) {
-    var tenants = new HashSet<>(term.queues.sums.tenants());
-    term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
-    term.writer.entries.sums.tenants().forEach(tenants::add);
-    return tenants;
-  }
-
-  private static long fingerprint(Writer writer, UUID tenant) {
-    long print = InventoryRoutes.bytesBesideQueues(writer, tenant);
-    for (var queue : writer.directory.queuesOf(tenant)) {
-      print = print * MIX + queue.id;
-      print = print * MIX + queue.retainedBytes();
-      for (var partition : queue.partitions.values()) {
-        print = print * MIX + partition.id;
-      }
-    }
-    return print;
   }
 }

@@ -1,6 +1,6 @@
 package dev.queencell.broker.queues;
 
-import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -8,13 +8,9 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Uuids;
-import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Queue;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.UUID;
 
 /**
@@ -53,16 +49,6 @@ public final class InventoryRoutes {
     cellWide.post(PATH, this::inventories);
   }
 
-  /** What a tenant stores beside the messages of its queues. On the writer's thread. */
-  static long bytesBesideQueues(Writer writer, UUID tenant) {
-    var sum = writer.queues.sums.of(tenant);
-    long bytes = sum.deadLetterBytes() + sum.traceBytes();
-    for (var kind : EntryKey.Kind.values()) {
-      bytes += writer.entries.sums.of(tenant, kind).bytes();
-    }
-    return bytes;
-  }
-
   private Document inventories(ApiRequest request) {
     var body = Fields.of(request.body());
     var tenants =
@@ -70,46 +56,24 @@ public final class InventoryRoutes {
             .map(InventoryRoutes::tenant)
             .toList();
     int namesMax = body.flagOr(false, "partitionNames") ? NAMES_MAX : -1;
-    return Document.of("tenants", calls.onWriter(null, writer -> list(writer, tenants, namesMax)));
+    var found = new QueueCalls(calls).inventories(tenants, namesMax, ROWS_MAX);
+    return new Document().rows("tenants", found, InventoryRoutes::document);
   }
 
-  private List<Document> list(Writer writer, List<UUID> tenants, int namesMax) {
-    var listed = new ArrayList<Document>();
-    long rows = 0;
-    for (var tenant : tenants) {
-      if (rows >= ROWS_MAX) {
-        break;
-      }
-      var inventory = Document.of("tenant", tenant.toString());
-      if (isHere(tenant)) {
-        var queues = new ArrayList<Document>();
-        for (var queue : writer.directory.queuesOf(tenant)) {
-          boolean named = queue.partitions.size() <= namesMax;
-          queues.add(row(queue, named));
-          rows += 1 + (named ? queue.partitions.size() : 0);
-        }
-        inventory.put("queues", queues).put("otherBytes", bytesBesideQueues(writer, tenant));
-      }
-      listed.add(inventory);
-    }
-    return listed;
+  private static Document document(Inventory inventory) {
+    var document = Document.of("tenant", inventory.tenant().toString());
+    return inventory.queues() == null
+        ? document
+        : document
+            .rows("queues", inventory.queues(), InventoryRoutes::row)
+            .put("otherBytes", inventory.otherBytes());
   }
 
-  private static Document row(Queue queue, boolean named) {
-    return Document.of("name", queue.key.name())
-        .put("partitions", queue.partitions.size())
+  private static Document row(Inventory.QueueRow queue) {
+    return Document.of("name", queue.name())
+        .put("partitions", queue.partitions())
         .put("retainedBytes", queue.retainedBytes())
-        .putUnlessNull("partitionNames", named ? List.copyOf(queue.partitions.keySet()) : null);
-  }
-
-  /** False for a tenant that moves or has moved: its inventory is another cell's to tell. */
-  private boolean isHere(UUID tenant) {
-    try {
-      calls.requireHere(tenant);
-      return true;
-    } catch (EngineUnavailableException e) {
-      return false;
-    }
+        .putUnlessNull("partitionNames", queue.partitionNames());
   }
 
   private static UUID tenant(String text) {

@@ -7,7 +7,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.writer.QueuePurge;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.http.HttpProblem;
 import java.util.UUID;
 
@@ -23,7 +23,7 @@ import java.util.UUID;
  * <p>The second reading is never taken by itself where the queue of the first one exists or has
  * existed. So a repeated deletion destroys no other queue's messages.
  */
-public record QueueRemovals(Engine engine, QueuePurge purges, DeletedNames deletedNames) {
+public record QueueRemovals(Engine engine, QueueCalls purges, DeletedNames deletedNames) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
   private static final String PURGE_SUFFIX = "/messages";
 

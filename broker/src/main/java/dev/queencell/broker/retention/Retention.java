@@ -44,7 +44,7 @@ public final class Retention implements Runnable {
   private final Term term;
   private final RetentionConfig config;
   private final RetentionCalls writer;
-private final Slots slots;
+  private final Slots slots;
   private final Reclaimer reclaimer;
   private final HistoryPruner pruner;
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
@@ -63,13 +63,12 @@ private final Slots slots;
     this.config = engine.retention();
     this.slots = new Slots(term, config.batchSize());
     this.writer = new RetentionCalls(term);
-this.reclaimer = new Reclaimer(config.batchSize(), writer::removeEntries);
-this.pruner = new HistoryPruner(engine.database());
+    this.reclaimer = new Reclaimer(config.batchSize(), writer::removeEntries);
+    this.pruner = new HistoryPruner(engine.database());
   }
 
   /** Opens the session of a term that is being loaded, and tells the writer where to write. */
-  public static Retention open(Term term, EngineConfig engine)
-      throws SQLException {
+  public static Retention open(Term term, EngineConfig engine) throws SQLException {
     var retention = new Retention(term, engine);
     retention.connection = enter(term);
     try {
@@ -153,7 +152,7 @@ this.pruner = new HistoryPruner(engine.database());
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var starts = writer.expire(store.heads(due, headsMax));
-while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
+      while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
         // There may be more.
       }
       writer.swept();
@@ -166,10 +165,10 @@ while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.ba
 
   private void cleanUp(RetentionStore store) throws SQLException {
     var unused = writer.takeUnused(config.batchSize());
-if (unused.length > 0) {
-try {
-int removed = writer.removeUnused(store.stillNeeded(unused));
-LOG.info("removed {} partitions that were empty and unused", removed);
+    if (unused.length > 0) {
+      try {
+        int removed = writer.removeUnused(store.stillNeeded(unused));
+        LOG.info("removed {} partitions that were empty and unused", removed);
       } catch (SQLException e) {
         writer.putBack();
         throw e;
@@ -195,10 +194,6 @@ LOG.info("removed {} partitions that were empty and unused", removed);
     /** False when nothing was left to do. */
     boolean take() throws SQLException;
   }
-
-
-
-
 
   /** Cuts the statement under way; the term is over, or never began. */
   public void close() {

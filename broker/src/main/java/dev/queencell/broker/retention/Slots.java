@@ -66,13 +66,11 @@ final class Slots {
     }
   }
 
-  Slots(Term term,  int batchSize) {
+  Slots(Term term, int batchSize) {
     this.term = term;
     this.writer = new RetentionCalls(term);
     this.batchSize = batchSize;
   }
-
-
 
   /** Finds out which slots are in use, and tells the writer, which does not run yet. */
   void load(Connection connection) throws SQLException {
@@ -148,11 +146,9 @@ final class Slots {
     open(tx, ring);
     short next = open.get(ring).number();
     long newest = writer.turnSlot(ring, next);
-tx.change("slots/close", newest, ring.kind.table, before.number());
+    tx.change("slots/close", newest, ring.kind.table, before.number());
     waiting.newestMicros = newest;
   }
-
-
 
   private void empty(Tx tx, Ring ring, long now) throws SQLException {
     for (var slot : List.copyOf(closed.get(ring))) {

@@ -1,13 +1,13 @@
 package dev.queencell.broker.traces;
 
+import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Times;
-import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
@@ -42,42 +42,18 @@ public record Traces(WriterCalls calls) {
    * @param owned whether the partition must be there and the tenant's; empty when it is not
    */
   public Optional<UUID> record(UUID tenant, TraceBody trace, boolean owned) {
-    var place = PartitionId.parse(trace.partitionId());
-    if (place == null) {
+    if (PartitionId.parse(trace.partitionId()) == null) {
       return Optional.empty();
     }
-    var term = calls.term();
-    var queue = term.queues.find(place.queue());
-    boolean known = queue != null && queue.key.tenant().equals(tenant);
-    if (owned && !known) {
-      return Optional.empty();
-    }
-    return WriterCalls.joined(
-        term.ask(
-            tenant,
-            writer ->
-                owned && !queue.partitionsById.containsKey(place.partition())
-                    ? Optional.empty()
-                    : Optional.of(write(writer, tenant, trace, known ? queue.id : 0))));
-  }
-
-  private static UUID write(Writer writer, UUID tenant, TraceBody trace, long queueId) {
-    var row =
-        new TraceRow(
-            writer.commit.mint(),
-            tenant,
-            queueId,
+    var note =
+        new History.Trace(
             UUID.fromString(trace.partitionId()),
-            key(trace.transactionId()),
-            trace.transactionId().toBytes(),
+            trace.transactionId(),
             trace.group(),
             trace.eventType(),
             trace.data(),
-            trace.names(),
-            writer.commit.createdAtMicros());
-    writer.commit.rows().traces.add(row);
-    writer.queues.sums.addTraceBytes(tenant, row.storedBytes());
-    return row.id();
+            trace.names());
+    return new HistoryCalls(calls).record(tenant, note, owned);
   }
 
   private static UUID key(Slice transactionId) {

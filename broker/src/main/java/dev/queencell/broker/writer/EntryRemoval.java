@@ -7,7 +7,6 @@ import java.util.List;
 /** Removes entries that were read beside the writer, but for those that have changed since. */
 public record EntryRemoval(List<Entry> read) implements Rider {
 
-
   @Override
   public List<EntryKey> keys() {
     return read.stream().map(Entry::key).toList();

@@ -1,13 +1,13 @@
 package dev.queencell.broker.writer;
 
+import static dev.queencell.broker.writer.QueueTasks.instant;
+
 import dev.queencell.broker.engine.GroupCommands.GroupBacklog;
 import dev.queencell.broker.engine.GroupCommands.LargestBacklogs;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.Visibility;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -201,9 +201,5 @@ record GroupStates(Writer writer) {
         .sorted(Comparator.comparingInt(cursor -> -cursor.head(writer.delivery).attempts()))
         .limit(CURSORS_JUDGED_MAX)
         .toList();
-  }
-
-  private static Instant instant(long micros) {
-    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 }

@@ -1,6 +1,9 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.History.Counted;
+import dev.queencell.broker.engine.History.Named;
+import dev.queencell.broker.engine.History.Unwritten;
 import dev.queencell.broker.engine.Metering.LastMinute;
 import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.store.QueueCount;
@@ -9,11 +12,9 @@ import dev.queencell.broker.store.Rows.MinuteRow;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
@@ -44,25 +45,6 @@ public final class QueueMinutes {
 
   /** The written counts of a minute since the epoch; by key, so that no deleted queue stays. */
   private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
-
-  /**
-   * Counts that are not written yet.
-   *
-   * @param flushes how often the writer has closed a minute
-   * @param closedRows of these queues, which wait for a commit
-   */
-  public record Unwritten(long flushes, int closedRows, List<Counted> queues) {
-    /** True when nothing of these queues was written between an earlier reading and this one. */
-    public boolean follows(Unwritten earlier) {
-      return flushes == earlier.flushes && closedRows == earlier.closedRows;
-    }
-  }
-
-  /** A queue as it is called now. */
-  public record Named(UUID tenant, String name, String namespace, String task) {}
-
-  /** The counts of one queue, for other threads. */
-  public record Counted(Named queue, int minute, QueueCounts counts) {}
 
   QueueMinutes(Clock clock, OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
     this.clock = clock;

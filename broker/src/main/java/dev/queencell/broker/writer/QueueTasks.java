@@ -165,7 +165,7 @@ public final class QueueTasks {
         partition.deadLetters);
   }
 
-  private static Instant instant(long micros) {
+  static Instant instant(long micros) {
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 }

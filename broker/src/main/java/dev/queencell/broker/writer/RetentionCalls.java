@@ -14,9 +14,9 @@ import java.util.UUID;
  * The commands of retention's thread. The writer decides what goes; the caller reads the oldest
  * segments for it and deletes the dead rows. A command returns once its changes are durable.
  *
- * <p>A round takes some partitions from the writer and must give them back: {@link #takeDue}, {@link
- * #expire}, {@link #swept}; or {@link #takeUnused}, {@link #removeUnused}. {@link #putBack} ends a
- * round that failed. Used by one thread.
+ * <p>A round takes some partitions from the writer and must give them back: {@link #takeDue},
+ * {@link #expire}, {@link #swept}; or {@link #takeUnused}, {@link #removeUnused}. {@link #putBack}
+ * ends a round that failed. Used by one thread.
  */
 public final class RetentionCalls {
   private final Term term;
@@ -112,7 +112,9 @@ public final class RetentionCalls {
     term.queues.rowsLeft.set(true);
   }
 
-  /** Removes entries of deleted partitions, but for those that have changed since they were read. */
+  /**
+   * Removes entries of deleted partitions, but for those that have changed since they were read.
+   */
   public void removeEntries(List<Entry> read) {
     WriterCalls.joined(TransactionCalls.start(term, null, new EntryRemoval(read)));
   }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.engine.RetentionCommands.Head;
+import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCount;
 import java.util.ArrayList;
@@ -22,9 +22,6 @@ import java.util.concurrent.LinkedBlockingQueue;
  * before the first row goes. Used by the writer's thread.
  */
 public final class RetentionDue {
-
-
-
 
   private static final long MICROS = 1_000_000L;
   private static final long SECONDS_PER_DAY = 86_400L;

@@ -96,7 +96,7 @@ public record SqsCalls(WriterCalls calls) {
 
   /** Deletes all messages of a queue, those in flight and the delayed ones too. */
   public void purge(SqsQueue queue) {
-    var _ = new QueuePurge(calls).purge(queue.tenant(), queue.name(), null);
+    var _ = new QueueCalls(calls).purge(queue.tenant(), queue.name(), null);
   }
 
   public Counts count(SqsQueue queue) {

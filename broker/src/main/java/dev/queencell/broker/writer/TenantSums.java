@@ -11,8 +11,6 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class TenantSums {
   private final Map<UUID, TenantTotals> sums = new ConcurrentHashMap<>();
 
-
-
   public TenantTotals of(UUID tenant) {
     return sums.getOrDefault(tenant, TenantTotals.NONE);
   }

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
@@ -89,6 +90,12 @@ public final class WriterCalls {
   public <T> T read(Statements statements, Query<T> query) {
     term();
     return read(session -> query.read(new Tx(session, statements)));
+  }
+
+  /** Runs a statement in the shared commit, on rows that the writer does not keep in memory. */
+  public void store(UUID tenant, Statements statements, String name, Object... parameters) {
+    Commit.Change change = session -> new Tx(session, statements).change(name, parameters);
+    onWriter(tenant, writer -> writer.commit.rows().changes.add(change));
   }
 
   /** Refuses a tenant that moves or has moved. Does not block. */

@@ -1,0 +1,73 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.broker.store.QueueCounts;
+import dev.queencell.broker.store.Slice;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+
+/** What the writer tells of the traffic and the present contents of queues. */
+public interface History {
+  /**
+   * Counts that are not written yet.
+   *
+   * @param flushes how often the writer has closed a minute
+   * @param closedRows of these queues, which wait for a commit
+   */
+  record Unwritten(long flushes, int closedRows, List<Counted> queues) {
+    /** True when nothing of these queues was written between an earlier reading and this one. */
+    public boolean follows(Unwritten earlier) {
+      return flushes == earlier.flushes && closedRows == earlier.closedRows;
+    }
+  }
+
+  /** A queue as it is called now. */
+  record Named(UUID tenant, String name, String namespace, String task) {}
+
+  /** A copy of one queue's counts in a minute since the epoch. */
+  record Counted(Named queue, int minute, QueueCounts counts) {}
+
+  /**
+   * A queue with its consumers.
+   *
+   * @param leases live leases of all groups
+   * @param parked pops that wait
+   */
+  record Activity(QueueView queue, long leases, long parked) {}
+
+  /** The backlog of the queue with this number. */
+  record Pending(long queueId, long messages) {}
+
+  /**
+   * How alive the partitions of a queue are.
+   *
+   * @param live1h partitions that were written within the last hour
+   * @param oldestWriteAt the earliest of the partitions' last writes; null without any write
+   */
+  record Liveness(
+      String queue,
+      String namespace,
+      String task,
+      int partitions,
+      long live1h,
+      long live24h,
+      long live7d,
+      long created24h,
+      Instant oldestWriteAt,
+      Instant newestWriteAt,
+      long pending) {}
+
+  /**
+   * A client's note on a message.
+   *
+   * @param partitionId as the client named it
+   * @param data JSON text
+   */
+  record Trace(
+      UUID partitionId,
+      Slice transactionId,
+      String group,
+      String eventType,
+      String data,
+      List<String> names) {}
+}

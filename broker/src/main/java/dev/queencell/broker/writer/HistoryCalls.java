@@ -1,0 +1,154 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.History.Activity;
+import dev.queencell.broker.engine.History.Liveness;
+import dev.queencell.broker.engine.History.Pending;
+import dev.queencell.broker.engine.History.Trace;
+import dev.queencell.broker.engine.History.Unwritten;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Rows.TraceRow;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.stream.LongStream;
+
+/**
+ * The views of what happens to queues, and the commands that record it: counts by minute, and
+ * clients' traces. Thread-safe; throws like {@link Engine}.
+ */
+public record HistoryCalls(WriterCalls calls) {
+
+  /** The counts of a scope that no commit has written yet. */
+  public Unwritten unwritten(Scope scope) {
+    return calls.onWriter(
+        scope.tenant(), writer -> writer.history.snapshot(queue -> queue.isIn(scope)));
+  }
+
+  /** Writes all counts, though their minute is not over; returns of how many queues. */
+  public int flush() {
+    return calls.onWriter(null, writer -> writer.history.flush());
+  }
+
+  /** Each queue of a scope, with its consumers. */
+  public List<Activity> activity(Scope scope) {
+    return ofEach(scope, (_, queue) -> activity(queue));
+  }
+
+  private static Activity activity(Queue queue) {
+    long leases = 0;
+    for (var partition : queue.partitions.values()) {
+      for (var cursor : partition.cursors()) {
+        leases += cursor.processing() > 0 ? 1 : 0;
+      }
+    }
+    return new Activity(QueueTasks.view(queue, null, false), leases, queue.waiting().size());
+  }
+
+  /** The numbers under which the rows of a scope's queues are stored. */
+  public Set<Long> queueIds(Scope scope) {
+    return Set.copyOf(ofEach(scope, (_, queue) -> queue.id));
+  }
+
+  /** How alive the partitions of each queue of a scope are. */
+  public List<Liveness> liveness(Scope scope) {
+    return ofEach(scope, HistoryCalls::liveness);
+  }
+
+  private static Liveness liveness(Writer writer, Queue queue) {
+    long now = writer.commit.createdAtMicros();
+    var partitions = queue.partitions.values();
+    var created = partitions.stream().mapToLong(partition -> partition.createdAtMicros).toArray();
+    var written = partitions.stream().mapToLong(partition -> partition.newestAtMicros).toArray();
+    var writes = LongStream.of(written).filter(micros -> micros > 0).summaryStatistics();
+    return new Liveness(
+        queue.key.name(),
+        queue.namespace,
+        queue.task,
+        partitions.size(),
+        countSince(written, now - TimeUnit.HOURS.toMicros(1)),
+        countSince(written, now - TimeUnit.DAYS.toMicros(1)),
+        countSince(written, now - TimeUnit.DAYS.toMicros(7)),
+        countSince(created, now - TimeUnit.DAYS.toMicros(1)),
+        writes.getCount() == 0 ? null : QueueTasks.instant(writes.getMin()),
+        writes.getCount() == 0 ? null : QueueTasks.instant(writes.getMax()),
+        QueueTasks.view(queue, null, false).pending());
+  }
+
+  private static long countSince(long[] times, long sinceMicros) {
+    return LongStream.of(times).filter(micros -> micros >= sinceMicros).count();
+  }
+
+  private <T> List<T> ofEach(Scope scope, BiFunction<Writer, Queue, T> value) {
+    return calls.onWriter(
+        scope.tenant(),
+        writer -> {
+          var directory = writer.directory;
+          var queues =
+              scope.tenant() == null ? directory.queues() : directory.queuesOf(scope.tenant());
+          return queues.stream()
+              .filter(queue -> queue.isIn(scope))
+              .map(queue -> value.apply(writer, queue))
+              .toList();
+        });
+  }
+
+  /** The queues of all tenants that have a backlog. The writer walks over every partition. */
+  public static List<Pending> backlogs(Term term) {
+    return WriterCalls.joined(
+        term.ask(
+            null,
+            writer ->
+                writer.directory.queues().stream()
+                    .map(
+                        queue ->
+                            new Pending(queue.id, QueueTasks.view(queue, null, false).pending()))
+                    .filter(queue -> queue.messages() > 0)
+                    .toList()));
+  }
+
+  /**
+   * Stores a trace, and returns its id.
+   *
+   * @param owned the partition must exist and be the tenant's; else the result is empty
+   */
+  public Optional<UUID> record(UUID tenant, Trace trace, boolean owned) {
+    var place = PartitionId.of(trace.partitionId());
+    var term = calls.term();
+    var queue = term.queues.find(tenant, place.queue());
+    if (owned && queue == null) {
+      return Optional.empty();
+    }
+    return WriterCalls.joined(
+        term.ask(
+            tenant,
+            writer ->
+                owned && !queue.partitionsById.containsKey(place.partition())
+                    ? Optional.empty()
+                    : Optional.of(write(writer, tenant, trace, queue == null ? 0 : queue.id))));
+  }
+
+  private static UUID write(Writer writer, UUID tenant, Trace trace, long queueId) {
+    var key = TransactionKey.of(trace.transactionId());
+    var row =
+        new TraceRow(
+            writer.commit.mint(),
+            tenant,
+            queueId,
+            trace.partitionId(),
+            new UUID(key.high(), key.low()),
+            trace.transactionId().toBytes(),
+            trace.group(),
+            trace.eventType(),
+            trace.data(),
+            trace.names(),
+            writer.commit.createdAtMicros());
+    writer.commit.rows().traces.add(row);
+    writer.queues.sums.addTraceBytes(tenant, row.storedBytes());
+    return row.id();
+  }
+}

@@ -1,0 +1,76 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.store.Rows.HighestIds;
+import java.sql.SQLException;
+import java.util.UUID;
+
+/** The commands of a tenant's move between cells, in one term. Thread-safe. */
+public record MoveCalls(Term term) {
+
+  /**
+   * Refuses a tenant's work from here on, and commits all that the writer knows of the tenant.
+   *
+   * @param gone whether the tenant is gone for good
+   */
+  public void shut(UUID tenant, boolean gone) {
+    onWriter(writer -> shut(writer, tenant, gone));
+  }
+
+  private static Void shut(Writer writer, UUID tenant, boolean gone) throws SQLException {
+    writer.moving.shut(tenant, gone);
+    writer.history.flush();
+    writer.delivery.leases.writeAll();
+    writer.flush(writer.clock.nanoTime());
+    for (var pop : writer.delivery.pops.allParked()) {
+      if (pop.tenant.equals(tenant)) {
+        writer.delivery.pops.leave(pop);
+        pop.refuse(EngineUnavailableException.moving(gone));
+      }
+    }
+    return null;
+  }
+
+  /** Serves a tenant again. */
+  public void open(UUID tenant) {
+    term.moving.open(tenant);
+  }
+
+  /** The refusal of a tenant's work; null for a tenant that is served. Does not wait. */
+  public EngineUnavailableException refusal(UUID tenant) {
+    return term.moving.refusal(tenant);
+  }
+
+  /** Deletes one of a tenant's queues; false when none is left. */
+  public boolean deleteQueue(UUID tenant) {
+    return onWriter(writer -> deleteQueue(writer, tenant));
+  }
+
+  private static boolean deleteQueue(Writer writer, UUID tenant) throws SQLException {
+    var queue = writer.directory.poppedOf(tenant).stream().findAny().orElse(null);
+    if (queue != null && queue.awaited) {
+      writer.directory.forget(queue);
+      return true;
+    }
+    return queue != null && QueueTasks.delete(writer, tenant, queue.key.name());
+  }
+
+  /** The time that the writer gives to messages now. */
+  public long clockMicros() {
+    return onWriter(writer -> writer.commit.createdAtMicros());
+  }
+
+  /**
+   * Keeps numbers free for the rows of a tenant that arrives.
+   *
+   * @param partitionFloor all partitions get higher numbers from here on
+   * @return the numbers before the free ones
+   */
+  public HighestIds reserveIds(long queues, long partitions, long groups, long partitionFloor) {
+    return onWriter(writer -> writer.queues.reserve(queues, partitions, groups, partitionFloor));
+  }
+
+  private <T> T onWriter(WriterTask.Body<T> body) {
+    return WriterCalls.joined(term.ask(null, body));
+  }
+}

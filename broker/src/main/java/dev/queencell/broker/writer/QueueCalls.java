@@ -1,0 +1,196 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Inventory;
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.store.EntryKey;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The commands on queues: configure, show, purge and delete, and the inventories of tenants.
+ * Thread-safe; throws like {@link Engine}.
+ */
+public record QueueCalls(WriterCalls calls) {
+  /** A purge of more partitions is several commits, so that others are served between. */
+  private static final int PARTITIONS_PER_COMMIT = 1_000;
+
+  /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
+  private static final long MIX = 0x9E3779B97F4A7C15L;
+
+  /** As {@link Engine#configure}. */
+  public QueueView configure(
+      UUID tenant,
+      String queue,
+      String namespace,
+      String task,
+      ObjectNode options,
+      boolean replace) {
+    return calls.onWriter(
+        tenant,
+        writer -> QueueTasks.configure(writer, tenant, queue, namespace, task, options, replace));
+  }
+
+  /** A tenant's queues by name, without their partitions. */
+  public List<QueueView> list(UUID tenant) {
+    return calls.onWriter(tenant, writer -> views(writer.directory.queuesOf(tenant))).stream()
+        .sorted(Comparator.comparing(QueueView::name))
+        .toList();
+  }
+
+  private static List<QueueView> views(Collection<Queue> queues) {
+    return queues.stream().map(queue -> QueueTasks.view(queue, null, false)).toList();
+  }
+
+  /** As {@link Engine#queue}. */
+  public Optional<QueueView> view(UUID tenant, String queue, String group) {
+    return calls.onQueue(tenant, queue, found -> QueueTasks.view(found, group, true));
+  }
+
+  /** As {@link Engine#isUsed}. */
+  public boolean isUsed(UUID tenant, String queue) {
+    return calls.onQueue(tenant, queue, found -> !found.partitions.isEmpty()).orElse(false);
+  }
+
+  /** The number under which a queue's rows are stored; empty without such a queue. */
+  public Optional<Long> idOf(UUID tenant, String queue) {
+    return calls.onQueue(tenant, queue, found -> found.id);
+  }
+
+  /** As {@link Engine#deleteQueue}. */
+  public boolean delete(UUID tenant, String queue) {
+    return calls.onWriter(tenant, writer -> QueueTasks.delete(writer, tenant, queue));
+  }
+
+  /**
+   * Empties a queue. The first offset of each partition moves to its end, and every cursor with it,
+   * so live leases end. Retention deletes the rows later.
+   *
+   * @param partition null for all
+   * @return the number of messages; empty when the queue or the partition is missing
+   */
+  public OptionalLong purge(UUID tenant, String queue, String partition) {
+    var names = calls.onQueue(tenant, queue, found -> names(found, partition)).orElse(null);
+    if (names == null) {
+      return OptionalLong.empty();
+    }
+    long deleted = 0;
+    for (int from = 0; from < names.size(); from += PARTITIONS_PER_COMMIT) {
+      var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
+      deleted +=
+          calls.onWriter(
+              tenant, writer -> empty(writer, writer.directory.find(tenant, queue), some));
+    }
+    return OptionalLong.of(deleted);
+  }
+
+  private static List<String> names(Queue queue, String partition) {
+    if (partition != null && !queue.partitions.containsKey(partition)) {
+      return null;
+    }
+    return partition == null ? List.copyOf(queue.partitions.keySet()) : List.of(partition);
+  }
+
+  private static long empty(Writer writer, Queue queue, List<String> names) throws SQLException {
+    // A first offset never lies inside a segment: what was pushed before is committed first.
+    writer.flush(writer.clock.nanoTime());
+    long deleted = 0;
+    for (var name : names) {
+      var partition = queue == null ? null : queue.partitions.get(name);
+      if (partition != null && partition.firstOffset < partition.nextOffset) {
+        deleted += partition.nextOffset - partition.firstOffset;
+        writer.retention.purge(partition);
+        for (var cursor : partition.cursors()) {
+          writer.delivery.move(cursor, partition.nextOffset - 1, Long.MAX_VALUE);
+        }
+      }
+    }
+    return deleted;
+  }
+
+  /**
+   * The inventories of the first tenants of a list.
+   *
+   * @param namesMax a queue with more partitions is listed without their names
+   * @param rowsMax the result ends with the tenant that brings it to so many queues and names
+   */
+  public List<Inventory> inventories(List<UUID> tenants, int namesMax, int rowsMax) {
+    return calls.onWriter(
+        null,
+        writer -> {
+          var listed = new ArrayList<Inventory>();
+          long rows = 0;
+          while (listed.size() < tenants.size() && rows < rowsMax) {
+            var inventory = inventory(writer, tenants.get(listed.size()), namesMax);
+            listed.add(inventory);
+            rows += inventory.queues() == null ? 0 : rowsOf(inventory.queues());
+          }
+          return listed;
+        });
+  }
+
+  private static long rowsOf(List<Inventory.QueueRow> queues) {
+    return queues.stream()
+        .mapToLong(queue -> 1L + (queue.partitionNames() == null ? 0 : queue.partitions()))
+        .sum();
+  }
+
+  private static Inventory inventory(Writer writer, UUID tenant, int namesMax) {
+    if (writer.moving.refusal(tenant) != null) {
+      return new Inventory(tenant, null, 0);
+    }
+    var queues = new ArrayList<Inventory.QueueRow>();
+    for (var queue : writer.directory.queuesOf(tenant)) {
+      int partitions = queue.partitions.size();
+      var names = partitions <= namesMax ? List.copyOf(queue.partitions.keySet()) : null;
+      queues.add(
+          new Inventory.QueueRow(queue.key.name(), partitions, queue.retainedBytes(), names));
+    }
+    return new Inventory(tenant, queues, bytesBesideQueues(writer, tenant));
+  }
+
+  /** What a tenant stores beside the messages of its queues. */
+  private static long bytesBesideQueues(Writer writer, UUID tenant) {
+    var sum = writer.queues.sums.of(tenant);
+    long bytes = sum.deadLetterBytes() + sum.traceBytes();
+    for (var kind : EntryKey.Kind.values()) {
+      bytes += writer.entries.sums.of(tenant, kind).bytes();
+    }
+    return bytes;
+  }
+
+  /** The tenants that store anything, as a new set. Does not wait for the writer. */
+  public static Set<UUID> tenants(Term term) {
+    var tenants = new HashSet<>(term.queues.sums.tenants());
+    term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
+    term.writer.entries.sums.tenants().forEach(tenants::add);
+    return tenants;
+  }
+
+  /** For each tenant a number that changes with its queues, partitions or stored bytes. */
+  public static long[] fingerprints(Term term, List<UUID> tenants) {
+    return WriterCalls.joined(
+        term.ask(
+            null, writer -> tenants.stream().mapToLong(one -> fingerprint(writer, one)).toArray()));
+  }
+
+  private static long fingerprint(Writer writer, UUID tenant) {
+    long print = bytesBesideQueues(writer, tenant);
+    for (var queue : writer.directory.queuesOf(tenant)) {
+      print = print * MIX + queue.id;
+      print = print * MIX + queue.retainedBytes();
+      for (var partition : queue.partitions.values()) {
+        print = print * MIX + partition.id;
+      }
+    }
+    return print;
+  }
+}
