@@ -1,21 +1,18 @@
 package dev.queencell.broker.deadletters;
 
+import dev.queencell.broker.engine.DeadLetterCommands;
+import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
-import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.DeadLetterRemoval;
-import dev.queencell.broker.writer.RiderMessages;
-import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.TransactionCalls;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.DeadLetterCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
@@ -26,7 +23,6 @@ import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -104,7 +100,7 @@ public record DeadLetters(WriterCalls calls) {
   private static final int SIGNATURE_CHARS_MAX = 300;
 
   private static final int PURGE_ROWS = 1_000;
-  private static final long TURN_MS_MAX = 15_000;
+
 
   /**
    * A page of a tenant's dead letters, newest first; it ends behind the one that passes {@code
@@ -147,13 +143,12 @@ public record DeadLetters(WriterCalls calls) {
 
   /** Deletes the dead letters of one message, of every group; returns how many. */
   int delete(UUID tenant, String partitionId, String transactionId) {
-    var term = calls.term();
+    var writer = new DeadLetterCalls(calls.term());
     var id = PartitionId.parse(partitionId);
-    if (id == null || term.queues.find(id.queue()) == null) {
+    if (id == null || !writer.hasQueue(id.queue())) {
       return 0;
     }
-    return inTurn(
-        term, tenant, () -> remove(term, tenant, ofAddress(tenant, partitionId, transactionId)));
+    return writer.inTurn(tenant, () -> writer.remove(tenant, ofAddress(tenant, partitionId, transactionId)));
   }
 
   /** The newest dead letter of a message. */
@@ -161,11 +156,11 @@ public record DeadLetters(WriterCalls calls) {
     calls.term();
     return ofAddress(tenant, partitionId, transactionId).stream()
         .findFirst()
-        .map(DeadLetterRemoval::id);
+        .map(Row::id);
   }
 
   /** The rows of one message, of every group, newest first. */
-  private List<DeadLetterRemoval> ofAddress(UUID tenant, String partitionId, String transactionId) {
+  private List<Row> ofAddress(UUID tenant, String partitionId, String transactionId) {
     var id = PartitionId.parse(partitionId);
     if (id == null) {
       return List.of();
@@ -174,8 +169,8 @@ public record DeadLetters(WriterCalls calls) {
     return rows("dead_letters_of_address", id.partition(), bytes, id.queue(), tenant);
   }
 
-  private List<DeadLetterRemoval> rows(String statement, Object... parameters) {
-    return calls.read(SQL, tx -> tx.list(statement, DeadLetterRemoval.class, parameters));
+  private List<Row> rows(String statement, Object... parameters) {
+    return calls.read(SQL, tx -> tx.list(statement, Row.class, parameters));
   }
 
   /**
@@ -189,9 +184,8 @@ public record DeadLetters(WriterCalls calls) {
     Supplier<Optional<DeadLetter>> read =
         () -> calls.read(SQL, tx -> tx.one("dead_letter_by_id", DeadLetter::of, id, tenant));
     try {
-      var term = calls.term();
-      return inTurn(
-          term, tenant, () -> read.get().map(row -> move(term, tenant, row, queue, partition)));
+      var writer = new DeadLetterCalls(calls.term());
+      return writer.inTurn(tenant, () -> read.get().map(row -> move(writer, tenant, row, queue, partition)));
     } catch (EngineUnavailableException e) {
       if (!e.inDoubt()) {
         throw e;
@@ -202,8 +196,8 @@ public record DeadLetters(WriterCalls calls) {
 
   /** Moves a row; null when it is gone with its queue. */
   private Document move(
-      Term term, UUID tenant, DeadLetter row, String toQueue, String toPartition) {
-    if (row.group.equals(RiderMessages.TIMER_GROUP)) {
+      DeadLetterCalls writer, UUID tenant, DeadLetter row, String toQueue, String toPartition) {
+    if (row.group.equals(DeadLetterCommands.TIMER_GROUP)) {
       throw HttpProblem.badRequest(
           "a timer that could not fire can't be replayed; schedule it anew");
     }
@@ -213,16 +207,16 @@ public record DeadLetters(WriterCalls calls) {
       return notMoved(row.id, "its partition is gone; name a destination");
     }
     var transactionId = replayedId(row.id);
-    var payload = term.writer.commit.sealing.opened(row.payload);
+    var payload = writer.opened(row.payload);
     var item =
         new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload)
-            .withHeaders(term.writer.commit.sealing.openedHeaders(row.headers));
+            .withHeaders(writer.opened(row.headers));
     var push = new Push(item, row.traceId, !payload.equals(row.payload));
-    var request = new Request(tenant, List.of(push), List.of());
+    
     var removal =
-        new DeadLetterRemoval(
+        new Row(
             row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
-    var outcome = TransactionCalls.execute(request, List.of(removal), term);
+    var outcome = writer.replay(tenant, push, removal);
     if (outcome.reason() == Reason.RIDER) {
       return null;
     }
@@ -264,16 +258,16 @@ public record DeadLetters(WriterCalls calls) {
    * @param signature null for all
    */
   public long purge(UUID tenant, String queueName, String group, String signature) {
-    var term = calls.term();
+    var writer = new DeadLetterCalls(calls.term());
     var until =
         calls
             .read(SQL, tx -> tx.one("now", row -> row.getObject(1, OffsetDateTime.class)))
             .orElseThrow();
-    Supplier<List<DeadLetterRemoval>> oldest =
+    Supplier<List<Row>> oldest =
         () -> rows("dead_letters_to_purge", tenant, queueName, group, signature, until, PURGE_ROWS);
     long removed = 0;
     while (true) {
-      long more = inTurn(term, tenant, () -> remove(term, tenant, oldest.get()));
+      long more = writer.inTurn(tenant, () -> writer.remove(tenant, oldest.get()));
       removed += more;
       if (more == 0) {
         return removed;
@@ -281,20 +275,9 @@ public record DeadLetters(WriterCalls calls) {
     }
   }
 
-  /** Removes rows of one queue; returns how many. */
-  private static int remove(Term term, UUID tenant, List<DeadLetterRemoval> rows) {
-    return rows.isEmpty()
-        ? 0
-        : WriterCalls.joined(term.ask(tenant, writer -> remove(writer, rows)));
-  }
 
-  private static int remove(Writer writer, List<DeadLetterRemoval> rows) {
-    if (writer.queues.find(rows.getFirst().queueId()) == null) {
-      return 0;
-    }
-    rows.forEach(row -> row.apply(writer));
-    return rows.size();
-  }
+
+
 
   /** The transaction id of the message that a dead letter becomes. */
   static String replayedId(UUID letter) {
@@ -318,29 +301,5 @@ public record DeadLetters(WriterCalls calls) {
     return text;
   }
 
-  /** Runs something while nobody else removes the tenant's dead letters. */
-  static <T> T inTurn(Term term, UUID tenant, Supplier<T> turn) {
-    var turns = term.deadLetterTurns(tenant);
-    try {
-      if (!turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
-        throw new EngineUnavailableException("too many dead letters are being moved", null);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new EngineUnavailableException("interrupted", null);
-    }
-    boolean settled = false;
-    try {
-      var value = turn.get();
-      settled = true;
-      return value;
-    } finally {
-      if (settled) {
-        turns.release();
-      } else {
-        // Nobody knows whether it will still happen: whoever comes next comes behind it.
-        var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turns.release());
-      }
-    }
-  }
+
 }

@@ -1,5 +1,8 @@
 package dev.queencell.broker.deadletters;
 
+import dev.queencell.broker.engine.DeadLetterCommands.Letter;
+import dev.queencell.broker.engine.DeadLetterCommands.Row;
+import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Refusals;
@@ -8,11 +11,8 @@ import dev.queencell.broker.store.ReplayJob.Extent;
 import dev.queencell.broker.store.ReplayJob.Order;
 import dev.queencell.broker.store.ReplayJob.State;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.DeadLetterRemoval;
-import dev.queencell.broker.writer.ReplayWork;
-import dev.queencell.broker.writer.ReplayWork.Letter;
-import dev.queencell.broker.writer.ReplayWork.Step;
-import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.DeadLetterCalls;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.sql.Statements;
@@ -28,7 +28,7 @@ import java.util.function.Function;
 
 /**
  * Starts, advances and ends replay jobs. A job lives in its row alone. Every change reads the row
- * and writes it within one turn of {@link DeadLetters}, so nothing moves after a stop was answered,
+ * and writes it within one {@linkplain DeadLetterCalls#inTurn turn}, so nothing moves after a stop was answered,
  * and no other replay takes the same letter. Thread-safe.
  */
 record ReplayJobs(WriterCalls calls) {
@@ -46,28 +46,25 @@ record ReplayJobs(WriterCalls calls) {
    * @throws HttpProblem 404 without the queue, 409 when running jobs are in the way
    */
   ReplayJob start(UUID tenant, Order order, int limit) {
-    var queue = calls.onWriter(tenant, writer -> writer.directory.find(tenant, order.queue()));
-    if (queue == null) {
-      throw Refusals.notFound("Queue");
-    }
-    var extent =
+    long queueId = new QueueCalls(calls).idOf(tenant, order.queue()).orElseThrow(() -> Refusals.notFound("Queue"));
+var extent =
         calls.read(
             SQL,
             tx ->
                 tx.one(
                     "replay_extent",
                     Extent::of,
-                    queue.id,
+                    queueId,
                     order.group(),
                     order.signature(),
                     order.before(),
                     limit));
-    var job = ReplayJob.begin(tenant, queue.id, order, extent.orElse(Extent.NONE));
+    var job = ReplayJob.begin(tenant, queueId, order, extent.orElse(Extent.NONE));
     // A term that ended without an answer may have written the job.
-    return inTurn(tenant, term -> find(tenant, job.id()).orElseGet(() -> admit(term, job)));
+    return inTurn(tenant, writer -> find(tenant, job.id()).orElseGet(() -> admit(writer, job)));
   }
 
-  private ReplayJob admit(Term term, ReplayJob job) {
+  private ReplayJob admit(DeadLetterCalls writer, ReplayJob job) {
     var running = list(job.tenant(), null).stream().filter(ReplayJob::isRunning).toList();
     for (var other : running) {
       if (other.order().overlaps(job.order())) {
@@ -85,7 +82,7 @@ record ReplayJobs(WriterCalls calls) {
               .formatted(RUNNING_MAX),
           "too_many_replays");
     }
-    return ReplayWork.write(term, job);
+    return writer.writeJob( job);
   }
 
   Optional<ReplayJob> find(UUID tenant, UUID id) {
@@ -102,43 +99,37 @@ record ReplayJobs(WriterCalls calls) {
   }
 
   /** The running jobs of all tenants, behind every start that is under way. */
-  List<ReplayJob> running(Term term) {
-    term.tenantsInDeadLetterTurn().forEach(tenant -> DeadLetters.inTurn(term, tenant, () -> true));
-    var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
+  List<ReplayJob> running(DeadLetterCalls writer) {
+    writer.awaitTurns();
+var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
     // A single replay that the term before has handed over holds no turn: the jobs come behind it.
-    for (var job : jobs) {
-      if (term.moving.refusal(job.tenant()) == null) {
-        WriterCalls.joined(term.ask(job.tenant(), writer -> true));
-      }
-    }
-    return jobs;
+    jobs.forEach(job -> writer.awaitQueuedWork(job.tenant()));
+return jobs;
   }
 
   /** Ends a job unless it has ended; empty when there is no such job. */
   Optional<ReplayJob> end(UUID tenant, UUID id, State state, String error) {
     return inTurn(
         tenant,
-        term ->
-            find(tenant, id)
+        writer -> find(tenant, id)
                 .map(
                     job ->
-                        job.isRunning() ? ReplayWork.write(term, job.ended(state, error)) : job));
+                        job.isRunning() ? writer.writeJob( job.ended(state, error)) : job));
   }
 
   /** Moves the next letters of a job; empty when the job has ended or is gone with its queue. */
-  Optional<Step> step(Term term, UUID tenant, UUID id, int lettersMax) {
-    return DeadLetters.inTurn(
-        term,
+  Optional<Step> step(DeadLetterCalls writer, UUID tenant, UUID id, int lettersMax) {
+    return writer.inTurn(
         tenant,
         () ->
-            find(tenant, id).filter(ReplayJob::isRunning).map(job -> step(term, job, lettersMax)));
+            find(tenant, id).filter(ReplayJob::isRunning).map(job -> step(writer, job, lettersMax)));
   }
 
-  private Step step(Term term, ReplayJob job, int lettersMax) {
+  private Step step(DeadLetterCalls writer, ReplayJob job, int lettersMax) {
     var order = job.order();
     var passed = job.progress().passed();
     var last = job.extent().last();
-    Tx.Row<Letter> letter = row -> letter(term, order.destination(), row);
+    Tx.Row<Letter> letter = row -> letter(writer, order.destination(), row);
     var letters =
         calls.read(
             SQL,
@@ -155,14 +146,14 @@ record ReplayJobs(WriterCalls calls) {
                     last.id(),
                     Math.min(lettersMax, job.remaining()),
                     STEP_BYTES_MAX));
-    return ReplayWork.move(term, letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
+    return writer.step( letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
   }
 
-  private static Letter letter(Term term, String queue, ResultSet row) throws SQLException {
+  private static Letter letter(DeadLetterCalls writer, String queue, ResultSet row) throws SQLException {
     var mark = ReplayJob.Mark.of(row, "");
     var producer = row.getBytes("producer");
     var stored = Slice.of(row.getBytes("payload"));
-    var payload = term.writer.commit.sealing.opened(stored);
+    var payload = writer.opened(stored);
     var item =
         new PushItem(
                 queue,
@@ -171,7 +162,7 @@ record ReplayJobs(WriterCalls calls) {
                 Slice.utf8(DeadLetters.replayedId(mark.id())),
                 producer == null ? null : Slice.of(producer),
                 payload)
-            .withHeaders(term.writer.commit.sealing.openedHeaders(DeadLetters.headersOf(row)));
+            .withHeaders(writer.opened(DeadLetters.headersOf(row)));
     return new Letter(
         mark,
         row.getLong("partition_id"),
@@ -182,19 +173,23 @@ record ReplayJobs(WriterCalls calls) {
         siblings(row));
   }
 
-  private static List<DeadLetterRemoval> siblings(ResultSet row) throws SQLException {
+  private static List<Row> siblings(ResultSet row) throws SQLException {
     var ids = (UUID[]) row.getArray("sibling_ids").getArray();
     var bytes = (Long[]) row.getArray("sibling_bytes").getArray();
-    var siblings = new ArrayList<DeadLetterRemoval>(ids.length);
+    var siblings = new ArrayList<Row>(ids.length);
     for (int i = 0; i < ids.length; i++) {
       siblings.add(
-          new DeadLetterRemoval(
+          new Row(
               row.getLong("queue_id"), row.getLong("partition_id"), ids[i], bytes[i]));
     }
     return siblings;
   }
 
-  private <T> T inTurn(UUID tenant, Function<Term, T> change) {
-    return calls.inOneTerm(term -> DeadLetters.inTurn(term, tenant, () -> change.apply(term)));
+  private <T> T inTurn(UUID tenant, Function<DeadLetterCalls, T> change) {
+    return calls.inOneTerm(
+        term -> {
+          var writer = new DeadLetterCalls(term);
+          return writer.inTurn(tenant, () -> change.apply(writer));
+        });
   }
 }

@@ -1,9 +1,11 @@
 package dev.queencell.broker.deadletters;
 
+import dev.queencell.broker.engine.DeadLetterCommands;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.ReplayJob;
-import dev.queencell.broker.writer.ReplayWork;
+import dev.queencell.broker.writer.DeadLetterCalls;
+import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.Map;
@@ -104,7 +106,7 @@ public final class ReplayRunner implements AutoCloseable {
     if (started.getAndSet(false) || term.epoch != knownEpoch) {
       // A read that fails is repeated by the next round.
       knownEpoch = -1;
-      jobs.running(term).forEach(job -> runs.putIfAbsent(job.id(), new Run(job)));
+      jobs.running(new DeadLetterCalls(term)).forEach(job -> runs.putIfAbsent(job.id(), new Run(job)));
       knownEpoch = term.epoch;
     }
     runs.forEach((id, run) -> step(term, id, run));
@@ -112,7 +114,7 @@ public final class ReplayRunner implements AutoCloseable {
   }
 
   private void step(Term term, UUID id, Run run) {
-    var moving = term.moving.refusal(run.tenant);
+    var moving = new MoveCalls(term).refusal(run.tenant);
     if (moving != null) {
       if (moving.hasMoved()) {
         runs.remove(id);
@@ -128,9 +130,9 @@ public final class ReplayRunner implements AutoCloseable {
     }
     long beginNanos = System.nanoTime();
     try {
-      var step = jobs.step(term, run.tenant, id, letters).filter(done -> done.job().isRunning());
+      var step = jobs.step(new DeadLetterCalls(term), run.tenant, id, letters).filter(done -> done.job().isRunning());
       run.faults = 0;
-      run.waitsFor = step.map(ReplayWork.Step::waitsFor).orElse(null);
+      run.waitsFor = step.map(DeadLetterCommands.Step::waitsFor).orElse(null);
       if (step.isEmpty()) {
         runs.remove(id);
       }

@@ -7,7 +7,7 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Entries;
-import dev.queencell.broker.writer.EntryRemoval;
+import dev.queencell.broker.writer.EntryCalls;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
@@ -75,7 +75,7 @@ public final class DueEntries implements AutoCloseable {
   /** Starts the thread that prunes expired keys. */
   public static DueEntries pruning(WriterCalls calls, Maintenance maintenance) {
     return new DueEntries(
-        calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), EntryRemoval::new);
+        calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), Rider::removing);
   }
 
   /** Starts the thread that prunes the expired entries of SQS. */
@@ -97,7 +97,7 @@ public final class DueEntries implements AutoCloseable {
         } else {
           step(
               term,
-              term.writer.entries.nextDue(kind).take(STEP_TENANTS, lateMicros(), LOOK_MICROS));
+              new EntryCalls(term).awaitDue(kind, STEP_TENANTS, lateMicros(), LOOK_MICROS));
         }
       }
     } catch (InterruptedException e) {
@@ -114,7 +114,7 @@ public final class DueEntries implements AutoCloseable {
     if (tenants.isEmpty()) {
       return;
     }
-    var entries = term.writer.entries;
+    
     try {
       long beginNanos = System.nanoTime();
       var resting = paused.getAsBoolean() ? Set.copyOf(tenants) : workOff(term, tenants);
@@ -123,7 +123,7 @@ public final class DueEntries implements AutoCloseable {
           calls.readAtOnce(
               EntryStore.SQL, tx -> tx.list("entries/next_due", Next.class, tenants, kind.word()));
       tenants.forEach(overdue::remove);
-      found.forEach(next -> lookAgain(entries, next, resting.contains(next.tenant), eachNanos));
+      found.forEach(next -> reschedule(term, next, resting.contains(next.tenant), eachNanos));
       return;
     } catch (EngineUnavailableException e) {
       LOG.debug("due entries of the kind {} wait: {}", kind.word(), e.getMessage());
@@ -131,16 +131,16 @@ public final class DueEntries implements AutoCloseable {
       LOG.warn("due entries of the kind {} are held up", kind.word(), e);
     }
     for (var tenant : tenants) {
-      overdue.putIfAbsent(tenant, entries.nowMicros());
-      entries.nextDue(kind).notAfter(tenant, entries.nowMicros() + LOOK_MICROS);
+      overdue.putIfAbsent(tenant, term.nowMicros());
+      new EntryCalls(term).schedule(kind, tenant, term.nowMicros() + LOOK_MICROS);
     }
   }
 
   /** The first entry of a tenant that is, or will be, due. */
   record Next(UUID tenant, long dueAtMicros) {}
 
-  private void lookAgain(Entries entries, Next next, boolean rests, long tookNanos) {
-    long now = entries.nowMicros();
+  private void reschedule(Term term, Next next, boolean rests, long tookNanos) {
+    long now = term.nowMicros();
     long atMicros = next.dueAtMicros;
     if (atMicros <= now - lateMicros()) {
       overdue.put(next.tenant, atMicros);
@@ -148,14 +148,12 @@ public final class DueEntries implements AutoCloseable {
       pace.charge(next.tenant, tookNanos);
       atMicros = now - lateMicros() + pace.waitNanos(next.tenant) / 1_000;
     }
-    entries
-        .nextDue(kind)
-        .notAfter(next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
+    new EntryCalls(term).schedule(kind, next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
   }
 
   /** Returns the tenants whose rider has failed. */
   private Set<UUID> workOff(Term term, List<UUID> tenants) {
-    long now = term.writer.entries.nowMicros();
+    long now = term.nowMicros();
     int rows = Limits.ENTRY_REMOVALS_MAX / tenants.size();
     long bytes = STEP_BYTES / tenants.size();
     var due =
@@ -186,9 +184,9 @@ public final class DueEntries implements AutoCloseable {
     if (term == null) {
       return 0;
     }
-    var entries = term.writer.entries;
-    long oldest = overdue.values().stream().reduce(entries.nextDue(kind).firstMicros(), Math::min);
-    return Math.max(0, entries.nowMicros() - oldest) / 1e6;
+    
+    long oldest = overdue.values().stream().reduce(new EntryCalls(term).firstDueMicros(kind), Math::min);
+    return Math.max(0, term.nowMicros() - oldest) / 1e6;
   }
 
   @Override

@@ -1,14 +1,14 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EntryRemoval;
-import dev.queencell.broker.writer.EntrySums;
+import dev.queencell.broker.writer.EntryCalls;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
@@ -87,7 +87,7 @@ public final class EntryStore {
 
   /** The time by which entries are due. */
   public long nowMicros() {
-    return calls.term().writer.entries.nowMicros();
+    return calls.term().nowMicros();
   }
 
   /** The stored bytes of all of a tenant's entries; 0 between terms. */
@@ -95,15 +95,15 @@ public final class EntryStore {
     return Stream.of(EntryKey.Kind.values()).mapToLong(kind -> sum(tenant, kind).bytes()).sum();
   }
 
-  private EntrySums.Sum sum(UUID tenant, EntryKey.Kind kind) {
+  private EntrySum sum(UUID tenant, EntryKey.Kind kind) {
     return Optional.ofNullable(calls.termNow())
-        .map(term -> term.writer.entries.sums.of(tenant, kind))
-        .orElse(new EntrySums.Sum(0, 0));
+        .map(term -> new EntryCalls(term).sum(tenant, kind))
+        .orElse(EntrySum.NONE);
   }
 
   private long cacheBytes() {
     return Optional.ofNullable(calls.termNow())
-        .map(term -> term.writer.entries.cacheBytes())
+        .map(term -> new EntryCalls(term).cacheBytes())
         .orElse(0L);
   }
 
@@ -208,7 +208,7 @@ public final class EntryStore {
       if (some.isEmpty()) {
         break;
       }
-      ride(tenant, new EntryRemoval(some));
+      ride(tenant, Rider.removing(some));
       removed += some.size();
       last = some.getLast().key();
     }

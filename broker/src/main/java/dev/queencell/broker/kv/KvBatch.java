@@ -16,7 +16,7 @@ import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Rider;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.util.ArrayList;
@@ -90,14 +90,14 @@ public final class KvBatch implements Rider, AutoCloseable {
   }
 
   @Override
-  public boolean decide(Writer writer) {
-    nowMicros = writer.commit.createdAtMicros();
+  public boolean decide(RiderContext context) {
+    nowMicros = context.nowMicros();
     for (int i = 0; i < entries.length; i++) {
       if (operations.get(i) instanceof OnKey operation) {
-        var stored = writer.entries.get(operation.key());
+        var stored = context.entry(operation.key());
         entries[i] = stored == null || stored.isDue(nowMicros) ? null : stored;
         verdicts[i] =
-            KvRules.decide(operation, entries[i], nowMicros, writer.commit.sealing::opened);
+            KvRules.decide(operation, entries[i], nowMicros, context::opened);
         if (verdicts[i].reason() != null && operation.required()) {
           failedIndex = i;
           return false;
@@ -123,34 +123,34 @@ public final class KvBatch implements Rider, AutoCloseable {
   }
 
   @Override
-  public void apply(Writer writer) {
+  public void apply(RiderContext context) {
     for (int i = 0; i < entries.length; i++) {
       var verdict = verdicts[i];
       if (operations.get(i) instanceof OnKey operation && verdict.reason() == null) {
         if (operation instanceof Delete) {
-          writer.entries.remove(operation.key());
+          context.remove(operation.key());
         } else if (verdict.value() != null) {
           entries[i] =
-              writer.entries.put(
+              context.put(
                   operation.key(),
                   verdict.expiresAtMicros(),
                   "",
-                  writer.commit.sealing.sealedIfPossible(verdict.value()));
+                  context.sealed(verdict.value()));
         }
       }
     }
     if (inTransaction) {
-      takePages(writer);
+      takePages(context);
     }
   }
 
-  private void takePages(Writer writer) {
+  private void takePages(RiderContext context) {
     long bytesLeft = pageBytesMax;
     for (int i = 0; i < pages.length; i++) {
       if (operations.get(i) instanceof Scan scan) {
         var live =
             scan.range().named().stream()
-                .map(writer.entries::get)
+                .map(context::entry)
                 .filter(entry -> entry != null && !entry.isDue(nowMicros))
                 .toList();
         pages[i] = EntryPage.of(live, bytesLeft);

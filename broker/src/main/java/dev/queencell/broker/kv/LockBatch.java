@@ -8,7 +8,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Rider;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import java.util.ArrayList;
@@ -74,11 +74,11 @@ final class LockBatch implements Rider {
 
   /** Refuses the batch when a permit must be {@linkplain #searchSlots searched for} first. */
   @Override
-  public boolean decide(Writer writer) {
-    nowMicros = writer.commit.createdAtMicros();
+  public boolean decide(RiderContext context) {
+    nowMicros = context.nowMicros();
     misplaced =
         operations.stream()
-            .filter(one -> one.slotGuessed() && own(held(writer, one), one) == null)
+            .filter(one -> one.slotGuessed() && own(held(context, one), one) == null)
             .toList();
     return misplaced.isEmpty();
   }
@@ -99,9 +99,9 @@ final class LockBatch implements Rider {
     return own == null ? 0 : own.slot();
   }
 
-  private List<Permit> held(Writer writer, LockOperation operation) {
+  private List<Permit> held(RiderContext context, LockOperation operation) {
     return permits(
-        operation.slots().stream().map(slot -> writer.entries.get(key(operation, slot))));
+        operation.slots().stream().map(slot -> context.entry(key(operation, slot))));
   }
 
   /** The caller's permit, or null. */
@@ -110,39 +110,39 @@ final class LockBatch implements Rider {
   }
 
   @Override
-  public void apply(Writer writer) {
-    results = operations.stream().map(operation -> apply(writer, operation)).toList();
+  public void apply(RiderContext context) {
+    results = operations.stream().map(operation -> apply(context, operation)).toList();
   }
 
-  private ObjectNode apply(Writer writer, LockOperation operation) {
-    var held = held(writer, operation);
+  private ObjectNode apply(RiderContext context, LockOperation operation) {
+    var held = held(context, operation);
     var own = own(held, operation);
     return switch (operation.op()) {
       case "acquire" ->
           own == null
-              ? acquire(writer, operation, held)
-              : prolong(writer, operation, own).put("acquired", true).put("already", true);
+              ? acquire(context, operation, held)
+              : prolong(context, operation, own).put("acquired", true).put("already", true);
       case "renew" -> {
         if (own == null) {
           yield holders(held).put("renewed", false).put("reason", "lost");
         }
         // An owner with a former token repeats a renewal.
         boolean repeated = own.entry().version() != operation.token();
-        yield (repeated ? prolong(writer, operation, own) : write(writer, operation, own))
+        yield (repeated ? prolong(context, operation, own) : write(context, operation, own))
             .put("renewed", true);
       }
       case "release" -> {
         if (own == null) {
           yield holders(held).put("released", false).put("reason", "lost");
         }
-        writer.entries.remove(own.entry().key());
+        context.remove(own.entry().key());
         yield Json.object().put("released", true);
       }
       default -> Json.object();
     };
   }
 
-  private ObjectNode acquire(Writer writer, LockOperation operation, List<Permit> held) {
+  private ObjectNode acquire(RiderContext context, LockOperation operation, List<Permit> held) {
     int free = 0;
     while (free < held.size() && held.get(free).slot() == free) {
       free++;
@@ -151,24 +151,24 @@ final class LockBatch implements Rider {
       return holders(held).put("acquired", false).put("reason", "held");
     }
     return write(
-            writer, operation, new Permit(free, null, operation.owner(), Times.text(nowMicros)))
+            context, operation, new Permit(free, null, operation.owner(), Times.text(nowMicros)))
         .put("acquired", true);
   }
 
   /** Gives a permit a whole new lifetime, and with it a new token. */
-  private ObjectNode write(Writer writer, LockOperation operation, Permit permit) {
+  private ObjectNode write(RiderContext context, LockOperation operation, Permit permit) {
     var key = key(operation, permit.slot());
     var value =
         Slice.of(
             Json.bytes(Json.object().put("owner", permit.owner()).put("since", permit.since())));
-    var stored = writer.commit.sealing.sealedIfPossible(value);
-    return granted(permit, writer.entries.put(key, nowMicros + operation.ttlMicros(), "", stored));
+    var stored = context.sealed(value);
+    return granted(permit, context.put(key, nowMicros + operation.ttlMicros(), "", stored));
   }
 
   /** Gives a permit a whole new lifetime under its token, which an earlier answer may have told. */
-  private ObjectNode prolong(Writer writer, LockOperation operation, Permit permit) {
+  private ObjectNode prolong(RiderContext context, LockOperation operation, Permit permit) {
     return granted(
-        permit, writer.entries.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
+        permit, context.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
   }
 
   private static ObjectNode granted(Permit permit, Entry entry) {

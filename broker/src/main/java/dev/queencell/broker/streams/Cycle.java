@@ -2,15 +2,12 @@ package dev.queencell.broker.streams;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.AckByCount;
-import dev.queencell.broker.writer.Partition;
 import dev.queencell.broker.writer.Rider;
-import dev.queencell.broker.writer.RiderMessages;
-import dev.queencell.broker.writer.Writer;
-import dev.queencell.broker.writer.WriterWork;
+import dev.queencell.broker.writer.RiderContext;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +24,12 @@ final class Cycle implements Rider {
   private final StateAddress address;
   private final EntryKey queryKey;
 
-  private Partition partition;
+  
+/** The partition's queue; null when the tenant has no such partition. */
+private String queue;
+
   private String error;
-  private AckByCount.Done acked;
+  private StreamAck.Done acked;
 
   /** The output for each partition and status. */
   private final Map<Sink, Output> sinks =
@@ -70,72 +70,70 @@ final class Cycle implements Rider {
   }
 
   @Override
-  public boolean isReady(Writer writer, WriterWork<?> waiter) {
-    partition = address.partition(writer);
-    return partition == null
-        || (messages(writer).areKnown(body.pushes(), waiter)
-            && (body.ack() == null || body.ack().isReady(writer, partition, waiter)));
+  public boolean isReady(RiderContext context) {
+    queue = context.queueOf(address.partitionId());
+    return queue == null
+        || (context.areKnown(body.pushes())
+            && (body.ack() == null || context.isReady(body.ack())));
   }
 
   @Override
-  public boolean decide(Writer writer) {
-    error = body.problem() == null ? refusal(writer) : body.problem();
+  public boolean decide(RiderContext context) {
+    error = body.problem() == null ? refusal(context) : body.problem();
     return error == null;
   }
 
-  private String refusal(Writer writer) {
-    if (partition == null) {
+  private String refusal(RiderContext context) {
+    if (queue == null) {
       return "partition not found";
     }
-    var query = writer.entries.get(queryKey);
+    var query = context.entry(queryKey);
     if (query == null || StreamQuery.of(query).configHash() == null) {
       return "query not found; register it first";
     }
-    if (body.pushes().stream().map(PushItem::queue).anyMatch(messages(writer)::isPaused)) {
+    if (body.pushes().stream().map(PushItem::queue).anyMatch(context::isPaused)) {
       return PushOutcome.QUEUE_PAUSED;
     }
     var queues =
         Stream.concat(
-            Stream.of(partition.queue.key.name()), body.pushes().stream().map(PushItem::queue));
+            Stream.of(queue), body.pushes().stream().map(PushItem::queue));
     return queues
-        .map(messages(writer)::refusal)
+        .map(context::refusal)
         .filter(Objects::nonNull)
         .findFirst()
-        .orElseGet(() -> body.ack() == null ? null : body.ack().refusal(writer, partition));
+        .orElseGet(() -> body.ack() == null ? null : context.refusal(body.ack()));
   }
 
   @Override
-  public void apply(Writer writer) {
-    boolean seals = partition.queue.options.encryptionEnabled();
+  public void apply(RiderContext context) {
+    boolean seals = context.isEncrypted(queue);
     for (var change : body.changes()) {
       if (change.value() == null) {
-        writer.entries.remove(change.key());
+        context.remove(change.key());
       } else {
         var value =
             seals
-                ? writer.commit.sealing.sealedIfPossible(change.value())
+                ? context.sealed(change.value())
                 : change.value().toBytes();
-        writer.entries.put(change.key(), change.ripeAtMicros(), "", value);
+        context.put(change.key(), change.ripeAtMicros(), "", value);
       }
     }
     sinks.clear();
-    var messages = messages(writer);
+    
     for (var item : body.pushes()) {
       if (seals) {
-        messages.createEncrypted(item.queue());
+        context.createEncrypted(item.queue());
       }
-      long original = messages.originalOffset(item);
-      long offset = original < 0 ? messages.append(item) : original;
+      long original = context.originalOffset(item);
+      long offset = original < 0 ? context.append(item) : original;
       var sink = new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate");
       sinks.merge(
           sink, new Output(sink.queue, sink.partition, sink.status, 1, offset), Output::plus);
     }
-    acked = body.ack() == null ? null : body.ack().apply(writer, partition);
+    acked = body.ack() == null ? null : context.acknowledge(body.ack());
   }
 
-  private RiderMessages messages(Writer writer) {
-    return new RiderMessages(writer, address.tenant());
-  }
+
 
   /** The answer, after the cycle was applied or refused. */
   Document document() {
@@ -143,7 +141,7 @@ final class Cycle implements Rider {
         Document.of("success", error == null)
             .put("query_id", address.queryId())
             .put("partition_id", address.partitionUuid())
-            .put("queueName", partition == null ? null : partition.queue.key.name())
+            .put("queueName", queue)
             .put("state_ops_applied", error == null ? body.changes().size() : 0)
             .put("ack_result", error == null && acked != null ? ackResult() : null)
             .put("push_results", error == null ? sinks.values() : List.of());

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Names;
@@ -11,7 +12,6 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.AckByCount;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ record CycleBody(
     StateAddress address,
     List<Change> changes,
     List<PushItem> pushes,
-    AckByCount ack,
+    StreamAck ack,
     String problem) {
   private static final int VALUE_BYTES_MAX = 1024 * 1024;
   private static final Slice EMPTY = Slice.utf8("{}");
@@ -66,7 +66,7 @@ record CycleBody(
         problem = item.place("queue") + " is missing; each output names its queue";
       }
     }
-    return new CycleBody(address, changes, pushes, fields.has("ack") ? ack(fields) : null, problem);
+    return new CycleBody(address, changes, pushes, fields.has("ack") ? ack(address, fields) : null, problem);
   }
 
   private static EntryKey key(StateAddress address, Fields op) {
@@ -109,10 +109,10 @@ record CycleBody(
         : null;
   }
 
-  private static AckByCount ack(Fields cycle) {
+  private static StreamAck ack(StateAddress address, Fields cycle) {
     var ack = cycle.object("ack");
     int all = Integer.MAX_VALUE;
-    return new AckByCount(
+    return new StreamAck(address.partitionId(),
         isGiven(cycle, "consumer_group")
             ? cycle.text("consumer_group", Limits.NAME_BYTES_MAX)
             : PopRequest.QUEUE_MODE,

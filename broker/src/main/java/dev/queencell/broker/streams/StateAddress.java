@@ -6,8 +6,6 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Partition;
-import dev.queencell.broker.writer.Writer;
 import dev.queencell.broker.writer.WriterCalls;
 import java.math.BigDecimal;
 import java.util.UUID;
@@ -31,16 +29,15 @@ record StateAddress(UUID tenant, UUID queryId, UUID partitionUuid) {
     return id;
   }
 
-  /** The partition; null when the tenant has no such partition. */
-  Partition partition(Writer writer) {
-    return writer.directory.find(tenant, PartitionId.of(partitionUuid));
-  }
+  PartitionId partitionId() {
+ return PartitionId.of(partitionUuid);
+}
 
   EntryKey entryKey(String stateKey) {
     return new EntryKey(
         tenant,
         EntryKey.Kind.STREAM,
-        Long.toString(PartitionId.of(partitionUuid).partition()),
+        Long.toString(partitionId().partition()),
         queryId + stateKey);
   }
 

@@ -4,7 +4,7 @@ import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Rider;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.RiderContext;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
@@ -32,11 +32,11 @@ record StreamQueries(EntryStore store) {
 
   Outcome register(UUID tenant, StreamQuery wanted, boolean reset) {
     var key = StreamQuery.keyOf(tenant, StreamQuery.idOf(tenant, wanted.name()));
-    var first = onQuery(key, (writer, stored) -> begin(writer, key, stored, wanted, reset));
+    var first = onQuery(key, (context, stored) -> begin(context, key, stored, wanted, reset));
     if (first.closed() == null) {
       return first.outcome();
     }
-    return finish(first.closed(), writer -> wanted.put(writer, key))
+    return finish(first.closed(), context -> wanted.put(context, key))
         ? Outcome.RESET
         : register(tenant, wanted, false);
   }
@@ -49,61 +49,61 @@ record StreamQueries(EntryStore store) {
   private record Begun(Outcome outcome, Entry closed) {}
 
   private static Begun begin(
-      Writer writer, EntryKey key, Entry stored, StreamQuery wanted, boolean reset) {
+      RiderContext context, EntryKey key, Entry stored, StreamQuery wanted, boolean reset) {
     if (stored == null) {
-      if (writer.entries.sums.of(key.tenant(), key.kind()).entries() >= QUERIES_MAX) {
+      if (context.entryCount(key.kind()) >= QUERIES_MAX) {
         return new Begun(Outcome.DENIED, null);
       }
-      wanted.put(writer, key);
+      wanted.put(context, key);
       return new Begun(Outcome.FRESH, null);
     }
     var known = StreamQuery.of(stored);
     if (wanted.configHash().equals(known.configHash())) {
       if (!wanted.equals(known)) {
-        wanted.put(writer, key);
+        wanted.put(context, key);
       }
       return new Begun(Outcome.KEPT, null);
     }
     return reset || known.configHash() == null
-        ? new Begun(Outcome.RESET, close(writer, stored))
+        ? new Begun(Outcome.RESET, close(context, stored))
         : new Begun(Outcome.MISMATCH, null);
   }
 
   /** Deletes a query with its state; false when there was none. */
   boolean delete(UUID tenant, String name) {
     var key = StreamQuery.keyOf(tenant, StreamQuery.idOf(tenant, name));
-    var closed = onQuery(key, (writer, stored) -> stored == null ? null : close(writer, stored));
+    var closed = onQuery(key, (context, stored) -> stored == null ? null : close(context, stored));
     if (closed != null) {
-      finish(closed, writer -> writer.entries.remove(key));
+      finish(closed, context -> context.remove(key));
     }
     return closed != null;
   }
 
-  private static Entry close(Writer writer, Entry stored) {
+  private static Entry close(RiderContext context, Entry stored) {
     var known = StreamQuery.of(stored);
-    return known.configHash() == null ? stored : known.closed().put(writer, stored.key());
+    return known.configHash() == null ? stored : known.closed().put(context, stored.key());
   }
 
   /**
    * Removes a closed query's state and takes the last step; false when another caller was first.
    */
-  private boolean finish(Entry closed, Consumer<Writer> lastStep) {
+  private boolean finish(Entry closed, Consumer<RiderContext> lastStep) {
     var key = closed.key();
     store.removeAll(
         key.tenant(), EntryKey.Kind.STREAM, key.key(), closed.version(), Long.MAX_VALUE);
     return onQuery(
         key,
-        (writer, stored) -> {
-          boolean first = writer.entries.isCurrent(closed);
+        (context, stored) -> {
+          boolean first = context.isCurrent(closed);
           if (first) {
-            lastStep.accept(writer);
+            lastStep.accept(context);
           }
           return first;
         });
   }
 
   /** Runs a function on the writer with a query's entry, or with null. */
-  private <T> T onQuery(EntryKey key, BiFunction<Writer, Entry, T> step) {
+  private <T> T onQuery(EntryKey key, BiFunction<RiderContext, Entry, T> step) {
     var value = new AtomicReference<T>();
     store.ride(
         key.tenant(),
@@ -114,8 +114,8 @@ record StreamQueries(EntryStore store) {
           }
 
           @Override
-          public void apply(Writer writer) {
-            value.set(step.apply(writer, writer.entries.get(key)));
+          public void apply(RiderContext context) {
+            value.set(step.apply(context, context.entry(key)));
           }
         });
     return value.get();

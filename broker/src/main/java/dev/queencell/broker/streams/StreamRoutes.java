@@ -17,6 +17,7 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
@@ -92,7 +93,7 @@ public final class StreamRoutes {
   private Document state(ApiRequest request, Fields fields) {
     var address = StateAddress.read(request.tenant(), fields, calls);
     var range = range(address, fields);
-    if (!calls.onWriter(address.tenant(), writer -> address.partition(writer) != null)) {
+    if (!new LogCalls(calls).exists(address.tenant(), address.partitionId())) {
       throw new HttpProblem(404, "partition not found", null);
     }
     var share = request.hold(store.share(address.tenant(), true));

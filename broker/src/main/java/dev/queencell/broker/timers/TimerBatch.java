@@ -9,8 +9,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerOperation.Cancel;
 import dev.queencell.broker.timers.TimerOperation.Schedule;
 import dev.queencell.broker.writer.Rider;
-import dev.queencell.broker.writer.RiderMessages;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.http.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -26,7 +25,7 @@ public final class TimerBatch implements Rider {
   /** How far a negative delay puts a timer ahead of the others, which may be other tenants'. */
   private static final long OVERTAKES_MICROS_MAX = 10_000_000;
 
-  private final UUID tenant;
+  
   private final String producer;
   private final List<TimerOperation> operations = new ArrayList<>();
 
@@ -42,7 +41,7 @@ public final class TimerBatch implements Rider {
    * @param producer who schedules; null for nobody
    */
   public TimerBatch(UUID tenant, Slice producer, List<Fields> asked) {
-    this.tenant = tenant;
+    
     this.producer = producer == null ? null : producer.text();
     var named = new HashSet<EntryKey>();
     for (var fields : asked) {
@@ -73,13 +72,13 @@ public final class TimerBatch implements Rider {
   }
 
   @Override
-  public boolean decide(Writer writer) {
+  public boolean decide(RiderContext context) {
     for (var operation : operations) {
-      if (operation instanceof Schedule schedule && isEncrypted(writer, schedule)) {
+      if (operation instanceof Schedule schedule && context.isEncrypted(schedule.key().space())) {
         var problem =
             schedule.encrypted()
                 ? "encrypted can't be true: the broker encrypts this queue itself"
-                : new RiderMessages(writer, tenant).refusal(schedule.key().space());
+                : context.refusal(schedule.key().space());
         if (problem != null) {
           refusal = new Refusal(400, "timers_bad_request", problem);
           return false;
@@ -89,10 +88,7 @@ public final class TimerBatch implements Rider {
     return true;
   }
 
-  private boolean isEncrypted(Writer writer, Schedule schedule) {
-    var queue = writer.directory.find(tenant, schedule.key().space());
-    return queue != null && queue.options.encryptionEnabled();
-  }
+
 
   /** Why the batch has undone its transaction; null when it has not. */
   public Refusal refusal() {
@@ -100,29 +96,29 @@ public final class TimerBatch implements Rider {
   }
 
   @Override
-  public void apply(Writer writer) {
+  public void apply(RiderContext context) {
     for (int i = 0; i < before.length; i++) {
-      before[i] = writer.entries.get(operations.get(i).key());
+      before[i] = context.entry(operations.get(i).key());
       switch (operations.get(i)) {
-        case Cancel cancel -> writer.entries.remove(cancel.key());
+        case Cancel cancel -> context.remove(cancel.key());
         // A microsecond apart, so that timers of one call and one delay fire in their order.
         case Schedule schedule ->
-            scheduled[i] = put(writer, schedule, writer.commit.createdAtMicros() + i);
+            scheduled[i] = put(context, schedule, context.nowMicros() + i);
       }
     }
   }
 
-  private PendingTimer put(Writer writer, Schedule schedule, long nowMicros) {
-    boolean seals = isEncrypted(writer, schedule);
+  private PendingTimer put(RiderContext context, Schedule schedule, long nowMicros) {
+    boolean seals = context.isEncrypted(schedule.key().space());
     var headers = schedule.headers();
     if (seals && headers != null) {
-      headers = Slice.of(writer.commit.sealing.sealedIfPossible(headers));
+      headers = Slice.of(context.sealed(headers));
     }
     var timer =
         new PendingTimer(
             schedule.partition(),
             schedule.txn(),
-            writer.commit.mint(),
+            context.mintId(),
             nowMicros + schedule.delayMs() * 1_000,
             schedule.payloadZstd(),
             schedule.encrypted(),
@@ -133,10 +129,10 @@ public final class TimerBatch implements Rider {
             headers == null ? null : headers.text());
     var payload =
         seals
-            ? writer.commit.sealing.sealedIfPossible(Slice.of(schedule.payload()))
+            ? context.sealed(Slice.of(schedule.payload()))
             : schedule.payload();
     long dueAt = Math.max(timer.deliverAtMicros(), nowMicros - OVERTAKES_MICROS_MAX);
-    writer.entries.put(schedule.key(), dueAt, timer.attributes(), payload);
+    context.put(schedule.key(), dueAt, timer.attributes(), payload);
     return timer;
   }
 

@@ -14,15 +14,12 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Rider;
-import dev.queencell.broker.writer.RiderMessages;
-import dev.queencell.broker.writer.Writer;
+import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.WriterWork;
 import dev.queencell.http.HttpProblem;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -54,8 +51,8 @@ public final class TimerFiring implements AutoCloseable {
   private record Shot(
       Entry entry, PendingTimer timer, PushItem message, String problem, boolean decrypted) {
     /** The message to append or to file as a dead letter; encrypted again if its timer was. */
-    PushItem toStore(RiderMessages messages) {
-      return decrypted ? messages.keptEncrypted(message) : message;
+    PushItem toStore(RiderContext context) {
+      return decrypted ? context.keptEncrypted(message) : message;
     }
   }
 
@@ -111,12 +108,12 @@ public final class TimerFiring implements AutoCloseable {
 
   /** Due timers of one tenant, in the order of their times. */
   private final class Firing implements Rider {
-    private final UUID tenant;
+    
     private final List<Shot> shots = new ArrayList<>();
     private long bytes;
 
     Firing(List<Entry> entries) {
-      tenant = entries.getFirst().key().tenant();
+      
       for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
         shots.add(prepare(entries.get(i)));
         bytes += shots.getLast().message().contentBytes();
@@ -134,40 +131,40 @@ public final class TimerFiring implements AutoCloseable {
     }
 
     @Override
-    public boolean isReady(Writer writer, WriterWork<?> waiter) {
-      return new RiderMessages(writer, tenant)
-          .areKnown(shots.stream().map(Shot::message).toList(), waiter);
+    public boolean isReady(RiderContext context) {
+      return context
+          .areKnown(shots.stream().map(Shot::message).toList());
     }
 
     @Override
-    public void apply(Writer writer) {
-      var messages = new RiderMessages(writer, tenant);
+    public void apply(RiderContext context) {
+      
       for (var shot : shots) {
-        if (!writer.entries.isCurrent(shot.entry())) {
+        if (!context.isCurrent(shot.entry())) {
           continue;
         }
         var problem =
-            shot.problem() == null ? messages.refusal(shot.message().queue()) : shot.problem();
+            shot.problem() == null ? context.refusal(shot.message().queue()) : shot.problem();
         if (problem == null) {
-          writer.entries.remove(shot.entry().key());
-          messages.append(shot.toStore(messages));
+          context.remove(shot.entry().key());
+          context.append(shot.toStore(context));
           fired.increment();
         } else {
-          fail(writer, shot, problem);
+          fail(context, shot, problem);
         }
       }
     }
 
-    private void fail(Writer writer, Shot shot, String problem) {
+    private void fail(RiderContext context, Shot shot, String problem) {
       var timer = shot.timer().failed(problem);
       failed.increment();
       if (timer.attempts() < ATTEMPTS_MAX) {
-        long retryAt = writer.commit.createdAtMicros() + (RETRY_MICROS << shot.timer().attempts());
-        writer.entries.put(shot.entry().key(), retryAt, timer.attributes(), shot.entry().value());
+        long retryAt = context.nowMicros() + (RETRY_MICROS << shot.timer().attempts());
+        context.put(shot.entry().key(), retryAt, timer.attributes(), shot.entry().value());
       } else {
-        writer.entries.remove(shot.entry().key());
-        var messages = new RiderMessages(writer, tenant);
-        messages.deadLetter(shot.toStore(messages), problem, timer.attempts());
+        context.remove(shot.entry().key());
+        
+        context.deadLetter(shot.toStore(context), problem, timer.attempts());
       }
     }
   }

@@ -1,24 +1,14 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Slice;
 
-/**
- * The acknowledgement of a stream's cycle, which counts messages from the cursor instead of naming
- * them. The lease must be alive and the caller's. Used by the writer's thread.
- *
- * @param transactionId of one of the completed messages; null for none
- * @param completed false frees the lease, leaves the cursor and costs no retry
- * @param count messages to complete; the lease stays on the rest, if there is one
- */
-public record AckByCount(
-    String group, String leaseId, Slice transactionId, boolean completed, int count) {
-  /** The messages that were completed, and whether the lease has ended. */
-  public record Done(int count, boolean leaseReleased) {}
+/** Decides and applies a {@link StreamAck}. Used by the writer's thread. */
+record AckByCount(StreamAck ack) {
 
   /** False when the lease's offsets must be read first, for which the work waits. */
-  public boolean isReady(Writer writer, Partition partition, WriterWork<?> waiter) {
+  boolean isReady(Writer writer, Partition partition, WriterWork<?> waiter) {
     var cursor = held(partition);
     if (cursor == null || cursor.lease.hasKeys()) {
       return true;
@@ -28,7 +18,7 @@ public record AckByCount(
   }
 
   /** Why the acknowledgement can't be done; null when it can. */
-  public String refusal(Writer writer, Partition partition) {
+  String refusal(Writer writer, Partition partition) {
     var cursor = held(partition);
     if (cursor == null || !cursor.lease.isLive(writer.clock.nanoTime())) {
       return AckOutcome.LEASE_INVALID;
@@ -40,10 +30,10 @@ public record AckByCount(
    * A cycle that kept its lease and is sent again after a lost answer names a completed message.
    */
   private boolean isRepeated(SpanCursor cursor) {
-    if (!completed || transactionId == null || count == 0 || count == Integer.MAX_VALUE) {
+    if (!ack.completed() || ack.transactionId() == null || ack.count() == 0 || ack.count() == Integer.MAX_VALUE) {
       return false;
     }
-    var key = TransactionKey.of(transactionId);
+    var key = TransactionKey.of(ack.transactionId());
     var lease = cursor.lease;
     // A lease that was loaded does not know its completed messages.
     return lease.find(key, cursor.committed) < 0
@@ -51,19 +41,19 @@ public record AckByCount(
   }
 
   private SpanCursor held(Partition partition) {
-    var named = partition.queue.groups.get(group);
+    var named = partition.queue.groups.get(ack.group());
     var cursor = named != null && partition.cursor(named) instanceof SpanCursor span ? span : null;
     boolean held =
-        cursor != null && cursor.lease != null && cursor.lease.id.equals(AckGroup.leaseId(leaseId));
+        cursor != null && cursor.lease != null && cursor.lease.id.equals(AckGroup.leaseId(ack.leaseId()));
     return held ? cursor : null;
   }
 
   /** Does an acknowledgement that has no {@link #refusal}. */
-  public Done apply(Writer writer, Partition partition) {
+  StreamAck.Done apply(Writer writer, Partition partition) {
     var cursor = held(partition);
     var leased = cursor.lease.offsetsAbove(cursor.committed);
-    int done = completed ? Math.min(count, leased.length) : 0;
-    boolean whole = completed && done == leased.length;
+    int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
+    boolean whole = ack.completed() && done == leased.length;
     if (whole) {
       cursor.pass(cursor.lease.end);
     } else if (done > 0) {
@@ -71,13 +61,13 @@ public record AckByCount(
       cursor.retries = 0;
     }
     cursor.unanswered = 0;
-    boolean released = whole || !completed;
+    boolean released = whole || !ack.completed();
     if (released) {
       writer.delivery.leases.release(cursor);
     }
     writer.delivery.ready(cursor);
     writer.commit.dirty(cursor);
     writer.history.acked(partition.queue, done, 0);
-    return new Done(done, released);
+    return new StreamAck.Done(done, released);
   }
 }

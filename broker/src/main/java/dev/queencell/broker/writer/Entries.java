@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -44,7 +45,7 @@ public final class Entries {
     version = snapshot.lastEntryVersion();
     for (var row : snapshot.entrySums()) {
       var kind = EntryKey.Kind.of(row.kind());
-      sums.add(row.tenant(), kind, new EntrySums.Sum(row.entries(), row.bytes()));
+      sums.add(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
       if (isWorkedOff(kind)) {
         // A new term knows no instant, so that it looks at once.
         nextDue(kind).notAfter(row.tenant(), clock.now());
@@ -130,7 +131,7 @@ public final class Entries {
 
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
-    sums.add(entry.key().tenant(), entry.key().kind(), new EntrySums.Sum(moreEntries, moreBytes));
+    sums.add(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
   }
 
   /** All changes are durable. */

@@ -5,7 +5,7 @@ import dev.queencell.broker.store.EntryKey;
 import java.util.List;
 
 /** Removes entries that were read beside the writer, but for those that have changed since. */
-public record EntryRemoval(List<Entry> read) implements Rider {
+record EntryRemoval(List<Entry> read) implements Rider {
 
   @Override
   public List<EntryKey> keys() {
@@ -13,10 +13,10 @@ public record EntryRemoval(List<Entry> read) implements Rider {
   }
 
   @Override
-  public void apply(Writer writer) {
+  public void apply(RiderContext context) {
     for (var entry : read) {
-      if (writer.entries.isCurrent(entry)) {
-        writer.entries.remove(entry.key());
+      if (context.isCurrent(entry)) {
+        context.remove(entry.key());
       }
     }
   }

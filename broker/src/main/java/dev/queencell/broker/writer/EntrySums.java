@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.store.EntryKey;
 import java.util.Map;
 import java.util.Objects;
@@ -9,24 +10,23 @@ import java.util.stream.Stream;
 
 /** How many entries each tenant has of each kind, and their stored bytes. Thread-safe. */
 public final class EntrySums {
-  private static final Sum NONE = new Sum(0, 0);
 
-  private final Map<Holder, Sum> sums = new ConcurrentHashMap<>();
 
-  /** Entries and their stored bytes. */
-  public record Sum(long entries, long bytes) {}
+  private final Map<Holder, EntrySum> sums = new ConcurrentHashMap<>();
+
+
 
   /** A tenant's entries of a kind; without a tenant, everybody's. */
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
-  void add(UUID tenant, EntryKey.Kind kind, Sum more) {
+  void add(UUID tenant, EntryKey.Kind kind, EntrySum more) {
     sums.merge(new Holder(tenant, kind), more, EntrySums::plus);
     sums.merge(new Holder(null, kind), more, EntrySums::plus);
   }
 
-  private static Sum plus(Sum sum, Sum more) {
+  private static EntrySum plus(EntrySum sum, EntrySum more) {
     long entries = sum.entries() + more.entries();
-    return entries == 0 ? null : new Sum(entries, sum.bytes() + more.bytes());
+    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes());
   }
 
   /** The tenants that have entries, some of them more than once. */
@@ -35,7 +35,7 @@ public final class EntrySums {
   }
 
   /** The sum of one tenant; of all tenants for null. */
-  public Sum of(UUID tenant, EntryKey.Kind kind) {
-    return sums.getOrDefault(new Holder(tenant, kind), NONE);
+  public EntrySum of(UUID tenant, EntryKey.Kind kind) {
+    return sums.getOrDefault(new Holder(tenant, kind), EntrySum.NONE);
   }
 }

@@ -1,6 +1,8 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.DeadLetterCommands.Step;
+import dev.queencell.broker.engine.DeadLetterCommands.Row;
+import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
 import java.util.HashSet;
@@ -12,55 +14,27 @@ import java.util.UUID;
  * letters and writes the job's row, so a crash loses and doubles nothing. The caller holds the
  * term's turn for dead letters, and so the work is never repeated in another term.
  */
-public final class ReplayWork extends WriterWork<ReplayWork.Step> {
-  /**
-   * A dead letter on its way back.
-   *
-   * @param partitionId of the partition that the letter came from
-   * @param traceId null for none
-   * @param wasEncrypted the payload was stored encrypted; the item has it opened
-   * @param siblings the job's later letters of the same message, as of other groups
-   */
-  public record Letter(
-      ReplayJob.Mark mark,
-      long partitionId,
-      PushItem item,
-      UUID traceId,
-      long storedBytes,
-      boolean wasEncrypted,
-      List<DeadLetterRemoval> siblings) {}
+final class ReplayWork extends WriterWork<Step> {
 
-  /**
-   * The outcome of a step.
-   *
-   * @param waitsFor why the destination took no more letters; null when it took all
-   */
-  public record Step(ReplayJob job, String waitsFor) {}
+
+
 
   private final List<Letter> letters;
   private final TransactionKey[] keys;
   private ReplayJob job;
   private String waitsFor;
 
-  private ReplayWork(ReplayJob job, List<Letter> letters) {
+  ReplayWork(ReplayJob job, List<Letter> letters) {
     super(job.tenant());
     this.job = job;
     this.letters = letters;
     this.keys =
-        letters.stream().map(Letter::item).map(RiderMessages::key).toArray(TransactionKey[]::new);
+        letters.stream().map(Letter::item).map(RiderContext::key).toArray(TransactionKey[]::new);
   }
 
-  /**
-   * Moves letters in their order, as far as the destination takes them; returns after the commit.
-   */
-  public static Step move(Term term, ReplayJob job, List<Letter> letters) {
-    return WriterCalls.joined(term.start(new ReplayWork(job, letters)));
-  }
 
-  /** Writes a job that begins or ends. A job that begins creates its destination. */
-  public static ReplayJob write(Term term, ReplayJob job) {
-    return move(term, job, List.of()).job();
-  }
+
+
 
   @Override
   long bytes() {
@@ -109,15 +83,13 @@ public final class ReplayWork extends WriterWork<ReplayWork.Step> {
       if (originals[passed] < 0) {
         var item =
             letter.wasEncrypted()
-                ? new RiderMessages(writer, tenant).keptEncrypted(letter.item())
+                ? new RiderContext(writer, this).keptEncrypted(letter.item())
                 : letter.item();
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys[passed]);
-        new DeadLetterRemoval(
-                job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes())
-            .apply(writer);
+        DeadLetterRemoval.remove(writer, new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
         for (var sibling : letter.siblings()) {
-          sibling.apply(writer);
+          DeadLetterRemoval.remove(writer, sibling);
           removed.add(sibling.id());
         }
         moved++;

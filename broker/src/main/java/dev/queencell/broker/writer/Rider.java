@@ -1,14 +1,20 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import java.util.List;
 
 /**
- * A change of {@link Entries} that happens with a transaction or not at all. The writer's thread
+ * A change of entries that happens with a transaction or not at all. The writer's thread
  * calls the methods in their order here, from the start again after each read and after a commit
  * that did not happen. A rider keeps its results for whoever made it.
  */
 public interface Rider {
+  /** Removes entries that were read outside the writer, but for those that have changed since. */
+  static Rider removing(List<Entry> read) {
+    return new EntryRemoval(read);
+  }
+
   /** Every key that the rider looks at or changes. */
   List<EntryKey> keys();
 
@@ -18,15 +24,15 @@ public interface Rider {
   }
 
   /** False when the rider has asked for another read, for which the work waits. */
-  default boolean isReady(Writer writer, WriterWork<?> waiter) {
+  default boolean isReady(RiderContext context) {
     return true;
   }
 
   /** Decides and changes nothing; false undoes the whole transaction. */
-  default boolean decide(Writer writer) {
+  default boolean decide(RiderContext context) {
     return true;
   }
 
   /** Does what was decided. */
-  void apply(Writer writer);
+  void apply(RiderContext context);
 }

@@ -74,10 +74,7 @@ public final class Sealing {
     return headers == null ? null : moved(headers, options).toBytes();
   }
 
-  /** Stored headers as their producer sent them; null stays null. */
-  public Slice openedHeaders(Slice headers) {
-    return cipher.opened(headers);
-  }
+
 
   /** A stored payload as its producer sent it, before it is appended anew. */
   public Slice opened(Slice payload) {

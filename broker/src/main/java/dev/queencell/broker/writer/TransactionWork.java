@@ -70,7 +70,7 @@ final class TransactionWork extends WriterWork<Outcome> {
     for (int i = 0; i < items.length; i++) {
       if (operations.get(i) instanceof Push(var item, _, _)) {
         items[i] = item;
-        var key = RiderMessages.key(item);
+        var key = RiderContext.key(item);
         var leader =
             key == null
                 ? null
@@ -124,11 +124,12 @@ final class TransactionWork extends WriterWork<Outcome> {
       writer.hold(this);
       return Step.READING;
     }
-    for (var rider : riders) {
-      if (!rider.isReady(writer, this)) {
+    var context = new RiderContext(writer, this);
+for (var rider : riders) {
+      if (!rider.isReady(context)) {
         return Step.READING;
       }
-      if (!rider.decide(writer)) {
+      if (!rider.decide(context)) {
         refusal = Outcome.refused(Reason.RIDER, null);
         return Step.REFUSED;
       }
@@ -228,7 +229,8 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   /** Does what was decided, with nothing between. */
   private List<Result> apply(Writer writer) {
-    riders.forEach(rider -> rider.apply(writer));
+    var context = new RiderContext(writer, this);
+riders.forEach(rider -> rider.apply(context));
     var results = new Result[items.length];
     Set<Queue> touched = new HashSet<>();
     for (int i = 0; i < results.length; i++) {
@@ -236,7 +238,7 @@ final class TransactionWork extends WriterWork<Outcome> {
         var first = results[leaders.get(i)];
         results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
       } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
-        var item = wasEncrypted ? new RiderMessages(writer, tenant).keptEncrypted(sent) : sent;
+        var item = wasEncrypted ? context.keptEncrypted(sent) : sent;
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         var id = writer.commit.mint();
         results[i] = new Result(true, id, false, null, false, partition.nextOffset);

@@ -1,0 +1,38 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.broker.store.ReplayJob;
+import java.util.List;
+import java.util.UUID;
+
+/** The arguments and outcomes of the commands on dead letters. */
+public interface DeadLetterCommands {
+    /** The group of the dead letters of timers that could not fire; they can not be replayed. */
+  String TIMER_GROUP = "__timer__";
+
+/** A dead letter's row, with what its removal takes out of the counts. */
+  record Row(long queueId, long partitionId, UUID id, long storedBytes) {}
+
+  /**
+   * A dead letter on its way back to a queue.
+   *
+   * @param partitionId of the partition that the letter came from
+   * @param traceId null for none
+   * @param wasEncrypted the payload was stored encrypted; the item has it opened
+   * @param siblings the job's later letters of the same message, as of other groups
+   */
+  record Letter(
+      ReplayJob.Mark mark,
+      long partitionId,
+      PushItem item,
+      UUID traceId,
+      long storedBytes,
+      boolean wasEncrypted,
+      List<Row> siblings) {}
+
+  /**
+   * The outcome of one step of a replay job.
+   *
+   * @param waitsFor why the destination took no more letters, for people; null when it took all
+   */
+  record Step(ReplayJob job, String waitsFor) {}
+}

@@ -1,0 +1,102 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.DeadLetterCommands.Letter;
+import dev.queencell.broker.engine.DeadLetterCommands.Row;
+import dev.queencell.broker.engine.DeadLetterCommands.Step;
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.store.Slice;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The commands that remove and replay dead letters, in one term. The caller reads the rows and runs
+ * the command within one {@linkplain #inTurn turn}, so what it has read is still true when the
+ * writer decides. A command returns after its commit. Thread-safe; throws like {@link Engine}.
+ */
+public record DeadLetterCalls(Term term) {
+  private static final long TURN_MS_MAX = 15_000;
+
+  /** Whether a queue of this number exists. Does not wait for the writer. */
+  public boolean hasQueue(long queueId) {
+    return term.queues.find(queueId) != null;
+  }
+
+  /** A letter's stored payload or headers as their producer sent them; null stays null. */
+  public Slice opened(Slice stored) {
+    return stored == null ? null : term.writer.commit.sealing.opened(stored);
+  }
+
+  /** Removes rows of one queue; returns how many. */
+  public int remove(UUID tenant, List<Row> rows) {
+    return rows.isEmpty() ? 0 : WriterCalls.joined(term.ask(tenant, writer -> remove(writer, rows)));
+  }
+
+  private static int remove(Writer writer, List<Row> rows) {
+    if (writer.queues.find(rows.getFirst().queueId()) == null) {
+      return 0;
+    }
+    rows.forEach(row -> DeadLetterRemoval.remove(writer, row));
+    return rows.size();
+  }
+
+  /**
+   * Appends a letter's message and removes its row: both or neither. The reason is {@code RIDER}
+   * when the row is gone with its queue.
+   */
+  public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row) {
+    var request = new Transactions.Request(tenant, List.of(push), List.of());
+    return TransactionCalls.execute(request, List.of(new DeadLetterRemoval(row)), term);
+  }
+
+  /** Moves a job's letters in their order, as far as the destination takes them. */
+  public Step step(ReplayJob job, List<Letter> letters) {
+    return WriterCalls.joined(term.start(new ReplayWork(job, letters)));
+  }
+
+  /** Writes a job that begins or ends. A job that begins creates its destination. */
+  public ReplayJob writeJob(ReplayJob job) {
+    return step(job, List.of()).job();
+  }
+
+  /** Returns when every turn that is under way now has ended. */
+  public void awaitTurns() {
+    term.tenantsInDeadLetterTurn().forEach(tenant -> inTurn(tenant, () -> true));
+  }
+
+  /** Returns when the writer has done all work that a tenant has queued, unless the tenant moves. */
+  public void awaitQueuedWork(UUID tenant) {
+    if (term.moving.refusal(tenant) == null) {
+      WriterCalls.joined(term.ask(tenant, _ -> true));
+    }
+  }
+
+  /** Runs something while nobody else removes the tenant's dead letters. */
+  public <T> T inTurn(UUID tenant, Supplier<T> turn) {
+    var turns = term.deadLetterTurns(tenant);
+    try {
+      if (!turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
+        throw new EngineUnavailableException("too many dead letters are being moved", null);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new EngineUnavailableException("interrupted", null);
+    }
+    boolean settled = false;
+    try {
+      var value = turn.get();
+      settled = true;
+      return value;
+    } finally {
+      if (settled) {
+        turns.release();
+      } else {
+        // A command that failed may still be queued: the next turn begins after it.
+        var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turns.release());
+      }
+    }
+  }
+}

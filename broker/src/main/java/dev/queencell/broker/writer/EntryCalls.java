@@ -1,0 +1,44 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.EntrySum;
+import dev.queencell.broker.store.EntryKey;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The sums of a term's entries, and the schedule by which timers fire and keys expire. Entries
+ * change through a {@link Rider}. Thread-safe; no call waits for the writer.
+ */
+public record EntryCalls(Term term) {
+
+  /** The entries of one tenant and kind; of all tenants for null. */
+  public EntrySum sum(UUID tenant, EntryKey.Kind kind) {
+    return term.writer.entries.sums.of(tenant, kind);
+  }
+
+  /** The heap of the entries in the writer's cache, as of the last commit. */
+  public long cacheBytes() {
+    return term.writer.entries.cacheBytes();
+  }
+
+  /**
+   * Waits at most so long for due entries of a kind, and takes their tenants off the schedule, the
+   * earliest first. The caller reads their rows, and calls {@link #schedule} for each.
+   *
+   * @param lateMicros how long due entries may gather
+   */
+  public List<UUID> awaitDue(EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
+      throws InterruptedException {
+    return term.writer.entries.nextDue(kind).take(tenantsMax, lateMicros, waitMicrosMax);
+  }
+
+  /** Notes that a durable entry of a tenant may be due at an instant. */
+  public void schedule(EntryKey.Kind kind, UUID tenant, long atMicros) {
+    term.writer.entries.nextDue(kind).notAfter(tenant, atMicros);
+  }
+
+  /** The earliest instant on the schedule; {@link Entry#NEVER} without one. */
+  public long firstDueMicros(EntryKey.Kind kind) {
+    return term.writer.entries.nextDue(kind).firstMicros();
+  }
+}

@@ -1,0 +1,206 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.DeadLetterCommands;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.StreamAck;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Slice;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * All that a {@link Rider} may read and do in its transaction: entries, messages, and a stream's
+ * acknowledgement. Queues and partitions are named, and are those of the transaction's tenant. Valid
+ * only during the rider's method that gets it, on the writer's thread.
+ */
+public final class RiderContext {
+
+
+  final Writer writer;
+  private final WriterWork<?> work;
+  private final UUID tenant;
+
+  RiderContext(Writer writer, WriterWork<?> work) {
+    this.writer = writer;
+    this.work = work;
+    this.tenant = work.tenant;
+  }
+
+  /** The time of the transaction's commit, in microseconds since the epoch. */
+  public long nowMicros() {
+    return writer.commit.createdAtMicros();
+  }
+
+  /** A new message id. */
+  public UUID mintId() {
+    return writer.commit.mint();
+  }
+
+  /**
+   * The entry of one of the rider's {@link Rider#keys}, or null. Only an entry of the key-value
+   * state comes with its value.
+   */
+  public Entry entry(EntryKey key) {
+    return writer.entries.get(key);
+  }
+
+  /** Whether an entry that was read outside the writer is unchanged since. */
+  public boolean isCurrent(Entry read) {
+    return writer.entries.isCurrent(read);
+  }
+
+  /** The number of the tenant's entries of a kind. */
+  public long entryCount(EntryKey.Kind kind) {
+    return writer.entries.sums.of(tenant, kind).entries();
+  }
+
+  /** Makes or replaces an entry. */
+  public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
+    return writer.entries.put(key, dueAtMicros, attributes, value);
+  }
+
+  /** Gives an entry of the key-value state another expiry, and keeps its version. */
+  public Entry prolong(Entry before, long dueAtMicros) {
+    return writer.entries.prolong(before, dueAtMicros);
+  }
+
+  /** Removes the entry of a key, if it has one. */
+  public void remove(EntryKey key) {
+    writer.entries.remove(key);
+  }
+
+  /** A value as it is stored: encrypted whenever this broker has a key. */
+  public byte[] sealed(Slice value) {
+    return writer.commit.sealing.sealedIfPossible(value);
+  }
+
+  /** A stored value as its client sent it. */
+  public Slice opened(Slice stored) {
+    return writer.commit.sealing.opened(stored);
+  }
+
+  /** The name of a partition's queue; null when the tenant has no such partition. */
+  public String queueOf(PartitionId id) {
+    var partition = writer.directory.find(tenant, id);
+    return partition == null ? null : partition.queue.key.name();
+  }
+
+  /** Whether a queue exists and has {@code encryptionEnabled}. */
+  public boolean isEncrypted(String queueName) {
+    var queue = writer.directory.find(tenant, queueName);
+    return queue != null && queue.options.encryptionEnabled();
+  }
+
+  /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
+  public boolean isReady(StreamAck ack) {
+    return new AckByCount(ack).isReady(writer, partition(ack), work);
+  }
+
+  /** Why an acknowledgement can't be done, for people; null when it can. */
+  public String refusal(StreamAck ack) {
+    return new AckByCount(ack).refusal(writer, partition(ack));
+  }
+
+  /** Does an acknowledgement that has no refusal. */
+  public StreamAck.Done acknowledge(StreamAck ack) {
+    return new AckByCount(ack).apply(writer, partition(ack));
+  }
+
+  private Partition partition(StreamAck ack) {
+    return writer.directory.find(tenant, ack.partition());
+  }
+
+  /** Whether deduplication knows all keys; if not, the transaction waits for a read. */
+  public boolean areKnown(List<PushItem> items) {
+    var keys = items.stream().map(RiderContext::key).toArray(TransactionKey[]::new);
+    return writer.originals(work, items, keys) != null;
+  }
+
+  /** The offset of the message that has the item's transaction id; negative when there is none. */
+  public long originalOffset(PushItem item) {
+    var partition = deduplicating(item);
+    return partition == null ? DedupWindow.ABSENT : writer.dedup.find(partition, key(item));
+  }
+
+  private Partition deduplicating(PushItem item) {
+    return item.transactionId() == null ? null : writer.directory.deduplicating(tenant, item);
+  }
+
+  static TransactionKey key(PushItem item) {
+    return item.transactionId() == null ? null : TransactionKey.of(item.transactionId());
+  }
+
+  /** Why a queue takes no message; null when it does. */
+  public String refusal(String queueName) {
+    var queue = writer.directory.find(tenant, queueName);
+    return queue == null ? null : writer.commit.sealing.refusal(queue.options);
+  }
+
+  /** Whether a queue takes only messages that were promised before. */
+  public boolean isPaused(String queueName) {
+    var queue = writer.directory.find(tenant, queueName);
+    return queue != null && queue.options.paused().pushes();
+  }
+
+  /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
+  public void createEncrypted(String queueName) {
+    writer.directory.queueForEncrypted(tenant, queueName);
+  }
+
+  /**
+   * The item to append for a message that was stored encrypted and has been opened. The message
+   * stays encrypted, also in a queue that does not ask for it.
+   */
+  public PushItem keptEncrypted(PushItem opened) {
+    var queue = writer.directory.queueForEncrypted(tenant, opened.queue());
+    return queue.options.encryptionEnabled()
+        ? opened
+        : writer.commit.sealing.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
+  }
+
+  /** Appends a message, also a duplicate; returns its offset. */
+  public long append(PushItem item) {
+    var partition = partition(item);
+    long offset = partition.nextOffset;
+    boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
+    var id = item.id() == null ? writer.commit.mint() : item.id();
+    writer.append(partition, id, item, null, newKey ? key(item) : null);
+    writer.history.pushed(partition.queue, 1);
+    writer.commit.messagesAppended++;
+    return offset;
+  }
+
+  /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
+  public void deadLetter(PushItem item, String cause, int failures) {
+    var partition = partition(item);
+    var commit = writer.commit;
+    var payload = commit.sealing.moved(item.payload(), partition.queue.options);
+    writer.directory.file(
+        partition,
+        new DeadLetterRow(
+            commit.mint(),
+            partition.queue.id,
+            partition.id,
+            DeadLetterCommands.TIMER_GROUP,
+            -1,
+            item.id(),
+            item.transactionId().toBytes(),
+            payload.toBytes(),
+            cause,
+            failures,
+            commit.createdAtMicros(),
+            null,
+            item.producer() == null ? null : item.producer().toBytes(),
+            commit.sealing.movedHeaders(item.headers(), partition.queue.options)));
+    writer.history.deadLettered(partition.queue);
+  }
+
+  private Partition partition(PushItem item) {
+    return writer.directory.partition(tenant, item.queue(), item.partition(), null);
+  }
+}
