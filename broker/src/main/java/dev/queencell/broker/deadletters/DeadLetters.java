@@ -101,7 +101,6 @@ public record DeadLetters(WriterCalls calls) {
 
   private static final int PURGE_ROWS = 1_000;
 
-
   /**
    * A page of a tenant's dead letters, newest first; it ends behind the one that passes {@code
    * bytesMax}.
@@ -148,15 +147,14 @@ public record DeadLetters(WriterCalls calls) {
     if (id == null || !writer.hasQueue(id.queue())) {
       return 0;
     }
-    return writer.inTurn(tenant, () -> writer.remove(tenant, ofAddress(tenant, partitionId, transactionId)));
+    return writer.inTurn(
+        tenant, () -> writer.remove(tenant, ofAddress(tenant, partitionId, transactionId)));
   }
 
   /** The newest dead letter of a message. */
   Optional<UUID> newest(UUID tenant, String partitionId, String transactionId) {
     calls.term();
-    return ofAddress(tenant, partitionId, transactionId).stream()
-        .findFirst()
-        .map(Row::id);
+    return ofAddress(tenant, partitionId, transactionId).stream().findFirst().map(Row::id);
   }
 
   /** The rows of one message, of every group, newest first. */
@@ -185,7 +183,8 @@ public record DeadLetters(WriterCalls calls) {
         () -> calls.read(SQL, tx -> tx.one("dead_letter_by_id", DeadLetter::of, id, tenant));
     try {
       var writer = new DeadLetterCalls(calls.term());
-      return writer.inTurn(tenant, () -> read.get().map(row -> move(writer, tenant, row, queue, partition)));
+      return writer.inTurn(
+          tenant, () -> read.get().map(row -> move(writer, tenant, row, queue, partition)));
     } catch (EngineUnavailableException e) {
       if (!e.inDoubt()) {
         throw e;
@@ -212,13 +211,15 @@ public record DeadLetters(WriterCalls calls) {
         new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload)
             .withHeaders(writer.opened(row.headers));
     var push = new Push(item, row.traceId, !payload.equals(row.payload));
-    
+
     var removal =
-        new Row(
-            row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
+        new Row(row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
     var outcome = writer.replay(tenant, push, removal);
     if (outcome.reason() == Reason.RIDER) {
       return null;
+    }
+    if (outcome.reason() == Reason.QUEUE_PAUSED) {
+      return notMoved(row.id, outcome.error()).withStatus(409);
     }
     if (outcome.reason() == Reason.DB_ERROR) {
       return notMoved(row.id, outcome.error());
@@ -245,7 +246,7 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   private static Document notMoved(UUID id, String why) {
-    return Document.failure(PushOutcome.QUEUE_PAUSED.equals(why) ? 409 : 500)
+    return Document.failure(500)
         .put("dlqId", id)
         .put("error", "replay failed: " + why)
         .put("dlqRowRemoved", false);
@@ -275,10 +276,6 @@ public record DeadLetters(WriterCalls calls) {
     }
   }
 
-
-
-
-
   /** The transaction id of the message that a dead letter becomes. */
   static String replayedId(UUID letter) {
     return "dlq:" + letter;
@@ -300,6 +297,4 @@ public record DeadLetters(WriterCalls calls) {
     }
     return text;
   }
-
-
 }

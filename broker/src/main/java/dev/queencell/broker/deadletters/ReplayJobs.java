@@ -28,8 +28,8 @@ import java.util.function.Function;
 
 /**
  * Starts, advances and ends replay jobs. A job lives in its row alone. Every change reads the row
- * and writes it within one {@linkplain DeadLetterCalls#inTurn turn}, so nothing moves after a stop was answered,
- * and no other replay takes the same letter. Thread-safe.
+ * and writes it within one {@linkplain DeadLetterCalls#inTurn turn}, so nothing moves after a stop
+ * was answered, and no other replay takes the same letter. Thread-safe.
  */
 record ReplayJobs(WriterCalls calls) {
   /** Jobs that one tenant may run at a time. */
@@ -46,8 +46,11 @@ record ReplayJobs(WriterCalls calls) {
    * @throws HttpProblem 404 without the queue, 409 when running jobs are in the way
    */
   ReplayJob start(UUID tenant, Order order, int limit) {
-    long queueId = new QueueCalls(calls).idOf(tenant, order.queue()).orElseThrow(() -> Refusals.notFound("Queue"));
-var extent =
+    long queueId =
+        new QueueCalls(calls)
+            .idOf(tenant, order.queue())
+            .orElseThrow(() -> Refusals.notFound("Queue"));
+    var extent =
         calls.read(
             SQL,
             tx ->
@@ -82,7 +85,7 @@ var extent =
               .formatted(RUNNING_MAX),
           "too_many_replays");
     }
-    return writer.writeJob( job);
+    return writer.writeJob(job);
   }
 
   Optional<ReplayJob> find(UUID tenant, UUID id) {
@@ -101,20 +104,19 @@ var extent =
   /** The running jobs of all tenants, behind every start that is under way. */
   List<ReplayJob> running(DeadLetterCalls writer) {
     writer.awaitTurns();
-var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
+    var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
     // A single replay that the term before has handed over holds no turn: the jobs come behind it.
     jobs.forEach(job -> writer.awaitQueuedWork(job.tenant()));
-return jobs;
+    return jobs;
   }
 
   /** Ends a job unless it has ended; empty when there is no such job. */
   Optional<ReplayJob> end(UUID tenant, UUID id, State state, String error) {
     return inTurn(
         tenant,
-        writer -> find(tenant, id)
-                .map(
-                    job ->
-                        job.isRunning() ? writer.writeJob( job.ended(state, error)) : job));
+        writer ->
+            find(tenant, id)
+                .map(job -> job.isRunning() ? writer.writeJob(job.ended(state, error)) : job));
   }
 
   /** Moves the next letters of a job; empty when the job has ended or is gone with its queue. */
@@ -122,7 +124,9 @@ return jobs;
     return writer.inTurn(
         tenant,
         () ->
-            find(tenant, id).filter(ReplayJob::isRunning).map(job -> step(writer, job, lettersMax)));
+            find(tenant, id)
+                .filter(ReplayJob::isRunning)
+                .map(job -> step(writer, job, lettersMax)));
   }
 
   private Step step(DeadLetterCalls writer, ReplayJob job, int lettersMax) {
@@ -146,10 +150,11 @@ return jobs;
                     last.id(),
                     Math.min(lettersMax, job.remaining()),
                     STEP_BYTES_MAX));
-    return writer.step( letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
+    return writer.step(letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
   }
 
-  private static Letter letter(DeadLetterCalls writer, String queue, ResultSet row) throws SQLException {
+  private static Letter letter(DeadLetterCalls writer, String queue, ResultSet row)
+      throws SQLException {
     var mark = ReplayJob.Mark.of(row, "");
     var producer = row.getBytes("producer");
     var stored = Slice.of(row.getBytes("payload"));
@@ -178,9 +183,7 @@ return jobs;
     var bytes = (Long[]) row.getArray("sibling_bytes").getArray();
     var siblings = new ArrayList<Row>(ids.length);
     for (int i = 0; i < ids.length; i++) {
-      siblings.add(
-          new Row(
-              row.getLong("queue_id"), row.getLong("partition_id"), ids[i], bytes[i]));
+      siblings.add(new Row(row.getLong("queue_id"), row.getLong("partition_id"), ids[i], bytes[i]));
     }
     return siblings;
   }

@@ -106,7 +106,8 @@ public final class ReplayRunner implements AutoCloseable {
     if (started.getAndSet(false) || term.epoch != knownEpoch) {
       // A read that fails is repeated by the next round.
       knownEpoch = -1;
-      jobs.running(new DeadLetterCalls(term)).forEach(job -> runs.putIfAbsent(job.id(), new Run(job)));
+      jobs.running(new DeadLetterCalls(term))
+          .forEach(job -> runs.putIfAbsent(job.id(), new Run(job)));
       knownEpoch = term.epoch;
     }
     runs.forEach((id, run) -> step(term, id, run));
@@ -130,7 +131,9 @@ public final class ReplayRunner implements AutoCloseable {
     }
     long beginNanos = System.nanoTime();
     try {
-      var step = jobs.step(new DeadLetterCalls(term), run.tenant, id, letters).filter(done -> done.job().isRunning());
+      var step =
+          jobs.step(new DeadLetterCalls(term), run.tenant, id, letters)
+              .filter(done -> done.job().isRunning());
       run.faults = 0;
       run.waitsFor = step.map(DeadLetterCommands.Step::waitsFor).orElse(null);
       if (step.isEmpty()) {

@@ -6,10 +6,10 @@ import java.util.UUID;
 
 /** The arguments and outcomes of the commands on dead letters. */
 public interface DeadLetterCommands {
-    /** The group of the dead letters of timers that could not fire; they can not be replayed. */
+  /** The group of the dead letters of timers that could not fire; they can not be replayed. */
   String TIMER_GROUP = "__timer__";
 
-/** A dead letter's row, with what its removal takes out of the counts. */
+  /** A dead letter's row, with what its removal takes out of the counts. */
   record Row(long queueId, long partitionId, UUID id, long storedBytes) {}
 
   /**

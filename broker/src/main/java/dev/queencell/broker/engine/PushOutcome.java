@@ -8,29 +8,42 @@ import java.util.UUID;
  *
  * @param messageId of the stored message; for a duplicate that of the original
  * @param transactionId the key that was used; null means the text of {@code messageId}
- * @param reason why a failed item failed, for people; null where there is none
+ * @param failure why a failed item failed; null for any other item
  */
-public record PushOutcome(Status status, UUID messageId, Slice transactionId, String reason) {
+public record PushOutcome(Status status, UUID messageId, Slice transactionId, Failure failure) {
   /** Original of a duplicate whose id can no longer be read. */
   public static final UUID UNKNOWN_ID = new UUID(0, 0);
 
-  /** Nothing of the item was written: it may be pushed anew without a second thought. */
-  public static final String NOT_COMMITTED = "not committed";
+  public static final Failure NOT_COMMITTED = new Failure(Cause.NOT_COMMITTED, "not committed");
+  public static final Failure IN_DOUBT = new Failure(Cause.IN_DOUBT, "its commit is in doubt");
+  public static final Failure REFUSED = Failure.refused("refused by the database");
+  public static final Failure QUEUE_PAUSED = Failure.refused("queue is paused");
+  public static final Failure QUEUE_FULL = Failure.refused("queue is full");
+  public static final Failure BACK_PRESSURE =
+      new Failure(Cause.BACK_PRESSURE, "queue is full, try again later");
 
-  /** The database does not take what the item would write; it is not worth another try. */
-  public static final String REFUSED = "refused by the database";
+  /** What a failure means for the item. Decisions go by this, never by the text. */
+  public enum Cause {
+    /** The item was not written because the database is away: it may be pushed again. */
+    NOT_COMMITTED,
+    /** The item may or may not have been written. */
+    IN_DOUBT,
+    /** The item was not written because its queue is full and has {@code backPressure}. */
+    BACK_PRESSURE,
+    /** The item was not written for any other reason; pushing it again at once won't help. */
+    REFUSED
+  }
 
-  /** The item may or may not have been written. */
-  public static final String IN_DOUBT = "its commit is in doubt";
-
-  /** Pushes to its queue are paused. */
-  public static final String QUEUE_PAUSED = "queue is paused";
-
-  /** Its queue holds as many messages as it may. */
-  public static final String QUEUE_FULL = "queue is full";
-
-  /** The same, of a queue that asks producers to slow down. */
-  public static final String BACK_PRESSURE = "queue is full, try again later";
+  /**
+   * Why an item failed.
+   *
+   * @param text for people; null where there is none
+   */
+  public record Failure(Cause cause, String text) {
+    public static Failure refused(String text) {
+      return new Failure(Cause.REFUSED, text);
+    }
+  }
 
   public PushOutcome(Status status, UUID messageId, Slice transactionId) {
     this(status, messageId, transactionId, null);
@@ -45,7 +58,11 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, St
   }
 
   /** An item that was not taken. */
-  public static PushOutcome failed(Slice transactionId, String reason) {
-    return new PushOutcome(Status.FAILED, UNKNOWN_ID, transactionId, reason);
+  public static PushOutcome failed(Slice transactionId, Failure failure) {
+    return new PushOutcome(Status.FAILED, UNKNOWN_ID, transactionId, failure);
+  }
+
+  public boolean failedFor(Cause cause) {
+    return failure != null && failure.cause() == cause;
   }
 }

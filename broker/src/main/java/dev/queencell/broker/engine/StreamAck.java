@@ -12,7 +12,12 @@ import dev.queencell.broker.store.Slice;
  * @param count messages to complete; the lease stays on the rest, if there is one
  */
 public record StreamAck(
-    PartitionId partition, String group, String leaseId, Slice transactionId, boolean completed, int count) {
+    PartitionId partition,
+    String group,
+    String leaseId,
+    Slice transactionId,
+    boolean completed,
+    int count) {
 
   /** The messages that were completed, and whether the lease has ended. */
   public record Done(int count, boolean leaseReleased) {}

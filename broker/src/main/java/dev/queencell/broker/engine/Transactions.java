@@ -44,6 +44,8 @@ public interface Transactions {
     DUPLICATE,
     ACK_REJECTED,
     DB_ERROR,
+    /** Pushes to one of its queues are paused. */
+    QUEUE_PAUSED,
     /** A rider has refused, and knows why. */
     RIDER
   }

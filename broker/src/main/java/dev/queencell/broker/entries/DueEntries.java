@@ -6,7 +6,6 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Entries;
 import dev.queencell.broker.writer.EntryCalls;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.Term;
@@ -95,9 +94,7 @@ public final class DueEntries implements AutoCloseable {
         if (term == null) {
           TimeUnit.MICROSECONDS.sleep(LOOK_MICROS);
         } else {
-          step(
-              term,
-              new EntryCalls(term).awaitDue(kind, STEP_TENANTS, lateMicros(), LOOK_MICROS));
+          step(term, new EntryCalls(term).awaitDue(kind, STEP_TENANTS, lateMicros(), LOOK_MICROS));
         }
       }
     } catch (InterruptedException e) {
@@ -114,7 +111,7 @@ public final class DueEntries implements AutoCloseable {
     if (tenants.isEmpty()) {
       return;
     }
-    
+
     try {
       long beginNanos = System.nanoTime();
       var resting = paused.getAsBoolean() ? Set.copyOf(tenants) : workOff(term, tenants);
@@ -148,7 +145,8 @@ public final class DueEntries implements AutoCloseable {
       pace.charge(next.tenant, tookNanos);
       atMicros = now - lateMicros() + pace.waitNanos(next.tenant) / 1_000;
     }
-    new EntryCalls(term).schedule(kind, next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
+    new EntryCalls(term)
+        .schedule(kind, next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
   }
 
   /** Returns the tenants whose rider has failed. */
@@ -184,8 +182,9 @@ public final class DueEntries implements AutoCloseable {
     if (term == null) {
       return 0;
     }
-    
-    long oldest = overdue.values().stream().reduce(new EntryCalls(term).firstDueMicros(kind), Math::min);
+
+    long oldest =
+        overdue.values().stream().reduce(new EntryCalls(term).firstDueMicros(kind), Math::min);
     return Math.max(0, term.nowMicros() - oldest) / 1e6;
   }
 

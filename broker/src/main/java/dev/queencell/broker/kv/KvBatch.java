@@ -96,8 +96,7 @@ public final class KvBatch implements Rider, AutoCloseable {
       if (operations.get(i) instanceof OnKey operation) {
         var stored = context.entry(operation.key());
         entries[i] = stored == null || stored.isDue(nowMicros) ? null : stored;
-        verdicts[i] =
-            KvRules.decide(operation, entries[i], nowMicros, context::opened);
+        verdicts[i] = KvRules.decide(operation, entries[i], nowMicros, context::opened);
         if (verdicts[i].reason() != null && operation.required()) {
           failedIndex = i;
           return false;
@@ -132,10 +131,7 @@ public final class KvBatch implements Rider, AutoCloseable {
         } else if (verdict.value() != null) {
           entries[i] =
               context.put(
-                  operation.key(),
-                  verdict.expiresAtMicros(),
-                  "",
-                  context.sealed(verdict.value()));
+                  operation.key(), verdict.expiresAtMicros(), "", context.sealed(verdict.value()));
         }
       }
     }

@@ -100,8 +100,7 @@ final class LockBatch implements Rider {
   }
 
   private List<Permit> held(RiderContext context, LockOperation operation) {
-    return permits(
-        operation.slots().stream().map(slot -> context.entry(key(operation, slot))));
+    return permits(operation.slots().stream().map(slot -> context.entry(key(operation, slot))));
   }
 
   /** The caller's permit, or null. */
@@ -167,8 +166,7 @@ final class LockBatch implements Rider {
 
   /** Gives a permit a whole new lifetime under its token, which an earlier answer may have told. */
   private ObjectNode prolong(RiderContext context, LockOperation operation, Permit permit) {
-    return granted(
-        permit, context.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
+    return granted(permit, context.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
   }
 
   private static ObjectNode granted(Permit permit, Entry entry) {

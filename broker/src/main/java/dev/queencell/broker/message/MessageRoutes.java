@@ -76,7 +76,7 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx)) {
       var items = OwnerClient.read(body.bytes(), tenant);
-      Answer.send(ctx, 201, PushAnswer.write(items, engine.push(tenant, items)));
+      Answer.send(ctx, 201, PushAnswer.writeForBroker(items, engine.push(tenant, items)));
     } catch (IllegalArgumentException e) {
       throw BodyScan.bad(e.getMessage());
     }

@@ -96,7 +96,8 @@ public record Messages(Engine engine, Pushes pushes) {
    */
   private static int status(Pushes.Result result) {
     if (isBackPressured(result.outcomes())) {
-      throw new HttpProblem(429, PushOutcome.BACK_PRESSURE, "queue_full", RETRY_AFTER_SECONDS);
+      throw new HttpProblem(
+          429, PushOutcome.BACK_PRESSURE.text(), "queue_full", RETRY_AFTER_SECONDS);
     }
     return result.pauseRefused() ? 500 : 201;
   }
@@ -104,7 +105,7 @@ public record Messages(Engine engine, Pushes pushes) {
   /** Whether queues with {@code backPressure} refused every item of the push. */
   private static boolean isBackPressured(List<PushOutcome> outcomes) {
     for (var outcome : outcomes) {
-      if (!PushOutcome.BACK_PRESSURE.equals(outcome.reason())) {
+      if (!outcome.failedFor(PushOutcome.Cause.BACK_PRESSURE)) {
         return false;
       }
     }

@@ -31,6 +31,15 @@ public final class PushAnswer {
   private PushAnswer() {}
 
   public static JsonOut write(List<PushItem> items, List<PushOutcome> outcomes) {
+    return write(items, outcomes, false);
+  }
+
+  /** The answer to another broker's spooled items: each failure has its {@code cause} too. */
+  public static JsonOut writeForBroker(List<PushItem> items, List<PushOutcome> outcomes) {
+    return write(items, outcomes, true);
+  }
+
+  private static JsonOut write(List<PushItem> items, List<PushOutcome> outcomes, boolean causes) {
     var out = new JsonOut(items.size() * ITEM_BYTES);
     var queue = new JsonOut(128);
     String lastQueue = null;
@@ -49,6 +58,9 @@ public final class PushAnswer {
       if (MessageHeaders.areIncomplete(item.headers())) {
         out.raw(HEADERS_DROPPED);
       }
+      if (causes && outcome.failure() != null) {
+        out.field("cause").string(outcome.failure().cause().name());
+      }
       status(out, outcome);
     }
     return out.raw(']');
@@ -60,10 +72,10 @@ public final class PushAnswer {
       case DUPLICATE -> out.raw(DUPLICATE);
       case BUFFERED -> out.raw(BUFFERED);
       case FAILED -> {
-        if (outcome.reason() == null) {
+        if (outcome.failure() == null || outcome.failure().text() == null) {
           out.raw(FAILED);
         } else {
-          out.raw(FAILED_WITH).string(outcome.reason()).raw('}');
+          out.raw(FAILED_WITH).string(outcome.failure().text()).raw('}');
         }
       }
     }

@@ -154,7 +154,7 @@ public final class TransactionRoutes {
       case DUPLICATE -> "duplicate";
       case ACK_REJECTED -> "ack_rejected";
       case RIDER -> "kv_precondition";
-      case DB_ERROR -> "db_error";
+      case DB_ERROR, QUEUE_PAUSED -> "db_error";
     };
   }
 }

@@ -7,7 +7,6 @@ import dev.queencell.broker.retention.Retention;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.MessageClock;
 import dev.queencell.broker.writer.PopWork;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Work;

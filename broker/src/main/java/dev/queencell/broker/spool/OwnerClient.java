@@ -16,8 +16,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
@@ -30,6 +32,10 @@ import tools.jackson.databind.JsonNode;
  */
 public final class OwnerClient implements AutoCloseable {
   public static final String PATH = "/internal/api/spool";
+
+  /** An owner of an earlier release sends no {@code cause}, only these fixed errors. */
+  private static final Map<String, String> FORMER_CAUSES =
+      Map.of("not committed", "NOT_COMMITTED", "its commit is in doubt", "IN_DOUBT");
 
   private static final Logger LOG = LoggerFactory.getLogger(OwnerClient.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -115,11 +121,18 @@ public final class OwnerClient implements AutoCloseable {
       outcomes.add(
           switch (status) {
             case "queued", "duplicate" -> new PushOutcome(Status.QUEUED, items.get(i).id(), id);
-            default ->
-                PushOutcome.failed(id, row == null ? null : row.path("error").asString(null));
+            default -> PushOutcome.failed(id, failure(answer.path(i)));
           });
     }
     return outcomes;
+  }
+
+  /** The failure in a row of the owner's answer; an unknown cause counts as a refusal. */
+  static PushOutcome.Failure failure(JsonNode row) {
+    var text = row.path("error").asString(null);
+    var name = row.path("cause").asString(text == null ? "" : FORMER_CAUSES.getOrDefault(text, ""));
+    var cause = Stream.of(PushOutcome.Cause.values()).filter(one -> one.name().equals(name));
+    return new PushOutcome.Failure(cause.findFirst().orElse(PushOutcome.Cause.REFUSED), text);
   }
 
   @Override

@@ -43,7 +43,8 @@ public final class Pushes implements AutoCloseable {
   private static final long REPLAY_WAIT_MS = 2_000;
   private static final long CLOSE_MS = 3_000;
 
-  private static final String SPOOL_REFUSES = "the spool is full or can't be written";
+  private static final PushOutcome.Failure SPOOL_REFUSES =
+      PushOutcome.Failure.refused("the spool is full or can't be written");
 
   private static final Executor OWN_THREAD =
       work -> Thread.ofVirtual().name("spooling").start(work);
@@ -219,10 +220,11 @@ public final class Pushes implements AutoCloseable {
       UUID tenant, List<PushItem> items, List<PushOutcome> outcomes) {
     var again = new ArrayList<Integer>();
     for (int i = 0; i < outcomes.size(); i++) {
-      var reason = outcomes.get(i).reason();
+      var outcome = outcomes.get(i);
       boolean safe =
-          PushOutcome.NOT_COMMITTED.equals(reason)
-              || (PushOutcome.IN_DOUBT.equals(reason) && items.get(i).transactionId() != null);
+          outcome.failedFor(PushOutcome.Cause.NOT_COMMITTED)
+              || (outcome.failedFor(PushOutcome.Cause.IN_DOUBT)
+                  && items.get(i).transactionId() != null);
       if (safe) {
         again.add(i);
       }
@@ -236,7 +238,7 @@ public final class Pushes implements AutoCloseable {
       int index = again.get(i);
       // The spool's refusal would tell the producer that the item is stored nowhere.
       if (spooled.get(i).status() != Status.FAILED
-          || !PushOutcome.IN_DOUBT.equals(all[index].reason())) {
+          || !all[index].failedFor(PushOutcome.Cause.IN_DOUBT)) {
         all[index] = spooled.get(i);
       }
     }

@@ -149,11 +149,11 @@ final class Replay implements Runnable {
       case QUEUED, DUPLICATE, BUFFERED -> entry.settled = true;
       case FAILED -> {
         boolean passes =
-            PushOutcome.NOT_COMMITTED.equals(outcome.reason())
-                || PushOutcome.IN_DOUBT.equals(outcome.reason());
+            outcome.failedFor(PushOutcome.Cause.NOT_COMMITTED)
+                || outcome.failedFor(PushOutcome.Cause.IN_DOUBT);
         if (!passes) {
           entry.attempts++;
-          LOG.warn("a spooled message is refused: {}", outcome.reason());
+          LOG.warn("a spooled message is refused: {}", outcome.failure().text());
         }
       }
     }

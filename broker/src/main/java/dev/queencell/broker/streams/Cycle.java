@@ -24,9 +24,8 @@ final class Cycle implements Rider {
   private final StateAddress address;
   private final EntryKey queryKey;
 
-  
-/** The partition's queue; null when the tenant has no such partition. */
-private String queue;
+  /** The partition's queue; null when the tenant has no such partition. */
+  private String queue;
 
   private String error;
   private StreamAck.Done acked;
@@ -73,8 +72,7 @@ private String queue;
   public boolean isReady(RiderContext context) {
     queue = context.queueOf(address.partitionId());
     return queue == null
-        || (context.areKnown(body.pushes())
-            && (body.ack() == null || context.isReady(body.ack())));
+        || (context.areKnown(body.pushes()) && (body.ack() == null || context.isReady(body.ack())));
   }
 
   @Override
@@ -92,11 +90,9 @@ private String queue;
       return "query not found; register it first";
     }
     if (body.pushes().stream().map(PushItem::queue).anyMatch(context::isPaused)) {
-      return PushOutcome.QUEUE_PAUSED;
+      return PushOutcome.QUEUE_PAUSED.text();
     }
-    var queues =
-        Stream.concat(
-            Stream.of(queue), body.pushes().stream().map(PushItem::queue));
+    var queues = Stream.concat(Stream.of(queue), body.pushes().stream().map(PushItem::queue));
     return queues
         .map(context::refusal)
         .filter(Objects::nonNull)
@@ -111,15 +107,12 @@ private String queue;
       if (change.value() == null) {
         context.remove(change.key());
       } else {
-        var value =
-            seals
-                ? context.sealed(change.value())
-                : change.value().toBytes();
+        var value = seals ? context.sealed(change.value()) : change.value().toBytes();
         context.put(change.key(), change.ripeAtMicros(), "", value);
       }
     }
     sinks.clear();
-    
+
     for (var item : body.pushes()) {
       if (seals) {
         context.createEncrypted(item.queue());
@@ -132,8 +125,6 @@ private String queue;
     }
     acked = body.ack() == null ? null : context.acknowledge(body.ack());
   }
-
-
 
   /** The answer, after the cycle was applied or refused. */
   Document document() {

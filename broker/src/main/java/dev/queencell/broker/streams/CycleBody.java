@@ -66,7 +66,8 @@ record CycleBody(
         problem = item.place("queue") + " is missing; each output names its queue";
       }
     }
-    return new CycleBody(address, changes, pushes, fields.has("ack") ? ack(address, fields) : null, problem);
+    return new CycleBody(
+        address, changes, pushes, fields.has("ack") ? ack(address, fields) : null, problem);
   }
 
   private static EntryKey key(StateAddress address, Fields op) {
@@ -112,7 +113,8 @@ record CycleBody(
   private static StreamAck ack(StateAddress address, Fields cycle) {
     var ack = cycle.object("ack");
     int all = Integer.MAX_VALUE;
-    return new StreamAck(address.partitionId(),
+    return new StreamAck(
+        address.partitionId(),
         isGiven(cycle, "consumer_group")
             ? cycle.text("consumer_group", Limits.NAME_BYTES_MAX)
             : PopRequest.QUEUE_MODE,

@@ -30,15 +30,12 @@ record StateAddress(UUID tenant, UUID queryId, UUID partitionUuid) {
   }
 
   PartitionId partitionId() {
- return PartitionId.of(partitionUuid);
-}
+    return PartitionId.of(partitionUuid);
+  }
 
   EntryKey entryKey(String stateKey) {
     return new EntryKey(
-        tenant,
-        EntryKey.Kind.STREAM,
-        Long.toString(partitionId().partition()),
-        queryId + stateKey);
+        tenant, EntryKey.Kind.STREAM, Long.toString(partitionId().partition()), queryId + stateKey);
   }
 
   String stateKey(Entry entry) {

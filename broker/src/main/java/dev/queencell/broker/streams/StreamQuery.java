@@ -28,8 +28,7 @@ record StreamQuery(String name, String sourceQueue, String sinkQueue, String con
   }
 
   Entry put(RiderContext context, EntryKey key) {
-    return context.put(
-        key, Entry.NEVER, Json.snakeCase().writeValueAsString(this), new byte[0]);
+    return context.put(key, Entry.NEVER, Json.snakeCase().writeValueAsString(this), new byte[0]);
   }
 
   StreamQuery closed() {

@@ -25,7 +25,6 @@ public final class TimerBatch implements Rider {
   /** How far a negative delay puts a timer ahead of the others, which may be other tenants'. */
   private static final long OVERTAKES_MICROS_MAX = 10_000_000;
 
-  
   private final String producer;
   private final List<TimerOperation> operations = new ArrayList<>();
 
@@ -41,7 +40,7 @@ public final class TimerBatch implements Rider {
    * @param producer who schedules; null for nobody
    */
   public TimerBatch(UUID tenant, Slice producer, List<Fields> asked) {
-    
+
     this.producer = producer == null ? null : producer.text();
     var named = new HashSet<EntryKey>();
     for (var fields : asked) {
@@ -88,8 +87,6 @@ public final class TimerBatch implements Rider {
     return true;
   }
 
-
-
   /** Why the batch has undone its transaction; null when it has not. */
   public Refusal refusal() {
     return refusal;
@@ -102,8 +99,7 @@ public final class TimerBatch implements Rider {
       switch (operations.get(i)) {
         case Cancel cancel -> context.remove(cancel.key());
         // A microsecond apart, so that timers of one call and one delay fire in their order.
-        case Schedule schedule ->
-            scheduled[i] = put(context, schedule, context.nowMicros() + i);
+        case Schedule schedule -> scheduled[i] = put(context, schedule, context.nowMicros() + i);
       }
     }
   }
@@ -127,10 +123,7 @@ public final class TimerBatch implements Rider {
             0,
             null,
             headers == null ? null : headers.text());
-    var payload =
-        seals
-            ? context.sealed(Slice.of(schedule.payload()))
-            : schedule.payload();
+    var payload = seals ? context.sealed(Slice.of(schedule.payload())) : schedule.payload();
     long dueAt = Math.max(timer.deliverAtMicros(), nowMicros - OVERTAKES_MICROS_MAX);
     context.put(schedule.key(), dueAt, timer.attributes(), payload);
     return timer;

@@ -108,12 +108,12 @@ public final class TimerFiring implements AutoCloseable {
 
   /** Due timers of one tenant, in the order of their times. */
   private final class Firing implements Rider {
-    
+
     private final List<Shot> shots = new ArrayList<>();
     private long bytes;
 
     Firing(List<Entry> entries) {
-      
+
       for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
         shots.add(prepare(entries.get(i)));
         bytes += shots.getLast().message().contentBytes();
@@ -132,13 +132,12 @@ public final class TimerFiring implements AutoCloseable {
 
     @Override
     public boolean isReady(RiderContext context) {
-      return context
-          .areKnown(shots.stream().map(Shot::message).toList());
+      return context.areKnown(shots.stream().map(Shot::message).toList());
     }
 
     @Override
     public void apply(RiderContext context) {
-      
+
       for (var shot : shots) {
         if (!context.isCurrent(shot.entry())) {
           continue;
@@ -163,7 +162,7 @@ public final class TimerFiring implements AutoCloseable {
         context.put(shot.entry().key(), retryAt, timer.attributes(), shot.entry().value());
       } else {
         context.remove(shot.entry().key());
-        
+
         context.deadLetter(shot.toStore(context), problem, timer.attempts());
       }
     }

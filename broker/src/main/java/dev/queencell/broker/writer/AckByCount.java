@@ -44,7 +44,9 @@ record AckByCount(StreamAck ack) {
     var named = partition.queue.groups.get(ack.group());
     var cursor = named != null && partition.cursor(named) instanceof SpanCursor span ? span : null;
     boolean held =
-        cursor != null && cursor.lease != null && cursor.lease.id.equals(AckGroup.leaseId(ack.leaseId()));
+        cursor != null
+            && cursor.lease != null
+            && cursor.lease.id.equals(AckGroup.leaseId(ack.leaseId()));
     return held ? cursor : null;
   }
 

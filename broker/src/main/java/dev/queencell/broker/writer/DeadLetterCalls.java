@@ -32,7 +32,9 @@ public record DeadLetterCalls(Term term) {
 
   /** Removes rows of one queue; returns how many. */
   public int remove(UUID tenant, List<Row> rows) {
-    return rows.isEmpty() ? 0 : WriterCalls.joined(term.ask(tenant, writer -> remove(writer, rows)));
+    return rows.isEmpty()
+        ? 0
+        : WriterCalls.joined(term.ask(tenant, writer -> remove(writer, rows)));
   }
 
   private static int remove(Writer writer, List<Row> rows) {
@@ -67,7 +69,9 @@ public record DeadLetterCalls(Term term) {
     term.tenantsInDeadLetterTurn().forEach(tenant -> inTurn(tenant, () -> true));
   }
 
-  /** Returns when the writer has done all work that a tenant has queued, unless the tenant moves. */
+  /**
+   * Returns when the writer has done all work that a tenant has queued, unless the tenant moves.
+   */
   public void awaitQueuedWork(UUID tenant) {
     if (term.moving.refusal(tenant) == null) {
       WriterCalls.joined(term.ask(tenant, _ -> true));

@@ -27,7 +27,8 @@ public record EntryCalls(Term term) {
    *
    * @param lateMicros how long due entries may gather
    */
-  public List<UUID> awaitDue(EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
+  public List<UUID> awaitDue(
+      EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
     return term.writer.entries.nextDue(kind).take(tenantsMax, lateMicros, waitMicrosMax);
   }

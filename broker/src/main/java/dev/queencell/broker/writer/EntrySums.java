@@ -11,10 +11,7 @@ import java.util.stream.Stream;
 /** How many entries each tenant has of each kind, and their stored bytes. Thread-safe. */
 public final class EntrySums {
 
-
   private final Map<Holder, EntrySum> sums = new ConcurrentHashMap<>();
-
-
 
   /** A tenant's entries of a kind; without a tenant, everybody's. */
   private record Holder(UUID tenant, EntryKey.Kind kind) {}

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushOutcome.Failure;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
@@ -125,9 +126,9 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
 
   private PushOutcome append(
       Writer writer, Partition partition, PushItem item, Map<OwnKey, PushOutcome> own, int index) {
-    var refusal = writer.commit.sealing.refusal(partition.queue.options);
-    if (refusal != null) {
-      return PushOutcome.failed(item.transactionId(), refusal);
+    var noKey = writer.commit.sealing.refusal(partition.queue.options);
+    if (noKey != null) {
+      return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
     }
     var key = keys[index];
     OwnKey ownKey = null;
@@ -142,7 +143,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
       return duplicate(writer, partition, item, seen[index], index);
     }
     // What was promised before, with its id, is owed a place.
-    refusal = item.id() == null ? obstacle(writer, partition.queue, item) : null;
+    var refusal = item.id() == null ? obstacle(writer, partition.queue, item) : null;
     if (refusal != null) {
       return PushOutcome.failed(item.transactionId(), refusal);
     }
@@ -159,10 +160,11 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   }
 
   /** Why a queue takes no such message now; null when it does. */
-  private static String obstacle(Writer writer, Queue queue, PushItem item) {
+  private static Failure obstacle(Writer writer, Queue queue, PushItem item) {
     int kept = queue.retention.allSeconds();
     if (kept > 0 && item.delaySeconds() >= kept) {
-      return "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept);
+      return Failure.refused(
+          "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept));
     }
     if (queue.options.paused().pushes()) {
       return PushOutcome.QUEUE_PAUSED;
@@ -214,7 +216,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     future.complete(failed(items, PushOutcome.REFUSED));
   }
 
-  private static List<PushOutcome> failed(List<PushItem> items, String why) {
+  private static List<PushOutcome> failed(List<PushItem> items, Failure why) {
     return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
   }
 }

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.DeadLetterCommands.Step;
-import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Letter;
+import dev.queencell.broker.engine.DeadLetterCommands.Row;
+import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
 import java.util.HashSet;
@@ -16,9 +16,6 @@ import java.util.UUID;
  */
 final class ReplayWork extends WriterWork<Step> {
 
-
-
-
   private final List<Letter> letters;
   private final TransactionKey[] keys;
   private ReplayJob job;
@@ -31,10 +28,6 @@ final class ReplayWork extends WriterWork<Step> {
     this.keys =
         letters.stream().map(Letter::item).map(RiderContext::key).toArray(TransactionKey[]::new);
   }
-
-
-
-
 
   @Override
   long bytes() {
@@ -87,7 +80,9 @@ final class ReplayWork extends WriterWork<Step> {
                 : letter.item();
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys[passed]);
-        DeadLetterRemoval.remove(writer, new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
+        DeadLetterRemoval.remove(
+            writer,
+            new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
         for (var sibling : letter.siblings()) {
           DeadLetterRemoval.remove(writer, sibling);
           removed.add(sibling.id());

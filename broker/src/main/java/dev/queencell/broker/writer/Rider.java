@@ -5,9 +5,9 @@ import dev.queencell.broker.store.EntryKey;
 import java.util.List;
 
 /**
- * A change of entries that happens with a transaction or not at all. The writer's thread
- * calls the methods in their order here, from the start again after each read and after a commit
- * that did not happen. A rider keeps its results for whoever made it.
+ * A change of entries that happens with a transaction or not at all. The writer's thread calls the
+ * methods in their order here, from the start again after each read and after a commit that did not
+ * happen. A rider keeps its results for whoever made it.
  */
 public interface Rider {
   /** Removes entries that were read outside the writer, but for those that have changed since. */

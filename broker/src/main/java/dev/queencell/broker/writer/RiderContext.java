@@ -15,11 +15,10 @@ import java.util.UUID;
 
 /**
  * All that a {@link Rider} may read and do in its transaction: entries, messages, and a stream's
- * acknowledgement. Queues and partitions are named, and are those of the transaction's tenant. Valid
- * only during the rider's method that gets it, on the writer's thread.
+ * acknowledgement. Queues and partitions are named, and are those of the transaction's tenant.
+ * Valid only during the rider's method that gets it, on the writer's thread.
  */
 public final class RiderContext {
-
 
   final Writer writer;
   private final WriterWork<?> work;

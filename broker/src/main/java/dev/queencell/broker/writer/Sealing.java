@@ -74,8 +74,6 @@ public final class Sealing {
     return headers == null ? null : moved(headers, options).toBytes();
   }
 
-
-
   /** A stored payload as its producer sent it, before it is appended anew. */
   public Slice opened(Slice payload) {
     var plain = cipher.open(payload.array(), payload.offset(), payload.length());

@@ -125,7 +125,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       return Step.READING;
     }
     var context = new RiderContext(writer, this);
-for (var rider : riders) {
+    for (var rider : riders) {
       if (!rider.isReady(context)) {
         return Step.READING;
       }
@@ -142,7 +142,8 @@ for (var rider : riders) {
       var queue = item == null ? null : writer.directory.find(tenant, item.queue());
       var problem = queue == null ? null : writer.commit.sealing.refusal(queue.options);
       if (queue != null && queue.options.paused().pushes()) {
-        problem = PushOutcome.QUEUE_PAUSED;
+        refusal = Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text());
+        return Step.REFUSED;
       }
       if (problem != null) {
         refusal = Outcome.refused(Reason.DB_ERROR, problem);
@@ -230,7 +231,7 @@ for (var rider : riders) {
   /** Does what was decided, with nothing between. */
   private List<Result> apply(Writer writer) {
     var context = new RiderContext(writer, this);
-riders.forEach(rider -> rider.apply(context));
+    riders.forEach(rider -> rider.apply(context));
     var results = new Result[items.length];
     Set<Queue> touched = new HashSet<>();
     for (int i = 0; i < results.length; i++) {

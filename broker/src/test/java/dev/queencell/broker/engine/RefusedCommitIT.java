@@ -99,7 +99,7 @@ class RefusedCommitIT {
     }
     for (var outcome : bad.get()) {
       assertEquals(Status.FAILED, outcome.status());
-      assertEquals(PushOutcome.REFUSED, outcome.reason());
+      assertEquals(PushOutcome.REFUSED, outcome.failure());
     }
     assertTrue(ack.get().success());
     assertEquals(null, transaction.get().reason());

@@ -120,7 +120,7 @@ class ReplayTest {
             return null;
           }
           tried.incrementAndGet();
-          return PushOutcome.failed(null, "too odd");
+          return PushOutcome.failed(null, PushOutcome.Failure.refused("too odd"));
         };
     append("a", "bad", "b");
     append("c");

@@ -370,8 +370,8 @@ class SpoolTest {
     var large = new PushItem("q", "p", Slice.utf8("id"), null, Slice.utf8("1".repeat(1 << 20)));
     try (var pushes = new Pushes(engine, open(), () -> false, null, 10)) {
       var outcomes = pushes.start(TENANT, List.of(large, large)).join().outcomes();
-      assertEquals(PushOutcome.IN_DOUBT, outcomes.get(0).reason());
-      assertEquals("the spool is full or can't be written", outcomes.get(1).reason());
+      assertEquals(PushOutcome.IN_DOUBT, outcomes.get(0).failure());
+      assertEquals("the spool is full or can't be written", outcomes.get(1).failure().text());
     }
   }
 

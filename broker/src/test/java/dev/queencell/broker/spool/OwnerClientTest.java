@@ -1,0 +1,39 @@
+package dev.queencell.broker.spool;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushOutcome.Cause;
+import dev.queencell.broker.message.PushAnswer;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Json;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A standby must tell an owner's passing failure from a refusal, which uses up a record's tries.
+ */
+class OwnerClientTest {
+  private static Cause causeOf(String row) {
+    return OwnerClient.failure(Json.mapper().readTree(row)).cause();
+  }
+
+  @Test
+  void theCauseDecidesWhateverTheErrorSays() {
+    var item = new PushItem("q", "p", null, null, Slice.utf8("1"));
+    var failed = PushOutcome.failed(null, new PushOutcome.Failure(Cause.IN_DOUBT, "other words"));
+    var out = PushAnswer.writeForBroker(List.of(item), List.of(failed));
+    var row = Json.mapper().readTree(out.buffer(), 0, out.size()).get(0);
+    assertEquals(failed.failure(), OwnerClient.failure(row));
+    assertEquals(Cause.REFUSED, causeOf("{\"cause\":\"OF_A_LATER_RELEASE\"}"));
+  }
+
+  @Test
+  void anOwnerOfAnEarlierReleaseIsUnderstood() {
+    assertEquals(Cause.IN_DOUBT, causeOf("{\"error\":\"its commit is in doubt\"}"));
+    assertEquals(Cause.NOT_COMMITTED, causeOf("{\"error\":\"not committed\"}"));
+    assertEquals(Cause.REFUSED, causeOf("{\"error\":\"queue is full\"}"));
+    assertEquals(Cause.REFUSED, causeOf("{}"));
+  }
+}
