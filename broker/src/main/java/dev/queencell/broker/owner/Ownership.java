@@ -32,7 +32,6 @@ final class Ownership {
 
   final Term term;
 
-  private final long newestMicros;
   private final RepeatedWorks repeated;
   private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopWork> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -61,9 +60,8 @@ final class Ownership {
     }
   }
 
-  private Ownership(Term term, long newestMicros, RepeatedWorks repeated) {
+  private Ownership(Term term, RepeatedWorks repeated) {
     this.term = term;
-    this.newestMicros = newestMicros;
     this.repeated = repeated;
   }
 
@@ -89,7 +87,7 @@ final class Ownership {
         term.writer.journal().close();
         throw e;
       }
-      return new Ownership(term, ids.createdAtMicros(), repeated);
+      return new Ownership(term, repeated);
     }
   }
 
