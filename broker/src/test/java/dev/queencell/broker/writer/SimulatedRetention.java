@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.RetentionCommands.Head;
+import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.journal.MemoryStorage;
-import dev.queencell.broker.writer.RetentionDue.Head;
-import dev.queencell.broker.writer.RetentionDue.Start;
 import java.util.HashMap;
 import java.util.List;
 
