@@ -79,7 +79,7 @@ public final class DueEntries implements AutoCloseable {
 
   /** Starts the thread that prunes the expired entries of SQS. */
   public static DueEntries sqsPruning(WriterCalls calls) {
-    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, EntryRemoval::new);
+    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, Rider::removing);
   }
 
   private void run() {

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.Visibility;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -203,3 +204,4 @@ record GroupStates(Writer writer) {
         .toList();
   }
 }
+

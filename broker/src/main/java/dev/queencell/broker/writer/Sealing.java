@@ -74,6 +74,11 @@ public final class Sealing {
     return headers == null ? null : moved(headers, options).toBytes();
   }
 
+  /** Stored headers as their producer sent them; null stays null. */
+  Slice openedHeaders(Slice headers) {
+    return cipher.opened(headers);
+  }
+
   /** A stored payload as its producer sent it, before it is appended anew. */
   public Slice opened(Slice payload) {
     var plain = cipher.open(payload.array(), payload.offset(), payload.length());
