@@ -3,12 +3,12 @@ package dev.queencell.broker;
 import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Settings;
@@ -145,13 +145,13 @@ record BrokerConfig(
         .with(pace(settings));
   }
 
-  private static CommitPace.Budget pace(Settings settings) {
-    return CommitPace.Budget.of(
-        settings.integer("QUEENCELL_COMMIT_CPU_PERCENT", CommitPace.Budget.PERCENT_DEFAULT, 1, 100),
+  private static PaceConfig pace(Settings settings) {
+    return PaceConfig.of(
+        settings.integer("QUEENCELL_COMMIT_CPU_PERCENT", PaceConfig.PERCENT_DEFAULT, 1, 100),
         settings.integer(
-            "QUEENCELL_COMMIT_WAIT_MS", CommitPace.Budget.WAIT_MS_DEFAULT, 0, COMMIT_WAIT_MS_MAX),
+            "QUEENCELL_COMMIT_WAIT_MS", PaceConfig.WAIT_MS_DEFAULT, 0, COMMIT_WAIT_MS_MAX),
         settings.integer(
-            "QUEENCELL_POLL_HOLD_MS", CommitPace.Budget.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX));
+            "QUEENCELL_POLL_HOLD_MS", PaceConfig.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX));
   }
 
   /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */

@@ -119,7 +119,7 @@ public final class BrokerMain implements AutoCloseable {
 
   /** Starts the warm-up, which needs the schema. */
   void warmUp() {
-    warmUp.start(engine.counters()::pushesAndPops, rehearsal);
+    warmUp.start(engine::pushesAndPops, rehearsal);
   }
 
   /** The port that is listened on. */

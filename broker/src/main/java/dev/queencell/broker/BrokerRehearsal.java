@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
@@ -14,10 +15,9 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.spool.Pushes;
-import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TermRunner;
+import dev.queencell.broker.writer.Terms;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
@@ -26,7 +26,6 @@ import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -44,22 +43,12 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
     }
     var scratch =
         new EngineConfig(config.engine().database(), "", MEMORY_BYTES, MEMORY_BYTES)
-            .with(new CommitPace.Budget(0.5, 1, 0))
+            .with(new PaceConfig(0.5, 1, 0))
             .answering(HttpServer::together);
-    var term = Term.scratch(new EngineCounters(), scratch);
-    var writing =
-        new FutureTask<Void>(
-            () -> {
-              term.writer.run();
-              return null;
-            });
-    Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
-    try (var _ = term.writer.journal();
-        AutoCloseable _ = term.writer.reader::close;
-        AutoCloseable _ = writing::get;
-        AutoCloseable _ = term.writer::stop;
-        var engine = OwnerEngine.serving(term, scratch)) {
-      return serve(engine, goesOn);
+    var terms = new Terms(scratch.clock());
+try (var _ = TermRunner.serveScratch(terms, scratch);
+var engine = OwnerEngine.serving(terms, scratch)) {
+return serve(engine, goesOn);
     }
   }
 

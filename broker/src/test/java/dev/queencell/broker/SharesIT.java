@@ -102,8 +102,8 @@ class SharesIT {
             "wait=true&timeout=100000&subscriptionMode=all&consumerGroup=g" + i,
             "Accept: */*");
       }
-      var delivery = cell.engine.calls().termNow().writer.delivery;
-      Await.until("all but one pop wait for room", () -> delivery.popsWithoutRoom() == 49);
+      var term = cell.engine.calls().termNow();
+      Await.until("all but one pop wait for room", () -> term.popsWithoutRoom() == 49);
       quiet.push("q", "p", "hello");
       assertEquals(List.of("hello"), WireClient.texts(quiet.pop("q", "")));
       assertEquals(200, quiet.get("/api/v1/messages").status());

@@ -46,11 +46,10 @@ final class CommitCheck implements AutoCloseable {
    * @throws SQLException when the term can't commit any more
    */
   void watch(Term term) throws SQLException, InterruptedException {
-    var journal = term.writer.journal();
     long before = 0;
     int looks = 0;
     while (!term.awaitEnd(INTERVAL_MS)) {
-      long commit = journal.commitUnderWay();
+      long commit = term.commitUnderWay();
       looks = commit != 0 && commit == before ? looks + 1 : 0;
       before = commit;
       boolean overdue = looks >= OVERDUE_LOOKS;
@@ -61,7 +60,7 @@ final class CommitCheck implements AutoCloseable {
       }
       if (overdue
           && new Tx(session, SQL).number("journal_at_work") == 0
-          && journal.commitUnderWay() == commit) {
+          && term.commitUnderWay() == commit) {
         throw new SQLException("the network has dropped the writer's session", "08006");
       }
     }

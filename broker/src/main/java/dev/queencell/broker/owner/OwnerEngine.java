@@ -6,7 +6,6 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.ExtendOutcome;
-import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopTicket;
@@ -16,13 +15,9 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.broker.writer.AckCalls;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.PopCalls;
-import dev.queencell.broker.writer.PushWork;
+import dev.queencell.broker.writer.MessageCalls;
 import dev.queencell.broker.writer.QueueCalls;
-import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Interrupts;
@@ -46,29 +41,23 @@ public final class OwnerEngine implements Engine {
   private static final long CLOSE_MS = 10_000;
 
   private final Database database;
-  private final EngineCounters counters = new EngineCounters();
   private final OwnerLoop loop;
   private final Thread loopThread;
   private final Terms terms;
   private final ReadSessions reads;
   private final WriterCalls calls;
-  private final PopCalls pops;
-  private final AckCalls acks;
+  private final MessageCalls messages;
   private final QueueCalls queues;
-  private final Metering metering;
 
-  /** An engine that serves whichever term {@code terms} is given; its loop has not started. */
-  OwnerEngine(EngineConfig config, Terms terms) {
+  private OwnerEngine(EngineConfig config, Terms terms) {
     database = config.database();
     this.terms = terms;
     reads = new ReadSessions(database, config.shares());
     calls = new WriterCalls(terms, reads);
-    pops = new PopCalls(terms, calls, counters);
-    acks = new AckCalls(calls, counters);
+    messages = new MessageCalls(calls);
     queues = new QueueCalls(calls);
 
-    loop = new OwnerLoop(terms, counters, config);
-    metering = new OwnerMetering(counters, calls, reads);
+    loop = new OwnerLoop(terms, config);
     loopThread = Thread.ofPlatform().name("owner").unstarted(loop);
   }
 
@@ -79,13 +68,9 @@ public final class OwnerEngine implements Engine {
     return engine;
   }
 
-  /**
-   * An engine that serves a {@link Term#scratch} and never contends. The caller runs its writer.
-   */
-  public static OwnerEngine serving(Term scratch, EngineConfig config) {
-    var engine = new OwnerEngine(config, new Terms(config.clock()));
-    engine.terms.become(Role.OWNER, scratch, config.ownUrl());
-    return engine;
+  /** An engine that never contends: it serves the terms that the caller runs. */
+  public static OwnerEngine serving(Terms terms, EngineConfig config) {
+    return new OwnerEngine(config, terms);
   }
 
   /** Throws {@link IllegalStateException} once the database was found to be a later release's. */
@@ -98,8 +83,10 @@ public final class OwnerEngine implements Engine {
     return calls;
   }
 
-  public EngineCounters counters() {
-    return counters;
+  /** Requests of both kinds since the start. */
+  public long pushesAndPops() {
+    var stats = stats();
+    return stats.pushRequests() + stats.popRequests();
   }
 
   @Override
@@ -135,41 +122,29 @@ public final class OwnerEngine implements Engine {
 
   @Override
   public Runnable burst() {
-    var term = terms.now();
-    if (term == null) {
-      return () -> {};
-    }
-    term.writer.inbox.holdOn();
-    return term.writer.inbox::goOn;
-  }
+return messages.burst();
+}
 
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
-    return PushWork.start(terms.required(), tenant, items);
+    return messages.push( tenant, items);
   }
 
   @Override
   public PopTicket pop(PopRequest request) {
-    return pops.start(request);
+    return messages.pop(request);
   }
 
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, String group, List<AckItem> items) {
-    return acks.start(tenant, group, items);
+    return messages.ack(tenant, group, items);
   }
 
   @Override
   public ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
-    UUID id;
-    try {
-      id = UUID.fromString(leaseId);
-    } catch (IllegalArgumentException e) {
-      return new ExtendOutcome(0, null);
-    }
-    int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
-    return calls.onWriter(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded));
-  }
+return messages.extend(tenant, leaseId, seconds);
+}
 
   @Override
   public QueueView configure(
@@ -209,14 +184,13 @@ public final class OwnerEngine implements Engine {
 
   @Override
   public Metering metering() {
-    return metering;
-  }
+return calls.metering();
+}
 
   @Override
   public EngineStats stats() {
-    var now = terms.now();
-    return now == null ? counters.snapshot(0, 0, 0, 0) : now.stats(counters);
-  }
+return calls.stats();
+}
 
   @Override
   public void close() {

@@ -2,11 +2,13 @@ package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.journal.PostgresStorage;
+import dev.queencell.broker.retention.Retention;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnerRow;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.EngineCounters;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TermRunner;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.NewerSchemaException;
@@ -47,28 +49,25 @@ final class OwnerLoop implements Runnable {
   private static final long RETRY_MS = 250;
 
   private final Terms terms;
-  private final EngineCounters counters;
+  private final TermRunner runner;
   private final Database database;
   private final EngineConfig config;
   private final UUID holder = UUID.randomUUID();
   private final CountDownLatch closing = new CountDownLatch(1);
-  private final Doubts doubts;
-  private final RepeatedWorks repeated = new RepeatedWorks();
   private boolean migrated;
   private volatile NewerSchemaException newerSchema;
   private int predecessorPolls;
-  private volatile Ownership serving;
+  private volatile Term serving;
 
   /** Completed by the next round trip of the control session; false when that fails. */
   private final AtomicReference<CompletableFuture<Boolean>> roundTrip =
       new AtomicReference<>(new CompletableFuture<>());
 
-  OwnerLoop(Terms terms, EngineCounters counters, EngineConfig config) {
+  OwnerLoop(Terms terms,  EngineConfig config) {
     this.terms = terms;
-    this.counters = counters;
+    this.runner = new TermRunner(terms, config);
     this.database = config.database();
     this.config = config;
-    this.doubts = new Doubts(config.clock());
   }
 
   @Override
@@ -86,16 +85,14 @@ final class OwnerLoop implements Runnable {
           LOG.warn("can't own the database now: {}", e.getMessage());
           LOG.debug("cause", e);
           database.primary().cutSessions();
-          doubts.refuseOld();
-          repeated.refuse();
+          runner.refuseOverdue();
           isClosing(RETRY_MS);
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      doubts.forget();
-      repeated.refuse();
+      runner.refuseAll();
     }
   }
 
@@ -120,9 +117,9 @@ final class OwnerLoop implements Runnable {
   /** Ends the term in order and gives the ownership up; the thread ends soon after. */
   void close() {
     closing.countDown();
-    var ownership = serving;
-    if (ownership != null) {
-      ownership.term.end();
+    var term = serving;
+if (term != null) {
+      term.end();
     }
   }
 
@@ -142,8 +139,7 @@ final class OwnerLoop implements Runnable {
         }
         // Another broker is the owner, and its writes hide the outcome of a commit in doubt.
         database.primary().forgetFailedCommit();
-        doubts.forget();
-        repeated.refuse();
+        runner.refuseAll();
         var owner = OwnerRow.read(control).url();
         roundTripEnded(true);
         boolean predecessor =
@@ -165,22 +161,16 @@ final class OwnerLoop implements Runnable {
             .name("owner-renewal")
             .start(() -> renew(control, epoch, over, () -> lost.complete(null)));
     try {
-      Ownership ownership;
+      Term term;
       try (var fence = database.open("fence")) {
         FencedSession.clear(fence);
         awaitConfirmedCommit(epoch);
         var storage = new PostgresStorage(database, config.watch());
-        ownership = Ownership.load(epoch, counters, config, storage, doubts, repeated);
-        var _ = lost.thenRun(ownership.term::end);
+        term = runner.load(epoch, storage);
+        var _ = lost.thenRun(term::end);
       }
-      var term = ownership.term;
-      ownership.start(config);
-      serving = ownership;
-      counters.takeovers.increment();
-      terms.become(Role.OWNER, term, config.ownUrl());
-      LOG.info("owner in epoch {}: {} queues", epoch, term.queues.all().size());
-      serve(ownership);
-    } finally {
+      serve(term, openRetention(term));
+} finally {
       // All that it had in memory goes before the next one is loaded.
       serving = null;
       over.countDown();
@@ -210,29 +200,41 @@ final class OwnerLoop implements Runnable {
           throw e;
         }
         LOG.warn("pushes go to the spool: {}", e.getMessage());
-        doubts.refusePushes();
-        doubts.refuseOld();
-        repeated.refuse();
+        runner.refusePushesInDoubt();
+        runner.refuseOverdue();
       }
     }
   }
 
-  /** Waits until the term ends or can't commit, and keeps its commit in doubt. */
-  private void serve(Ownership ownership) throws InterruptedException {
+  private Retention openRetention(Term term) throws SQLException {
+    try {
+      return Retention.open(term, config);
+    } catch (SQLException | RuntimeException e) {
+      runner.abandon();
+      throw e;
+    }
+  }
+
+  /** Serves until the term ends or can't commit. */
+  private void serve(Term term, Retention retention) throws InterruptedException {
+    serving = term;
+    retention.start();
+    runner.serve();
     boolean standbyAway = false;
-    try (var check = new CommitCheck(database, ownership.term.epoch)) {
+    try (var check = new CommitCheck(database, term.epoch)) {
       if (!isClosing(0)) {
-        check.watch(ownership.term);
+        check.watch(term);
       }
     } catch (SQLException | RuntimeException e) {
-      LOG.warn("epoch {} ends: {}", ownership.term.epoch, e.getMessage());
+      LOG.warn("epoch {} ends: {}", term.epoch, e.getMessage());
       standbyAway = e instanceof SQLException failure && Commits.isUnconfirmed(failure);
       database.primary().cutSessions();
     }
-    terms.become(Role.LOADING, null, null);
-    ownership.end().ifPresent(doubts::add);
+    runner.end();
+// Last, because retention's thread may wait for a work that the end has refused.
+retention.close();
     if (standbyAway) {
-      doubts.refusePushes();
+      runner.refusePushesInDoubt();
     }
   }
 

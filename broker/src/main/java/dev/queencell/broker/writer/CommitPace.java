@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.PaceConfig;
+
 /**
  * Decides how long the writer waits before its next commit. A commit costs far more than a request
  * in it, so under steady traffic the writer lets requests gather until commits take no more than a
@@ -20,33 +22,14 @@ public final class CommitPace {
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 
-  /**
-   * The bounds of pacing.
-   *
-   * @param cpus that commits may take. A commit counts with its whole duration, because the CPU
-   *     time of PostgreSQL can't be seen from here.
-   * @param waitMsMax between the end of a commit and the next one
-   * @param pollHoldMs how long a pop may be held, see {@link EmptyPolls}
-   */
-  public record Budget(double cpus, int waitMsMax, int pollHoldMs) {
-    public static final int PERCENT_DEFAULT = 20;
-    public static final int WAIT_MS_DEFAULT = 4;
-    public static final int POLL_HOLD_MS_DEFAULT = 50;
-    public static final Budget DEFAULT = of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT);
 
-    /** A share of the processors that this JVM may use. */
-    public static Budget of(int percent, int waitMsMax, int pollHoldMs) {
-      return new Budget(
-          Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax, pollHoldMs);
-    }
-  }
 
-  private final Budget budget;
+  private final PaceConfig budget;
   private long dueNanos;
   private long breakEndNanos;
   private int futileWaits;
 
-  CommitPace(Budget budget, long nanoTime) {
+  CommitPace(PaceConfig budget, long nanoTime) {
     this.budget = budget;
     this.dueNanos = nanoTime - CREDIT_NANOS;
     this.breakEndNanos = nanoTime;

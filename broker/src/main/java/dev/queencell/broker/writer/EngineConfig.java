@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Host;
+import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
@@ -31,7 +32,7 @@ public record EngineConfig(
     RetentionConfig retention,
     CommitWatch watch,
     Consumer<Runnable> answering,
-    CommitPace.Budget pace,
+    PaceConfig pace,
     Shares shares,
     Host host) {
 
@@ -46,7 +47,7 @@ public record EngineConfig(
         RetentionConfig.DEFAULTS,
         CommitWatch.NONE,
         Runnable::run,
-        CommitPace.Budget.DEFAULT,
+        PaceConfig.DEFAULT,
         new Shares(Shares.ANSWER_BYTES),
         Host.system());
   }
@@ -126,7 +127,7 @@ public record EngineConfig(
   }
 
   /** The same at another pace. */
-  public EngineConfig with(CommitPace.Budget other) {
+  public EngineConfig with(PaceConfig other) {
     return new EngineConfig(
         database,
         ownUrl,

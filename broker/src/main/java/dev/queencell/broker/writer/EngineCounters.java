@@ -73,8 +73,5 @@ public final class EngineCounters {
         inboxBytes);
   }
 
-  /** Requests of both kinds since the start. */
-  public long pushesAndPops() {
-    return pushRequests.sum() + popRequests.sum();
-  }
+
 }

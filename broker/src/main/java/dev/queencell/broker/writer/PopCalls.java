@@ -1,10 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Clock;
-import dev.queencell.broker.engine.Engine.Role;
-import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.PopTicket;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -13,20 +9,10 @@ import java.util.function.Consumer;
  * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
  * did not reach its consumer. Thread-safe.
  */
-public record PopCalls(Terms terms, WriterCalls calls, EngineCounters counters)
+public record PopCalls(Terms terms, WriterCalls calls)
     implements PopWork.Calls {
 
-  public PopTicket start(PopRequest request) {
-    counters.popRequests.increment();
-    if (terms.role() == Role.STANDBY) {
-      throw terms.refusal();
-    }
-    // One more waiting consumer than there is room for is answered at once; it will ask again.
-    boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
-    var work = new PopWork(request, waits, this);
-    enter(work);
-    return work;
-  }
+
 
   @Override
   public Clock clock() {

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Appends the items of one request.
@@ -38,23 +37,9 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  /** Starts a push. The items of one whose commit takes too long are answered as in doubt. */
-  public static CompletableFuture<List<PushOutcome>> start(
-      Term term, UUID tenant, List<PushItem> items) {
-    term.counters.pushRequests.increment();
-    var answer = term.start(new PushWork(tenant, items));
-    // The watch outlives the answer by a moment, and so must not hold the payloads.
-    var clock = term.clock;
-    WriterCalls.whenLate(
-        clock, answer, WriterCalls.deadlineNanos(clock), () -> answer.complete(null));
-    return answer.thenApply(
-        outcomes -> {
-          term.counters.pushMessages.add(items.size());
-          return outcomes == null ? failed(items, PushOutcome.IN_DOUBT) : outcomes;
-        });
-  }
 
-  private PushWork(UUID tenant, List<PushItem> items) {
+
+  PushWork(UUID tenant, List<PushItem> items) {
     super(tenant);
     this.items = items;
     this.outcomes = new PushOutcome[items.size()];
@@ -216,7 +201,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     future.complete(failed(items, PushOutcome.REFUSED));
   }
 
-  private static List<PushOutcome> failed(List<PushItem> items, Failure why) {
+  static List<PushOutcome> failed(List<PushItem> items, Failure why) {
     return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
   }
 }

@@ -178,6 +178,11 @@ public final class Term {
     return tenant == null ? queues.sums.total() : queues.sums.of(tenant);
   }
 
+  /** Identifies the commit that the writer waits for now; 0 for none. */
+  public long commitUnderWay() {
+    return writer.journal().commitUnderWay();
+  }
+
   /** Pops that wait for room for their answer. */
   public int popsWithoutRoom() {
     return writer.delivery.popsWithoutRoom();

@@ -38,6 +38,8 @@ public final class Terms {
   private final long requestsMax =
       Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES);
 
+  final EngineCounters counters = new EngineCounters();
+
   /** Guarded by this; oldest first. */
   private final Set<Waiter> waiting = new LinkedHashSet<>();
 

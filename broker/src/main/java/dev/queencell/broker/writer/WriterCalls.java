@@ -4,12 +4,15 @@ import static dev.queencell.broker.engine.EngineUnavailableException.inDoubt;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.NamedReading;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReading;
@@ -35,12 +38,14 @@ public final class WriterCalls {
    */
   static final long ANSWER_NANOS_MAX = 28_000_000_000L;
 
-  private final Clock clock;
-  private final Terms terms;
+  final Clock clock;
+private final Metering metering;
+  final Terms terms;
   private final ReadSessions reads;
 
   public WriterCalls(Terms terms, ReadSessions reads) {
     this.clock = terms.clock();
+this.metering = new WriterMetering(terms.counters, this, reads);
     this.terms = terms;
     this.reads = reads;
   }
@@ -63,7 +68,7 @@ public final class WriterCalls {
   }
 
   /** Reads without waiting behind tenants' reads; for the threads of due timers and keys. */
-  public <T> T readAtOnce(Statements statements, Query<T> query) {
+  public <T> T readAtOnce(Statements statements, NamedReading<T> query) {
     try {
       return reads.readAtOnce(session -> query.read(new Tx(session, statements)));
     } catch (SQLException e) {
@@ -77,17 +82,25 @@ public final class WriterCalls {
         : new IllegalStateException("a read failed", e);
   }
 
-  public Shares shares() {
+  /** As {@link Engine#metering}. */
+public Metering metering() {
+return metering;
+}
+
+/** As {@link Engine#stats}. */
+public EngineStats stats() {
+    var now = terms.now();
+    return now == null ? terms.counters.snapshot(0, 0, 0, 0) : now.stats(terms.counters);
+  }
+
+public Shares shares() {
     return reads.shares();
   }
 
-  /** A read by named statements. */
-  public interface Query<T> {
-    T read(Tx tx) throws SQLException;
-  }
+
 
   /** Reads by the statements of a subject, once this broker owns the database. */
-  public <T> T read(Statements statements, Query<T> query) {
+  public <T> T read(Statements statements, NamedReading<T> query) {
     term();
     return read(session -> query.read(new Tx(session, statements)));
   }

@@ -120,7 +120,7 @@ class DedupBudgetIT {
     var options = Json.object().put("dedupWindowSeconds", 1);
     cell.engine.configure(TENANT, "skips", null, null, options, false);
     var old = cell.pushWithId("skips", "p", "old", "a");
-    var clock = cell.engine.calls().term().writer.entries;
+    var clock = cell.engine.calls().term();
     long pushedMicros = clock.nowMicros();
     Await.until("the key has left the window", () -> clock.nowMicros() > pushedMicros + 1_100_000);
     var many =

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.writer.WriterMemory;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -66,7 +67,7 @@ class DedupMemoryIT {
       assertEquals(Status.DUPLICATE, cell.pushWithId("q", "p0", LONG + 0, "again").status());
       cell.neighbour.push("q", "p0");
       var full = liveBytesWithout(leaving);
-      leaving.add(cell.engine.calls().onQueue(TENANT, "q", WeakReference::new).orElseThrow());
+      leaving.add(WriterMemory.weakQueue(cell.engine.calls(), TENANT, "q"));
       cell.engine.deleteQueue(TENANT, "q");
       var empty = liveBytesWithout(leaving);
       assertTrue(

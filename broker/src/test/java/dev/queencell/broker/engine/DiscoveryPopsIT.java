@@ -85,9 +85,9 @@ class DiscoveryPopsIT {
         var statement = connection.createStatement()) {
       connection.setAutoCommit(false);
       statement.execute("LOCK TABLE queen.segments IN ACCESS EXCLUSIVE MODE");
-      long before = cell.engine.counters().coldReads.sum();
+      long before = cell.engine.stats().coldReads();
       pop = cell.engine.pop(request("leaves", "g", 0));
-      Await.until("a read", () -> cell.engine.counters().coldReads.sum() > before);
+      Await.until("a read", () -> cell.engine.stats().coldReads() > before);
       cell.engine.configure(TENANT, "leaves.x", "elsewhere", "", Json.object(), false);
       connection.rollback();
     }

@@ -8,7 +8,6 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Simulation;
@@ -40,7 +39,7 @@ final class EngineFixture implements AutoCloseable {
   private final RetentionConfig retention;
   Neighbour neighbour = new Neighbour(() -> this.engine);
   OwnerEngine engine;
-  CommitPace.Budget pace = CommitPace.Budget.DEFAULT;
+  PaceConfig pace = PaceConfig.DEFAULT;
 
   EngineFixture(TestDatabase database, long tailCacheBytes) {
     this(database, tailCacheBytes, RetentionConfig.DEFAULTS);

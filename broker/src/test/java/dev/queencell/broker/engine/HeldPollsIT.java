@@ -3,7 +3,6 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.writer.CommitPace;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +19,7 @@ class HeldPollsIT {
   void theFirstHeldPollWhoseClientStaysGetsTheNextMessage() throws Exception {
     var polls = new ArrayList<PopTicket>();
     try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
-      fixture.pace = new CommitPace.Budget(1, 0, 600_000);
+      fixture.pace = new PaceConfig(1, 0, 600_000);
       fixture.restart();
       fixture.push("q", "a", "first");
       assertEquals(1, fixture.pop("q", 1).size());

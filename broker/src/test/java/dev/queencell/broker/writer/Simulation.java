@@ -10,7 +10,6 @@ import dev.queencell.broker.journal.FaultyStorage;
 import dev.queencell.broker.journal.FaultyStorage.Fault;
 import dev.queencell.broker.journal.MemoryStorage;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.owner.SteppedOwner;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring;

@@ -1,16 +1,9 @@
-package dev.queencell.broker.owner;
+package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.retention.Retention;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.PopWork;
-import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.Work;
-import dev.queencell.broker.writer.Writer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One uninterrupted ownership of the database: runs the threads of a term that was loaded, and ends
+ * One uninterrupted ownership of the database: runs the writer of a term that was loaded, and ends
  * it in order or with the first failure. Nothing outlives it but a commit whose outcome is in
  * doubt, and the works that the next one repeats. Thread-safe.
  */
@@ -35,7 +28,7 @@ final class Ownership {
   private final RepeatedWorks repeated;
   private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopWork> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
-  private Retention retention;
+
   private volatile boolean refusal;
   private volatile Doubt doubt;
 
@@ -91,16 +84,7 @@ final class Ownership {
     }
   }
 
-  /** Hands the writer the works of earlier terms, and starts its thread and retention's. */
-  void start(EngineConfig config) throws SQLException {
-    try {
-      retention = Retention.open(term, config);
-    } catch (SQLException | RuntimeException e) {
-      term.writer.journal().close();
-      throw e;
-    }
-    repeated.handOver(term);
-    retention.start();
+  void startWriter() {
     thread.start();
   }
 
@@ -199,10 +183,6 @@ final class Ownership {
       }
     }
     List.copyOf(leftPops).forEach(PopWork::waitForTerm);
-    if (retention != null) {
-      // Last, because its thread may wait for one of the works above.
-      retention.close();
-    }
     return Optional.ofNullable(doubt);
   }
 }

@@ -1,8 +1,6 @@
-package dev.queencell.broker.owner;
+package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.Work;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -2,8 +2,15 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.ExtendOutcome;
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopTicket;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -15,14 +22,79 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Brings the acknowledgements of a call to the writer and joins the outcomes. Those of one
- * partition and lease are decided together; each of the others for itself.
+ * The commands on messages: push, pop, acknowledge, and extend a lease. Each becomes a {@link Work}
+ * in the inbox of the writer that serves. Only {@link #extend} blocks. Thread-safe; {@link Engine}
+ * states the outcomes.
  */
-public record AckCalls(WriterCalls calls, EngineCounters counters) {
+public final class MessageCalls {
+  private final WriterCalls calls;
+  private final Terms terms;
+  private final EngineCounters counters;
+  private final PopCalls pops;
+
 
   private record Key(String partitionId, String leaseId) {}
 
-  public CompletableFuture<List<AckOutcome>> start(UUID tenant, String group, List<AckItem> items) {
+  public MessageCalls(WriterCalls calls) {
+    this.calls = calls;
+    this.terms = calls.terms;
+    this.counters = terms.counters;
+    this.pops = new PopCalls(terms, calls);
+  }
+
+  /** As {@link Engine#burst}. */
+  public Runnable burst() {
+    var term = terms.now();
+    if (term == null) {
+      return () -> {};
+    }
+    term.writer.inbox.holdOn();
+    return term.writer.inbox::goOn;
+  }
+
+  /** Starts a push. The items of one whose commit takes too long are answered as in doubt. */
+  public CompletableFuture<List<PushOutcome>> push(UUID tenant, List<PushItem> items) {
+var term = terms.required();
+    counters.pushRequests.increment();
+    var answer = term.start(new PushWork(tenant, items));
+    // The watch outlives the answer by a moment, and so must not hold the payloads.
+    var clock = term.clock;
+    WriterCalls.whenLate(
+        clock, answer, WriterCalls.deadlineNanos(clock), () -> answer.complete(null));
+    return answer.thenApply(
+        outcomes -> {
+          counters.pushMessages.add(items.size());
+          return outcomes == null ? PushWork.failed(items, PushOutcome.IN_DOUBT) : outcomes;
+        });
+  }
+
+/** Starts a pop. Between terms it waits for the next one. */
+  public PopTicket pop(PopRequest request) {
+    counters.popRequests.increment();
+    if (terms.role() == Role.STANDBY) {
+      throw terms.refusal();
+    }
+    // One more waiting consumer than there is room for is answered at once; it will ask again.
+    boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
+    var work = new PopWork(request, waits, pops);
+    pops.enter(work);
+    return work;
+  }
+
+  /** As {@link Engine#extend}. */
+  public ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
+    UUID id;
+    try {
+      id = UUID.fromString(leaseId);
+    } catch (IllegalArgumentException e) {
+      return new ExtendOutcome(0, null);
+    }
+    int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
+    return calls.onWriter(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded));
+  }
+
+  /** Starts acknowledgements. Those of one partition and lease are decided together, as one work. */
+  public CompletableFuture<List<AckOutcome>> ack(UUID tenant, String group, List<AckItem> items) {
     counters.ackRequests.increment();
     counters.ackMessages.add(items.size());
     var outcomes = new AckOutcome[items.size()];

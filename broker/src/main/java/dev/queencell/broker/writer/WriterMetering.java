@@ -1,17 +1,15 @@
-package dev.queencell.broker.owner;
+package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.PostgresReader;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.broker.writer.EngineCounters;
-import dev.queencell.broker.writer.WriterCalls;
 import java.util.List;
 import java.util.Map;
 
 /** Reads what the writer publishes, of the term that lives now. */
-final class OwnerMetering implements Metering {
+final class WriterMetering implements Metering {
   /** Settings change with a restart, or by hand: they need not be read for every page. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;
 
@@ -21,7 +19,7 @@ final class OwnerMetering implements Metering {
   private Server server;
   private long serverReadNanos;
 
-  OwnerMetering(EngineCounters counters, WriterCalls calls, ReadSessions reads) {
+  WriterMetering(EngineCounters counters, WriterCalls calls, ReadSessions reads) {
     this.counters = counters;
     this.calls = calls;
     this.reads = reads;
@@ -68,7 +66,7 @@ final class OwnerMetering implements Metering {
 
   @Override
   public synchronized Server server() {
-    long now = System.nanoTime();
+    long now = calls.clock.nanoTime();
     if (server == null || now - serverReadNanos > SERVER_NANOS_MAX) {
       serverReadNanos = now;
       server = readServer();

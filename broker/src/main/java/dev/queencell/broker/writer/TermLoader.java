@@ -1,14 +1,9 @@
-package dev.queencell.broker.owner;
+package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
-import dev.queencell.broker.writer.Group;
-import dev.queencell.broker.writer.GroupCursor;
-import dev.queencell.broker.writer.Partition;
-import dev.queencell.broker.writer.Queue;
-import dev.queencell.broker.writer.Term;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;

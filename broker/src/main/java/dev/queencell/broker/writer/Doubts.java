@@ -1,12 +1,10 @@
-package dev.queencell.broker.owner;
+package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.CommitProbe;
 import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.owner.Ownership.Doubt;
-import dev.queencell.broker.writer.PushWork;
-import dev.queencell.broker.writer.Work;
+import dev.queencell.broker.writer.Ownership.Doubt;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,9 @@
+package dev.queencell.broker.store;
+
+import dev.queencell.http.sql.Tx;
+import java.sql.SQLException;
+
+/** A read by named statements. */
+public interface NamedReading<T> {
+  T read(Tx tx) throws SQLException;
+}

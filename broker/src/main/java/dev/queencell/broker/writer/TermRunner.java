@@ -1,0 +1,114 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.broker.journal.Storage;
+import java.sql.SQLException;
+import java.util.concurrent.FutureTask;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads, starts and ends the terms of one broker, one after another. It carries two things from a
+ * term to the next: commits whose outcome is unknown, and works that a refused commit left undone.
+ * The caller decides when this broker owns the database. Used by one thread.
+ */
+public final class TermRunner {
+  private static final Logger LOG = LoggerFactory.getLogger(TermRunner.class);
+
+  private final Terms terms;
+  private final EngineConfig config;
+  private final Doubts doubts;
+  private final RepeatedWorks repeated = new RepeatedWorks();
+
+  /** Null between terms, so that a term's memory is free before the next one is loaded. */
+  private Ownership current;
+
+  public TermRunner(Terms terms, EngineConfig config) {
+    this.terms = terms;
+    this.config = config;
+    this.doubts = new Doubts(config.clock());
+  }
+
+  /**
+   * Loads a term and settles the commits in doubt. No earlier epoch may be able to write any more.
+   * {@link #serve} or {@link #abandon} follows.
+   */
+  public Term load(long epoch, Storage storage) throws SQLException {
+    current = Ownership.load(epoch, terms.counters, config, storage, doubts, repeated);
+    return current.term;
+  }
+
+  /** Gives up a loaded term that has not served. */
+  public void abandon() {
+    current.term.writer.journal().close();
+    current = null;
+  }
+
+  /** Starts the loaded term's writer, and lets the waiting requests in. */
+  public void serve() {
+    repeated.handOver(current.term);
+    current.startWriter();
+    admitRequests();
+    LOG.info("owner in epoch {}: {} queues", current.term.epoch, current.term.queues.all().size());
+  }
+
+  /** The same without a thread, for a caller that steps the writer itself. */
+  Ownership serveStepped() {
+    repeated.handOver(current.term);
+    admitRequests();
+    return current;
+  }
+
+  private void admitRequests() {
+    terms.counters.takeovers.increment();
+    terms.become(Role.OWNER, current.term, config.ownUrl());
+  }
+
+  /** Ends the serving term. The writer finishes its commit; other requests wait for the next term. */
+  public void end() throws InterruptedException {
+    var ending = current;
+    current = null;
+    terms.become(Role.LOADING, null, null);
+    ending.end().ifPresent(doubts::add);
+  }
+
+  /** No term can begin now: refuses the undone works, and those that were in doubt for too long. */
+  public void refuseOverdue() {
+    doubts.refuseOld();
+    repeated.refuse();
+  }
+
+  /** Answers pushes in doubt at once, so that the spool takes those with transaction ids. */
+  public void refusePushesInDoubt() {
+    doubts.refusePushes();
+  }
+
+  /** This broker will not learn what became of earlier terms' works: refuses them all. */
+  public void refuseAll() {
+    doubts.forget();
+    repeated.refuse();
+  }
+
+  /**
+   * Serves an empty term on temporary tables, for a warm-up. Closing the result stops its writer,
+   * and throws what the writer has failed with.
+   */
+  public static AutoCloseable serveScratch(Terms terms, EngineConfig config) throws SQLException {
+    var term = Term.scratch(terms.counters, config);
+    var writing =
+        new FutureTask<Void>(
+            () -> {
+              term.writer.run();
+              return null;
+            });
+    Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
+    terms.become(Role.OWNER, term, config.ownUrl());
+    return () -> {
+      try (var _ = term.writer.journal();
+          AutoCloseable _ = term.writer.reader::close) {
+        term.writer.stop();
+        writing.get();
+      }
+    };
+  }
+}

@@ -1,0 +1,53 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.owner.OwnerEngine;
+import java.sql.SQLException;
+
+/**
+ * One broker process without threads: the caller begins and ends its terms, as {@code OwnerLoop}
+ * does in a broker, and steps its writer.
+ */
+final class SteppedOwner {
+  final OwnerEngine engine;
+
+  private final TermRunner runner;
+  private Ownership ownership;
+
+  SteppedOwner(EngineConfig config) {
+    var terms = new Terms(config.clock());
+    this.runner = new TermRunner(terms, config);
+    this.engine = OwnerEngine.serving(terms, config);
+  }
+
+  /** Loads a term, settles the commits in doubt, and lets the waiting requests in. */
+  Term begin(long epoch, Storage storage) throws SQLException {
+    runner.load(epoch, storage);
+    ownership = runner.serveStepped();
+    return ownership.term;
+  }
+
+  /**
+   * Ends the term after its writer's last step.
+   *
+   * @param failure of that step; null when the writer has stopped in order
+   */
+  void end(SQLException failure) throws InterruptedException {
+    ownership.term.end();
+    if (failure != null) {
+      ownership.failed(failure);
+    }
+    runner.end();
+  }
+
+  /** An attempt to reach the database has failed. */
+  void missDatabase() {
+    runner.refuseOverdue();
+  }
+
+  /** Ends the process, after its last term. */
+  void exit() {
+    engine.close();
+    runner.refuseAll();
+  }
+}
