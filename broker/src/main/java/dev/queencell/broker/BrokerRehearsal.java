@@ -46,9 +46,9 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
             .with(new PaceConfig(0.5, 1, 0))
             .answering(HttpServer::together);
     var terms = new Terms(scratch.clock());
-try (var _ = TermRunner.serveScratch(terms, scratch);
-var engine = OwnerEngine.serving(terms, scratch)) {
-return serve(engine, goesOn);
+    try (var _ = TermRunner.serveScratch(terms, scratch);
+        var engine = OwnerEngine.serving(terms, scratch)) {
+      return serve(engine, goesOn);
     }
   }
 

@@ -1,11 +1,17 @@
 package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaMember;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.properties.HasModifiers;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Host;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +20,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which package may know which. */
+/** Which package may know which, and the wall around the writer. */
 class BrokerArchitectureTest {
   private static final String ROOT = "dev.queencell.broker";
+
+  /** Nested types count too. */
+  private static final int WRITER_PUBLIC_TYPES_MAX = 20;
 
   private static final List<String> ON_ENTRIES =
       List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");
@@ -65,50 +75,24 @@ class BrokerArchitectureTest {
               Map.entry("spool", List.of("engine", "crypto", "store")),
               Map.entry("maintenance", List.of("store")),
               Map.entry("engine", List.of("store")),
-              Map.entry(
-                  "owner", List.of("writer", "retention", "rule", "journal", "engine", "store")),
+              Map.entry("owner", List.of("writer", "retention", "journal", "engine", "store")),
               Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "store")),
               Map.entry("rule", List.of("engine", "store")),
               Map.entry("retention", List.of("writer", "engine", "store")),
-              Map.entry("queues", List.of("http", "json", "writer", "journal", "engine", "store")),
+              Map.entry("queues", List.of("http", "json", "writer", "engine", "store")),
               Map.entry(
                   "groups",
-                  List.of(
-                      "http",
-                      "json",
-                      "maintenance",
-                      "writer",
-                      "rule",
-                      "journal",
-                      "engine",
-                      "store")),
+                  List.of("http", "json", "maintenance", "writer", "rule", "engine", "store")),
               Map.entry(
                   "deadletters",
-                  List.of(
-                      "http",
-                      "json",
-                      "writer",
-                      "maintenance",
-                      "journal",
-                      "engine",
-                      "crypto",
-                      "store")),
-              Map.entry("traces", List.of("http", "json", "writer", "journal", "engine", "store")),
+                  List.of("http", "json", "writer", "maintenance", "engine", "crypto", "store")),
+              Map.entry("traces", List.of("http", "json", "writer", "engine", "store")),
               Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "store")),
               Map.entry(
                   "fetch",
-                  List.of(
-                      "engine",
-                      "http",
-                      "json",
-                      "writer",
-                      "maintenance",
-                      "journal",
-                      "crypto",
-                      "store")),
+                  List.of("engine", "http", "json", "writer", "maintenance", "crypto", "store")),
               Map.entry(
-                  "ephemeral",
-                  List.of("http", "json", "writer", "maintenance", "journal", "engine", "store")),
+                  "ephemeral", List.of("http", "json", "writer", "maintenance", "engine", "store")),
               Map.entry("history", List.of("http", "json", "writer", "engine", "store")),
               Map.entry(
                   "system", List.of("http", "json", "spool", "maintenance", "engine", "store")),
@@ -162,6 +146,78 @@ class BrokerArchitectureTest {
       }
     }
     assertEquals(Set.of("EngineConfig uses " + Host.class.getName() + ".system()"), readers);
+  }
+
+  @Test
+  void theWriterHasAtMostTwentyPublicTypes() {
+    var names =
+        writerTypes().filter(BrokerArchitectureTest::isPublic).map(JavaClass::getName).toList();
+    assertTrue(names.size() <= WRITER_PUBLIC_TYPES_MAX, names.size() + " public types: " + names);
+  }
+
+  @Test
+  void theWriterHasNoPublicMutableField() {
+    var mutable =
+        writerTypes()
+            .flatMap(type -> type.getFields().stream())
+            .filter(BrokerArchitectureTest::isPublic)
+            .filter(
+                field ->
+                    !field.getModifiers().contains(JavaModifier.FINAL)
+                        || !isValue(field.getRawType()))
+            .map(JavaField::getFullName);
+    assertEquals(List.of(), mutable.toList());
+  }
+
+  /** A final field can still hold a collection or a counter, which others could change. */
+  private static boolean isValue(JavaClass type) {
+    return type.isPrimitive()
+        || type.isRecord()
+        || type.isEnum()
+        || type.isEquivalentTo(String.class)
+        || type.isEquivalentTo(Clock.class);
+  }
+
+  /** A hidden type in a signature would let a lambda or a {@code var} outside hold the memory. */
+  @Test
+  void noPublicMemberOfTheWriterTakesOrGivesItsMemory() {
+    var leaks =
+        writerTypes()
+            .filter(BrokerArchitectureTest::isPublic)
+            .flatMap(type -> type.getMembers().stream())
+            .filter(BrokerArchitectureTest::isPublic)
+            .filter(
+                member ->
+                    member.getAllInvolvedRawTypes().stream()
+                        .anyMatch(BrokerArchitectureTest::isHidden))
+            .map(JavaMember::getFullName);
+    assertEquals(List.of(), leaks.toList());
+  }
+
+  @Test
+  void nothingOutsideTheWriterDependsOnItsHiddenTypes() {
+    var users =
+        CLASSES.stream()
+            .filter(type -> !isInWriter(type))
+            .filter(type -> used(type).stream().anyMatch(BrokerArchitectureTest::isHidden))
+            .map(JavaClass::getName);
+    assertEquals(List.of(), users.toList());
+  }
+
+  private static Stream<JavaClass> writerTypes() {
+    return CLASSES.stream().filter(BrokerArchitectureTest::isInWriter);
+  }
+
+  private static boolean isInWriter(JavaClass type) {
+    return (type.getPackageName() + ".").startsWith(ROOT + ".writer.");
+  }
+
+  private static boolean isHidden(JavaClass type) {
+    return isInWriter(type) && !isPublic(type);
+  }
+
+  private static boolean isPublic(HasModifiers element) {
+    return element.getModifiers().contains(JavaModifier.PUBLIC);
   }
 
   private static Set<JavaClass> used(JavaClass type) {

@@ -1,22 +1,23 @@
 package dev.queencell.broker.engine;
 
-  /**
-   * The bounds of the writer's pause between commits.
-   *
-   * @param cpus that commits may take. A commit counts with its whole duration, because the CPU
-   *     time of PostgreSQL can't be seen from here.
-   * @param waitMsMax between the end of a commit and the next one
-   * @param pollHoldMs how long a pop without a wait may be held for the next messages
-   */
+/**
+ * The bounds of the writer's pause between commits.
+ *
+ * @param cpus that commits may take. A commit counts with its whole duration, because the CPU time
+ *     of PostgreSQL can't be seen from here.
+ * @param waitMsMax between the end of a commit and the next one
+ * @param pollHoldMs how long a pop without a wait may be held for the next messages
+ */
 public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs) {
-    public static final int PERCENT_DEFAULT = 20;
-    public static final int WAIT_MS_DEFAULT = 4;
-    public static final int POLL_HOLD_MS_DEFAULT = 50;
-    public static final PaceConfig DEFAULT = of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT);
+  public static final int PERCENT_DEFAULT = 20;
+  public static final int WAIT_MS_DEFAULT = 4;
+  public static final int POLL_HOLD_MS_DEFAULT = 50;
+  public static final PaceConfig DEFAULT =
+      of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT);
 
-    /** A share of the processors that this JVM may use. */
-    public static PaceConfig of(int percent, int waitMsMax, int pollHoldMs) {
-      return new PaceConfig(
-          Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax, pollHoldMs);
-    }
+  /** A share of the processors that this JVM may use. */
+  public static PaceConfig of(int percent, int waitMsMax, int pollHoldMs) {
+    return new PaceConfig(
+        Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax, pollHoldMs);
   }
+}

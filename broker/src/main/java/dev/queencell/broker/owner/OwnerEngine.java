@@ -122,12 +122,12 @@ public final class OwnerEngine implements Engine {
 
   @Override
   public Runnable burst() {
-return messages.burst();
-}
+    return messages.burst();
+  }
 
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
-    return messages.push( tenant, items);
+    return messages.push(tenant, items);
   }
 
   @Override
@@ -143,8 +143,8 @@ return messages.burst();
 
   @Override
   public ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
-return messages.extend(tenant, leaseId, seconds);
-}
+    return messages.extend(tenant, leaseId, seconds);
+  }
 
   @Override
   public QueueView configure(
@@ -184,13 +184,13 @@ return messages.extend(tenant, leaseId, seconds);
 
   @Override
   public Metering metering() {
-return calls.metering();
-}
+    return calls.metering();
+  }
 
   @Override
   public EngineStats stats() {
-return calls.stats();
-}
+    return calls.stats();
+  }
 
   @Override
   public void close() {

@@ -63,7 +63,7 @@ final class OwnerLoop implements Runnable {
   private final AtomicReference<CompletableFuture<Boolean>> roundTrip =
       new AtomicReference<>(new CompletableFuture<>());
 
-  OwnerLoop(Terms terms,  EngineConfig config) {
+  OwnerLoop(Terms terms, EngineConfig config) {
     this.terms = terms;
     this.runner = new TermRunner(terms, config);
     this.database = config.database();
@@ -118,7 +118,7 @@ final class OwnerLoop implements Runnable {
   void close() {
     closing.countDown();
     var term = serving;
-if (term != null) {
+    if (term != null) {
       term.end();
     }
   }
@@ -170,7 +170,7 @@ if (term != null) {
         var _ = lost.thenRun(term::end);
       }
       serve(term, openRetention(term));
-} finally {
+    } finally {
       // All that it had in memory goes before the next one is loaded.
       serving = null;
       over.countDown();
@@ -231,8 +231,8 @@ if (term != null) {
       database.primary().cutSessions();
     }
     runner.end();
-// Last, because retention's thread may wait for a work that the end has refused.
-retention.close();
+    // Last, because retention's thread may wait for a work that the end has refused.
+    retention.close();
     if (standbyAway) {
       runner.refusePushesInDoubt();
     }

@@ -30,7 +30,10 @@ record AckByCount(StreamAck ack) {
    * A cycle that kept its lease and is sent again after a lost answer names a completed message.
    */
   private boolean isRepeated(SpanCursor cursor) {
-    if (!ack.completed() || ack.transactionId() == null || ack.count() == 0 || ack.count() == Integer.MAX_VALUE) {
+    if (!ack.completed()
+        || ack.transactionId() == null
+        || ack.count() == 0
+        || ack.count() == Integer.MAX_VALUE) {
       return false;
     }
     var key = TransactionKey.of(ack.transactionId());

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * sees the append only after its commit. While nobody waits, a sealed segment costs one test for an
  * empty map. Thread-safe.
  */
-public final class AppendWatch {
+final class AppendWatch {
   /** A partition by its name, since a reader may come before the first message. */
-  public record Name(UUID tenant, String queue, String partition) {}
+  record Name(UUID tenant, String queue, String partition) {}
 
   private final Map<Name, Set<Runnable>> readers = new ConcurrentHashMap<>();
 
@@ -23,7 +23,7 @@ public final class AppendWatch {
    * queue, or when the writer ends. A reader leaves by completing {@code woken} itself. Called on
    * the writer's thread.
    */
-  public void watch(List<Name> partitions, CompletableFuture<Void> woken) {
+  void watch(List<Name> partitions, CompletableFuture<Void> woken) {
     Runnable wake = () -> woken.complete(null);
     for (var partition : partitions) {
       readers.compute(

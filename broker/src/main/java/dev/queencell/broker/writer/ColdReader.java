@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  *
  * <p>Asked by the writer's thread; one session and one thread, one read at a time.
  */
-public final class ColdReader {
+final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
 
@@ -349,7 +349,7 @@ public final class ColdReader {
   }
 
   /** Reads that wait for their turn; asked from anywhere. */
-  public int waiting() {
+  int waiting() {
     return turns.waiting();
   }
 
@@ -359,7 +359,7 @@ public final class ColdReader {
   }
 
   /** Closes the session, after the writer's thread has ended. */
-  public void close() {
+  void close() {
     unansweredIds.forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
     fetchedShares.values().forEach(Share::close);
     executor.execute(

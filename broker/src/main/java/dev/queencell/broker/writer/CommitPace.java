@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.PaceConfig;
  * also stops waiting when nothing gathers, since every client then waits for an answer before it
  * sends more. The {@link Inbox} ends a wait early for pressing work. Used by the writer's thread.
  */
-public final class CommitPace {
+final class CommitPace {
   /** The quiet time that later commits may spend. */
   private static final long CREDIT_NANOS = 50_000_000;
 
@@ -21,8 +21,6 @@ public final class CommitPace {
   private static final int FUTILE_WAITS_AFTER_BREAK = 3;
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
-
-
 
   private final PaceConfig budget;
   private long dueNanos;

@@ -11,14 +11,14 @@ import dev.queencell.broker.store.Rows.RateRow;
  * of {@link PopMatch} hands it out. The other parts of a delivery find each other here. Used by the
  * writer's thread.
  */
-public final class Deliveries {
+final class Deliveries {
   /** So many messages need not wait for the end of a window. */
   static final int WINDOW_MESSAGES = 100;
 
-  public final Leases leases = new Leases(this);
-  public final PopWaits pops = new PopWaits(this);
-  public final PopDiscovery discovery = new PopDiscovery(this);
-  public final RecentErrors errors = new RecentErrors();
+  final Leases leases = new Leases(this);
+  final PopWaits pops = new PopWaits(this);
+  final PopDiscovery discovery = new PopDiscovery(this);
+  final RecentErrors errors = new RecentErrors();
   final PopMatch match;
   final RoomWaits rooms = new RoomWaits(this);
   final OpenBudget budget = new OpenBudget(this, Runtime.getRuntime().maxMemory());
@@ -68,14 +68,14 @@ public final class Deliveries {
   }
 
   /** Takes a stored open message into the memory of its cursor. */
-  public void load(GroupCursor cursor, OpenRow row) {
+  void load(GroupCursor cursor, OpenRow row) {
     if (cursor instanceof MessageCursor messages) {
       messages.load(this, row, messageClock.now());
     }
   }
 
   /** Takes a cursor's stored deliveries into memory. */
-  public void load(GroupCursor cursor, RateRow row) {
+  void load(GroupCursor cursor, RateRow row) {
     if (cursor instanceof MessageCursor messages) {
       messages.load(row, messageClock.now());
     }
@@ -99,7 +99,7 @@ public final class Deliveries {
   }
 
   /** Lets a partition take its turn in its group, if there is anything to deliver. */
-  public void ready(GroupCursor cursor) {
+  void ready(GroupCursor cursor) {
     if (!cursor.isHeld() && (cursor.deliverable() > 0 || cursor.isBehindGap())) {
       cursor.lineUp(false);
       touch(cursor);
@@ -132,7 +132,7 @@ public final class Deliveries {
   }
 
   /** Has a partition looked at again, whatever it rested for; the caller makes it ready. */
-  public void endRest(GroupCursor cursor) {
+  void endRest(GroupCursor cursor) {
     if (cursor.rest != null) {
       cursor.rest.alarm().cancel();
       cursor.rest = null;
@@ -188,7 +188,7 @@ public final class Deliveries {
   }
 
   /** Pops that wait for room for their answer; asked from anywhere. */
-  public int popsWithoutRoom() {
+  int popsWithoutRoom() {
     return rooms.count;
   }
 }

@@ -5,10 +5,10 @@ import dev.queencell.broker.engine.Metering;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The engine's counters since the process started, over all terms. Thread-safe. */
-public final class EngineCounters {
+final class EngineCounters {
   final LongAdder pushRequests = new LongAdder();
   final LongAdder pushMessages = new LongAdder();
-  public final LongAdder popRequests = new LongAdder();
+  final LongAdder popRequests = new LongAdder();
   final LongAdder popMessages = new LongAdder();
   final LongAdder popEmpty = new LongAdder();
   final LongAdder ackRequests = new LongAdder();
@@ -16,20 +16,20 @@ public final class EngineCounters {
   final LongAdder ackFailed = new LongAdder();
   final LongAdder leasesExpired = new LongAdder();
   final LongAdder redeliveries = new LongAdder();
-  public final LongAdder coldReads = new LongAdder();
+  final LongAdder coldReads = new LongAdder();
 
-  public final LongAdder takeovers = new LongAdder();
-  public final LongAdder parked = new LongAdder();
-  public final Widths autopilotOn = new Widths();
-  public final Widths autopilotShadow = new Widths();
-  public final WorkMeters works = new WorkMeters();
-  public final TenantMeters tenants = new TenantMeters();
+  final LongAdder takeovers = new LongAdder();
+  final LongAdder parked = new LongAdder();
+  final Widths autopilotOn = new Widths();
+  final Widths autopilotShadow = new Widths();
+  final WorkMeters works = new WorkMeters();
+  final TenantMeters tenants = new TenantMeters();
   private final LongAdder commits = new LongAdder();
   private final LongAdder commitMessages = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
 
   /** What autopilot chose. */
-  public static final class Widths {
+  static final class Widths {
     private final LongAdder pops = new LongAdder();
     private final LongAdder partitions = new LongAdder();
 
@@ -38,7 +38,7 @@ public final class EngineCounters {
       partitions.add(width);
     }
 
-    public Metering.Autopilot read() {
+    Metering.Autopilot read() {
       return new Metering.Autopilot(pops.sum(), partitions.sum());
     }
   }
@@ -49,7 +49,7 @@ public final class EngineCounters {
     commitMessages.add(messages);
   }
 
-  public EngineStats snapshot(long queues, long partitions, long tailCacheBytes, long inboxBytes) {
+  EngineStats snapshot(long queues, long partitions, long tailCacheBytes, long inboxBytes) {
     return new EngineStats(
         pushRequests.sum(),
         pushMessages.sum(),
@@ -72,6 +72,4 @@ public final class EngineCounters {
         tailCacheBytes,
         inboxBytes);
   }
-
-
 }

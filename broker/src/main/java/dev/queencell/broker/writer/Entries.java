@@ -16,9 +16,9 @@ import java.util.UUID;
  * queries and state of streams. A {@link Rider} names its keys beforehand, and finds them here.
  * Used by the writer's thread, but for what says otherwise.
  */
-public final class Entries {
+final class Entries {
   /** Read from anywhere. */
-  public final EntrySums sums = new EntrySums();
+  final EntrySums sums = new EntrySums();
 
   final EntryCache cache;
   private final long epoch;
@@ -41,7 +41,7 @@ public final class Entries {
   }
 
   /** Reads the sums and the last version, before the writer starts. Reads no entry. */
-  public void load(Snapshot snapshot) throws SQLException {
+  void load(Snapshot snapshot) throws SQLException {
     version = snapshot.lastEntryVersion();
     for (var row : snapshot.entrySums()) {
       var kind = EntryKey.Kind.of(row.kind());
@@ -58,12 +58,12 @@ public final class Entries {
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
-  public Entry get(EntryKey key) {
+  Entry get(EntryKey key) {
     return cache.get(key);
   }
 
   /** Whether an entry that was read beside the writer is unchanged since. */
-  public boolean isCurrent(Entry read) {
+  boolean isCurrent(Entry read) {
     var now = get(read.key());
     return now != null
         && now.version() == read.version()
@@ -71,7 +71,7 @@ public final class Entries {
   }
 
   /** Makes or replaces an entry. */
-  public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
+  Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     var before = get(key);
     long now = commit.createdAtMicros();
     int bytes = Slice.utf8(key.key() + attributes).length() + value.length;
@@ -94,7 +94,7 @@ public final class Entries {
   }
 
   /** Gives an entry of the key-value state another expiry, and keeps its version. */
-  public Entry prolong(Entry before, long dueAtMicros) {
+  Entry prolong(Entry before, long dueAtMicros) {
     nextVersion();
     var entry =
         new Entry(
@@ -113,7 +113,7 @@ public final class Entries {
   }
 
   /** Removes the entry of a key, if it has one. */
-  public void remove(EntryKey key) {
+  void remove(EntryKey key) {
     var before = get(key);
     if (before != null) {
       nextVersion();
@@ -144,17 +144,17 @@ public final class Entries {
   }
 
   /** Read from anywhere. */
-  public NextDue nextDue(EntryKey.Kind kind) {
+  NextDue nextDue(EntryKey.Kind kind) {
     return nextDue.get(kind);
   }
 
   /** The time by which entries are due; read from anywhere. */
-  public long nowMicros() {
+  long nowMicros() {
     return clock.now();
   }
 
   /** Read from anywhere. */
-  public long cacheBytes() {
+  long cacheBytes() {
     return cache.bytes();
   }
 }

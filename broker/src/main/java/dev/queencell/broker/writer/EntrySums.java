@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** How many entries each tenant has of each kind, and their stored bytes. Thread-safe. */
-public final class EntrySums {
+final class EntrySums {
 
   private final Map<Holder, EntrySum> sums = new ConcurrentHashMap<>();
 
@@ -27,12 +27,12 @@ public final class EntrySums {
   }
 
   /** The tenants that have entries, some of them more than once. */
-  public Stream<UUID> tenants() {
+  Stream<UUID> tenants() {
     return sums.keySet().stream().map(Holder::tenant).filter(Objects::nonNull);
   }
 
   /** The sum of one tenant; of all tenants for null. */
-  public EntrySum of(UUID tenant, EntryKey.Kind kind) {
+  EntrySum of(UUID tenant, EntryKey.Kind kind) {
     return sums.getOrDefault(new Holder(tenant, kind), EntrySum.NONE);
   }
 }

@@ -14,37 +14,37 @@ import java.util.Set;
  * A consumer group on a queue: which partitions are ready for it, and who waits. Touched by its
  * queue's writer only.
  */
-public final class Group {
-  public final Queue queue;
-  public final long id;
-  public final String name;
+final class Group {
+  final Queue queue;
+  final long id;
+  final String name;
 
-  public final long createdAtMicros;
+  final long createdAtMicros;
 
   /** It has a subscription: partitions without a cursor start at their beginning. */
-  public boolean registered;
+  boolean registered;
 
   /** How it subscribed: {@code new}, {@code all} or {@code timestamp}. */
-  public String mode;
+  String mode;
 
   /** It wants the messages since then; 0 for all. */
-  public long subscribedFromMicros;
+  long subscribedFromMicros;
 
   /** It takes only the newest message of each partition. */
-  public boolean conflation;
+  boolean conflation;
 
   /**
    * Its cursors have been placed. They have not when they were deleted and its subscription stayed.
    */
-  public boolean seeded;
+  boolean seeded;
 
   /** Where its cursors belong is being read; nothing is delivered to it meanwhile. */
-  public boolean seeding;
+  boolean seeding;
 
   /** When a pop last came or ended, and when an acknowledgement last came; 0: not in this term. */
-  public long lastPopMicros;
+  long lastPopMicros;
 
-  public long lastAckMicros;
+  long lastAckMicros;
 
   /** Its last pop took a message that had waited for long: pacing must not slow its consumers. */
   boolean behind;
@@ -53,7 +53,7 @@ public final class Group {
   int seedings;
 
   /** Cursors with something to deliver, in turn. May hold some that are not any more. */
-  public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
+  final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
   /** Pops on the whole queue, in order of arrival. */
   final LinkedHashSet<PopWork> parked = new LinkedHashSet<>();
@@ -78,7 +78,7 @@ public final class Group {
   /** Open messages in all partitions, see {@link OpenBudget}. */
   int openMessages;
 
-  public Group(Queue queue, GroupRow row) {
+  Group(Queue queue, GroupRow row) {
     this.queue = queue;
     this.id = row.id();
     this.name = row.name();
@@ -109,7 +109,7 @@ public final class Group {
   }
 
   /** The pops that wait in the group. */
-  public List<PopWork> waiting() {
+  List<PopWork> waiting() {
     var all = new ArrayList<>(parked);
     pinned.values().forEach(all::addAll);
     return all;

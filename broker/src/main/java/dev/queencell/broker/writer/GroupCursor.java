@@ -14,15 +14,15 @@ import java.util.UUID;
  * one subclass, which {@link #of} chooses; the rest of the writer knows only this interface.
  * Touched by the writer's thread only.
  */
-public abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
-  public final Group group;
-  public final Partition partition;
+abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
+  final Group group;
+  final Partition partition;
 
   /** The group needs no segment up to this offset. */
-  public long committed;
+  long committed;
 
   /** Number of the last write of the stored row; 0: there is none yet. */
-  public int revision;
+  int revision;
 
   /** Stands in the group's ready list. */
   boolean inReady;
@@ -122,7 +122,7 @@ public abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */
-  public boolean isGathering() {
+  boolean isGathering() {
     return rest != null && rest.why() == CursorRest.Why.WINDOW;
   }
 
@@ -173,7 +173,7 @@ public abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   abstract int waitingCount();
 
   /** Messages that are leased and not completed. */
-  public abstract long processing();
+  abstract long processing();
 
   /** The oldest message that is not completed; the partition's end without one. */
   abstract long firstPending();
@@ -229,7 +229,7 @@ public abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   abstract void reset(Deliveries delivery, long newCommitted, long sinceMicros);
 
   /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */
-  public abstract void reconsider(Deliveries delivery);
+  abstract void reconsider(Deliveries delivery);
 
   /** Lets go of leases and alarms, and writes nothing: the group or the queue is deleted. */
   abstract void discard(Deliveries delivery);
@@ -242,5 +242,5 @@ public abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   abstract void write(Commit rows, long nanoTime);
 
   /** Takes on what the stored row says beside offset and revision. */
-  public abstract void load(Deliveries delivery, CursorRow row);
+  abstract void load(Deliveries delivery, CursorRow row);
 }

@@ -13,7 +13,7 @@ import java.util.List;
  * PostgreSQL beside the writer; until then the cursors stand, unwritten, at the end. Used by the
  * writer's thread.
  */
-public final class GroupStart {
+final class GroupStart {
   static final String NEW = "new";
   static final String ALL = "all";
   static final String TIMESTAMP = "timestamp";
@@ -188,14 +188,14 @@ public final class GroupStart {
   }
 
   /** Says anew since when a group wants messages; moves no cursor. */
-  public static void resubscribe(Deliveries delivery, Group group, Instant from) {
+  static void resubscribe(Deliveries delivery, Group group, Instant from) {
     group.mode = TIMESTAMP;
     group.subscribedFromMicros = micros(from);
     delivery.commit.rows().groups.add(group.toRow());
   }
 
   /** The first microsecond at or after an instant, within what PostgreSQL and the wire can hold. */
-  public static long micros(Instant instant) {
+  static long micros(Instant instant) {
     long seconds = Math.clamp(instant.getEpochSecond(), 0, SECONDS_MAX);
     return seconds * 1_000_000L + (instant.getNano() + 999) / 1_000;
   }

@@ -204,4 +204,3 @@ record GroupStates(Writer writer) {
         .toList();
   }
 }
-

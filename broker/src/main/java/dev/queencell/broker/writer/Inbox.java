@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  *
  * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
  */
-public final class Inbox {
+final class Inbox {
   /** The bounds of one tenant's turn. */
   private static final int TURN_WORKS = 64;
 
@@ -157,7 +157,7 @@ public final class Inbox {
   }
 
   /** A caller has several works: the writer is not woken for the first one, see {@link #goOn}. */
-  public void holdOn() {
+  void holdOn() {
     lock.lock();
     try {
       held++;
@@ -167,7 +167,7 @@ public final class Inbox {
   }
 
   /** Ends the burst that {@link #holdOn} began. */
-  public void goOn() {
+  void goOn() {
     lock.lock();
     try {
       held--;
@@ -247,7 +247,7 @@ public final class Inbox {
   }
 
   /** Takes no more; returns what was waiting. */
-  public List<Work> close() {
+  List<Work> close() {
     lock.lock();
     try {
       closed = true;

@@ -19,17 +19,17 @@ import java.util.UUID;
  *
  * <p>A lease that was loaded from PostgreSQL has no keys until they are read back.
  */
-public final class Lease {
+final class Lease {
   /** From here on a map of first offsets is cheaper than scanning. */
   private static final int SCAN_MAX = 64;
 
-  public final UUID id;
-  public final long end;
-  public long deadlineNanos;
+  final UUID id;
+  final long end;
+  long deadlineNanos;
   Alarms.Alarm<Runnable> alarm;
 
   /** Who popped; null for a lease that was loaded, since no row stores it. */
-  public Caller holder;
+  Caller holder;
 
   /** It is in memory only, see {@link Leases}. */
   boolean unwritten;
@@ -46,7 +46,7 @@ public final class Lease {
   private int hint;
   private Map<TransactionKey, Integer> firstIndex;
 
-  public Lease(UUID id, long end, long deadlineNanos) {
+  Lease(UUID id, long end, long deadlineNanos) {
     this.id = id;
     this.end = end;
     this.deadlineNanos = deadlineNanos;

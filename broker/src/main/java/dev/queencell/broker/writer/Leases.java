@@ -13,7 +13,7 @@ import java.util.UUID;
  * that most never do: an acknowledgement that comes before saves a row and often a commit, and a
  * crash before frees what was leased. Used by the writer's thread.
  */
-public final class Leases {
+final class Leases {
   /** The age at which a relaxed lease is written. */
   private static final long YOUNG_NANOS = 500_000_000L;
 
@@ -97,7 +97,7 @@ public final class Leases {
   }
 
   /** Moves the ends of a lease on, never back. */
-  public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
+  ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
     for (var cursor : held(tenant, leaseId)) {

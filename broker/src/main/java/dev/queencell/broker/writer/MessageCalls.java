@@ -32,7 +32,6 @@ public final class MessageCalls {
   private final EngineCounters counters;
   private final PopCalls pops;
 
-
   private record Key(String partitionId, String leaseId) {}
 
   public MessageCalls(WriterCalls calls) {
@@ -54,7 +53,7 @@ public final class MessageCalls {
 
   /** Starts a push. The items of one whose commit takes too long are answered as in doubt. */
   public CompletableFuture<List<PushOutcome>> push(UUID tenant, List<PushItem> items) {
-var term = terms.required();
+    var term = terms.required();
     counters.pushRequests.increment();
     var answer = term.start(new PushWork(tenant, items));
     // The watch outlives the answer by a moment, and so must not hold the payloads.
@@ -68,7 +67,7 @@ var term = terms.required();
         });
   }
 
-/** Starts a pop. Between terms it waits for the next one. */
+  /** Starts a pop. Between terms it waits for the next one. */
   public PopTicket pop(PopRequest request) {
     counters.popRequests.increment();
     if (terms.role() == Role.STANDBY) {
@@ -93,7 +92,9 @@ var term = terms.required();
     return calls.onWriter(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded));
   }
 
-  /** Starts acknowledgements. Those of one partition and lease are decided together, as one work. */
+  /**
+   * Starts acknowledgements. Those of one partition and lease are decided together, as one work.
+   */
   public CompletableFuture<List<AckOutcome>> ack(UUID tenant, String group, List<AckItem> items) {
     counters.ackRequests.increment();
     counters.ackMessages.add(items.size());

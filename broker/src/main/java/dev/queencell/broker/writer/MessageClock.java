@@ -7,14 +7,14 @@ import dev.queencell.broker.engine.Clock;
  * the wall clock, or behind the newest time ever given out, and advances with the monotonic clock:
  * a jump of the wall clock changes nothing. Used by one thread.
  */
-public final class MessageClock {
+final class MessageClock {
   private final Clock clock;
   private final long baseMicros;
   private final long baseNanos;
   private long last;
 
   /** Starts now, or after the newest time that was given out. */
-  public MessageClock(Clock clock, long newestMicros) {
+  MessageClock(Clock clock, long newestMicros) {
     this.clock = clock;
     baseMicros = Math.max(clock.wallMicros(), newestMicros + 1);
     baseNanos = clock.nanoTime();
@@ -22,7 +22,7 @@ public final class MessageClock {
   }
 
   /** A time above every one before. */
-  public long stamp(long nanoTime) {
+  long stamp(long nanoTime) {
     last = Math.max(last + 1, baseMicros + (nanoTime - baseNanos) / 1_000);
     return last;
   }

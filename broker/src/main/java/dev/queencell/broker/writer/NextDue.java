@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * expiries cost no other memory. The writer brings an instant forward; one other thread waits for
  * the first one and reads the due rows. Thread-safe.
  */
-public final class NextDue {
+final class NextDue {
   private record Look(long atMicros, UUID tenant) {}
 
   private final MessageClock clock;
@@ -29,7 +29,7 @@ public final class NextDue {
   }
 
   /** A durable entry of a tenant may be due at this instant. */
-  public synchronized void notAfter(UUID tenant, long micros) {
+  synchronized void notAfter(UUID tenant, long micros) {
     var before = byTenant.get(tenant);
     if (micros >= (before == null ? Entry.NEVER : before.atMicros)) {
       return;
@@ -46,7 +46,7 @@ public final class NextDue {
   }
 
   /** The first of the instants; {@link Entry#NEVER} without one. */
-  public synchronized long firstMicros() {
+  synchronized long firstMicros() {
     return byTime.isEmpty() ? Entry.NEVER : byTime.first().atMicros;
   }
 
@@ -56,7 +56,7 @@ public final class NextDue {
    *
    * @param lateMicros how long due entries may gather
    */
-  public synchronized List<UUID> take(int tenantsMax, long lateMicros, long waitMicrosMax)
+  synchronized List<UUID> take(int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
     long end = clock.now() + waitMicrosMax;
     for (long now = clock.now(); firstMicros() > now - lateMicros; now = clock.now()) {

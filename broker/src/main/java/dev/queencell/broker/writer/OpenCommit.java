@@ -14,10 +14,10 @@ import java.util.function.Consumer;
  * The commit that is being filled: its rows, the time of its messages, what of the memory is to be
  * written with it, and who is answered once it is durable. Used by the writer's thread.
  */
-public final class OpenCommit {
+final class OpenCommit {
   private static final int CHECKPOINT_ROWS_MAX = 10_000;
 
-  public final Sealing sealing;
+  final Sealing sealing;
 
   /** Messages that it appends. */
   int messagesAppended;
@@ -43,12 +43,12 @@ public final class OpenCommit {
     this.later = later;
   }
 
-  public Commit rows() {
+  Commit rows() {
     return rows;
   }
 
   /** The time of the messages that it appends. */
-  public long createdAtMicros() {
+  long createdAtMicros() {
     return createdAtMicros;
   }
 
@@ -56,7 +56,7 @@ public final class OpenCommit {
     createdAtMicros = micros;
   }
 
-  public UUID mint() {
+  UUID mint() {
     return mint.next(createdAtMicros);
   }
 
@@ -73,7 +73,7 @@ public final class OpenCommit {
   }
 
   /** Writes a cursor as it is when the commit is closed. */
-  public void dirty(GroupCursor cursor) {
+  void dirty(GroupCursor cursor) {
     cursor.partition.usedAtSeconds = (int) (createdAtMicros / 1_000_000);
 
     if (!cursor.dirty) {
@@ -110,7 +110,7 @@ public final class OpenCommit {
   }
 
   /** The partition's stored next offset is behind what its segments say. */
-  public void checkpointDue(Partition partition) {
+  void checkpointDue(Partition partition) {
     if (!partition.checkpointDue) {
       partition.checkpointDue = true;
       checkpointDue.add(partition);

@@ -15,18 +15,18 @@ import java.util.UUID;
  * A partition in memory: its watermarks, the segments of it that are cached, and the cursors of the
  * groups that read it. Touched by its queue's writer only.
  */
-public final class Partition {
+final class Partition {
   private static final GroupCursor[] NO_CURSORS = {};
 
-  public final Queue queue;
-  public final long id;
-  public final String name;
-  public final long createdAtMicros;
+  final Queue queue;
+  final long id;
+  final String name;
+  final long createdAtMicros;
 
   /** Oldest kept offset and next offset to give; the latter counts messages of the open commit. */
-  public long firstOffset;
+  long firstOffset;
 
-  public long nextOffset;
+  long nextOffset;
 
   /** Messages gathered for the commit that is being filled; null when there are none. */
   OpenSegment open;
@@ -71,7 +71,7 @@ public final class Partition {
   /** Times of the oldest kept message, not younger than it is, and of the newest ever. */
   long oldestAtMicros;
 
-  public long newestAtMicros;
+  long newestAtMicros;
 
   /** The next look of retention at the partition, by the message clock; or null. */
   Alarms.Alarm<Partition> due;
@@ -84,7 +84,7 @@ public final class Partition {
    */
   private List<Segment> cached = Collections.emptyList();
 
-  public Partition(Queue queue, long id, String name, long createdAtMicros, Contents contents) {
+  Partition(Queue queue, long id, String name, long createdAtMicros, Contents contents) {
     this.queue = queue;
     this.id = id;
     this.name = name;
@@ -121,18 +121,18 @@ public final class Partition {
   }
 
   /** Changes the dead-letter counts of the partition and its queue. */
-  public void addDeadLetters(long more) {
+  void addDeadLetters(long more) {
     deadLetters += more;
     queue.deadLetters.addAndGet(more);
   }
 
   /** The offset behind its sealed segments: messages of an open segment are not counted. */
-  public long sealedEnd() {
+  long sealedEnd() {
     return open == null ? nextOffset : Math.max(firstOffset, open.base);
   }
 
   /** Where its segments are. */
-  public Source source() {
+  Source source() {
     return new Source(id, queue.slotMax);
   }
 
@@ -154,17 +154,17 @@ public final class Partition {
     return true;
   }
 
-  public UUID uuid() {
+  UUID uuid() {
     return new PartitionId(queue.id, id).toUuid();
   }
 
   /** The cursor of a group, or null. */
-  public GroupCursor cursor(Group group) {
+  GroupCursor cursor(Group group) {
     int at = cursorsBefore(group);
     return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
   }
 
-  public GroupCursor addCursor(Group group, long committed) {
+  GroupCursor addCursor(Group group, long committed) {
     int at = cursorsBefore(group);
     var grown = Arrays.copyOf(cursors, cursors.length + 1);
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
@@ -188,17 +188,17 @@ public final class Partition {
     return low;
   }
 
-  public void removeCursor(GroupCursor cursor) {
+  void removeCursor(GroupCursor cursor) {
     cursor.gone = true;
     cursors = Arrays.stream(cursors).filter(c -> c != cursor).toArray(GroupCursor[]::new);
   }
 
-  public GroupCursor[] cursors() {
+  GroupCursor[] cursors() {
     return cursors;
   }
 
   /** The cached segment that holds an offset, or null. */
-  public Segment cachedAt(long offset) {
+  Segment cachedAt(long offset) {
     int at = indexBefore(offset + 1);
     if (at < 0) {
       return null;

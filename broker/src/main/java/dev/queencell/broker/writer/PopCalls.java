@@ -9,10 +9,7 @@ import java.util.function.Consumer;
  * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
  * did not reach its consumer. Thread-safe.
  */
-public record PopCalls(Terms terms, WriterCalls calls)
-    implements PopWork.Calls {
-
-
+record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
 
   @Override
   public Clock clock() {

@@ -16,7 +16,7 @@ import java.util.UUID;
  * such a pop the higher {@code priority} comes first, and of equal ones that which was served
  * longest ago. Used by the writer's thread.
  */
-public final class PopDiscovery {
+final class PopDiscovery {
 
   private static final Comparator<Group> BY_RANK =
       Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
@@ -91,7 +91,7 @@ public final class PopDiscovery {
   }
 
   /** How many discovery pops wait for a group. */
-  public int waitingFor(Group group) {
+  int waitingFor(Group group) {
     int count = 0;
     for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Set.of())) {
       count += group.name.equals(pop.request.group()) && group.queue.matches(pop.request) ? 1 : 0;
@@ -110,7 +110,7 @@ public final class PopDiscovery {
   }
 
   /** Has all pops of a tenant looked after. */
-  public void touch(UUID tenant) {
+  void touch(UUID tenant) {
     if (waiting.containsKey(tenant)) {
       dueOf(tenant).everything = true;
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** Begins and ends the waits of pops. Used by the writer's thread. */
-public final class PopWaits {
+final class PopWaits {
   /** A pop whose time is over while it waits for reads or a fuller batch gets what there is. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
@@ -110,7 +110,7 @@ public final class PopWaits {
   }
 
   /** A pop waits no more. */
-  public void leave(PopWork pop) {
+  void leave(PopWork pop) {
     pop.reads.end(delivery.reader);
     delivery.rooms.leave(pop);
     if (pop.group == null && delivery.discovery.leave(pop)) {
@@ -148,7 +148,7 @@ public final class PopWaits {
   }
 
   /** Answers waiting pops without messages. */
-  public void endEmpty(List<PopWork> pops) {
+  void endEmpty(List<PopWork> pops) {
     for (var pop : pops) {
       leave(pop);
       pop.endEmpty();

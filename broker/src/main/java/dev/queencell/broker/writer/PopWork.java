@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * A pop, waiting or served. The writer serves it while its client may end or cancel it: one atomic
  * state decides who was first.
  */
-public final class PopWork extends Work implements PopTicket {
+final class PopWork extends Work implements PopTicket {
   /** How long before the client's own deadline it is answered. */
   private static final long ANSWER_EARLY_NANOS = 10_000_000;
 
@@ -48,7 +48,7 @@ public final class PopWork extends Work implements PopTicket {
     DONE
   }
 
-  public final PopRequest request;
+  final PopRequest request;
   final long cameNanos;
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
@@ -95,7 +95,7 @@ public final class PopWork extends Work implements PopTicket {
    * Waits on for the next term: there is none now, or the last one has ended. One without a wait of
    * its own is refused should that take too long.
    */
-  public void waitForTerm() {
+  void waitForTerm() {
     CompletableFuture<?> next;
     synchronized (this) {
       if (nextTerm != null || inDoubt || !untake()) {
@@ -140,7 +140,7 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   /** Leaves the place where it waits for a term, if it does. */
-  public void stopWaitingForTerm() {
+  void stopWaitingForTerm() {
     CompletableFuture<?> left;
     synchronized (this) {
       left = nextTerm;
@@ -151,7 +151,7 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   /** The commit that served it is in doubt. */
-  public void doubted() {
+  void doubted() {
     inDoubt = true;
   }
 
@@ -234,7 +234,7 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   /** Ends it without messages; false when it is being served or over. */
-  public boolean endEmpty() {
+  boolean endEmpty() {
     boolean ended = state.compareAndSet(State.WAITING, State.DONE);
     if (ended) {
       future.complete(nothing());

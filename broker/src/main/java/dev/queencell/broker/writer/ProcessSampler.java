@@ -10,7 +10,7 @@ import java.util.function.IntSupplier;
  * cell has no samples, and needs none. Used by the writer's thread; {@link #minute()} is for
  * everybody.
  */
-public final class ProcessSampler {
+final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;
   private static final double NANOS_PER_SECOND = 1e9;
 
@@ -48,7 +48,7 @@ public final class ProcessSampler {
   }
 
   /** The newest minute in which the writer has written its counts; 0 for none. */
-  public int minute() {
+  int minute() {
     return minute;
   }
 

@@ -20,7 +20,7 @@ import java.util.UUID;
  * request's own earlier items always, against the window when the queue has one. Where memory does
  * not know a key it is read first; the whole work waits for that and then starts anew, in order.
  */
-public final class PushWork extends WriterWork<List<PushOutcome>> {
+final class PushWork extends WriterWork<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
   private final List<PushItem> items;
@@ -36,8 +36,6 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
 
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
-
-
 
   PushWork(UUID tenant, List<PushItem> items) {
     super(tenant);

@@ -20,24 +20,24 @@ import java.util.concurrent.atomic.AtomicLong;
  * A queue in memory: its options, partitions and groups. Only the writer's thread touches it;
  * identity and tenant are fixed and may be read anywhere.
  */
-public final class Queue {
+final class Queue {
   /** Identity: never the name alone. */
-  public record Key(UUID tenant, String name) {}
+  record Key(UUID tenant, String name) {}
 
-  public final long id;
-  public final Key key;
+  final long id;
+  final Key key;
 
-  public final Map<String, Partition> partitions = new HashMap<>();
-  public final Map<Long, Partition> partitionsById = new HashMap<>();
-  public final Map<String, Group> groups = new HashMap<>();
+  final Map<String, Partition> partitions = new HashMap<>();
+  final Map<Long, Partition> partitionsById = new HashMap<>();
+  final Map<String, Group> groups = new HashMap<>();
 
   /** It is only popped from, see {@link QueueDirectory#awaited}. */
-  public boolean awaited;
+  boolean awaited;
 
   long createdAtMicros;
-  public String namespace;
-  public String task;
-  public QueueOptions options;
+  String namespace;
+  String task;
+  QueueOptions options;
 
   final QueueSize size = new QueueSize(this);
 
@@ -58,7 +58,7 @@ public final class Queue {
   short hashSlotMax;
 
   /** Dead letters of all its partitions; counted with every change, read by the metrics. */
-  public final AtomicLong deadLetters = new AtomicLong();
+  final AtomicLong deadLetters = new AtomicLong();
 
   /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
   long deadLetterBytes;
@@ -119,7 +119,7 @@ public final class Queue {
   }
 
   /** Everybody who waits for messages of it. */
-  public List<PopWork> waiting() {
+  List<PopWork> waiting() {
     var all = new ArrayList<PopWork>();
     groups.values().forEach(group -> all.addAll(group.waiting()));
     return all;
@@ -138,7 +138,7 @@ public final class Queue {
   }
 
   /** The stored bytes of the messages of all partitions. */
-  public long retainedBytes() {
+  long retainedBytes() {
     long bytes = copyBytes;
     for (var partition : partitions.values()) {
       bytes += partition.retainedBytes;

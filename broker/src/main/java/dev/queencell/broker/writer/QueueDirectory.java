@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * The queues, with their partitions and groups, by name and number. What does not exist is created
  * here, in memory and in the open commit at once. Used by the writer's thread.
  */
-public final class QueueDirectory {
+final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
       QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
 
@@ -51,16 +51,16 @@ public final class QueueDirectory {
     this.tenants = tenants;
   }
 
-  public Collection<Queue> queues() {
+  Collection<Queue> queues() {
     return all.all();
   }
 
-  public Collection<Queue> queuesOf(UUID tenant) {
+  Collection<Queue> queuesOf(UUID tenant) {
     return queues.of(tenant);
   }
 
   /** The queues of one tenant that may have groups: with those that are only awaited. */
-  public List<Queue> poppedOf(UUID tenant) {
+  List<Queue> poppedOf(UUID tenant) {
     return Stream.concat(queuesOf(tenant).stream(), awaited.of(tenant).stream()).toList();
   }
 
@@ -75,12 +75,12 @@ public final class QueueDirectory {
   }
 
   /** A queue, or null. */
-  public Queue find(UUID tenant, String name) {
+  Queue find(UUID tenant, String name) {
     return queues.find(tenant, name);
   }
 
   /** A tenant's partition by its id; null when the tenant has no such partition. */
-  public Partition find(UUID tenant, PartitionId id) {
+  Partition find(UUID tenant, PartitionId id) {
     var queue = all.find(tenant, id.queue());
     return queue == null ? null : queue.partitionsById.get(id.partition());
   }
@@ -132,7 +132,7 @@ public final class QueueDirectory {
   }
 
   /** Nobody awaits a queue any more. */
-  public void forget(Queue queue) {
+  void forget(Queue queue) {
     uncount(queue);
     awaited.remove(queue);
     history.drop(queue);
@@ -174,7 +174,7 @@ public final class QueueDirectory {
   }
 
   /** Takes a stored queue into memory. */
-  public Queue load(QueueRow row) {
+  Queue load(QueueRow row) {
     var queue = newQueue(row.id(), row.tenant(), row.name());
     queue.mayBeIn(row.slotMax(), row.hashSlotMax());
     queue.awaited = row.awaited();
@@ -229,7 +229,7 @@ public final class QueueDirectory {
     return partition;
   }
 
-  public void add(Partition partition) {
+  void add(Partition partition) {
     partition.queue.partitions.put(partition.name, partition);
     partition.queue.partitionsById.put(partition.id, partition);
     partitionCount++;
@@ -246,7 +246,7 @@ public final class QueueDirectory {
   }
 
   /** A group, created without a subscription when it is new. */
-  public Group group(Queue queue, String name) {
+  Group group(Queue queue, String name) {
     var group = queue.groups.get(name);
     if (group == null) {
       long now = commit.createdAtMicros();
@@ -258,21 +258,21 @@ public final class QueueDirectory {
   }
 
   /** Whether a queue has a group of this name, or its tenant may have one more. */
-  public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
+  boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
     return name.equals(PopRequest.QUEUE_MODE)
         || (queue != null && queue.groups.containsKey(name))
         || all.sums.of(tenant).groups() < groupsMax;
   }
 
   /** Takes a new or a stored group into memory. */
-  public Group add(Queue queue, GroupRow row) {
+  Group add(Queue queue, GroupRow row) {
     var group = queue.add(row);
     all.sums.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
     return group;
   }
 
   /** Takes a group out of memory. */
-  public void remove(Group group) {
+  void remove(Group group) {
     group.queue.groups.remove(group.name);
     all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
   }
@@ -285,7 +285,7 @@ public final class QueueDirectory {
   }
 
   /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
-  public void addDeadLetterBytes(Queue queue, long more) {
+  void addDeadLetterBytes(Queue queue, long more) {
     queue.deadLetterBytes += more;
     all.sums.addDeadLetterBytes(queue.key.tenant(), more);
   }
@@ -298,7 +298,7 @@ public final class QueueDirectory {
   }
 
   /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
-  public void resubscribe(Group gone) {
+  void resubscribe(Group gone) {
     var row =
         new GroupRow(
             all.nextGroupId(),

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  *
  * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
  */
-public final class QueueMinutes {
+final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
   private static final int STEP_ROWS = 500;
   private static final long STEP_PAUSE_NANOS = 50_000_000;
@@ -104,7 +104,7 @@ public final class QueueMinutes {
   }
 
   /** Puts what was counted into the open commit, begins anew, and tells of how many queues. */
-  public int flush() {
+  int flush() {
     int queues = close();
     write(closed.size());
     return queues;
@@ -163,7 +163,7 @@ public final class QueueMinutes {
   }
 
   /** What is counted but not written, of some queues. */
-  public Unwritten snapshot(Predicate<Queue> wanted) {
+  Unwritten snapshot(Predicate<Queue> wanted) {
     var counted = new ArrayList<Counted>();
     closed.forEach(
         (queue, row) -> {
@@ -199,7 +199,7 @@ public final class QueueMinutes {
   }
 
   /** The newest minute that was written. */
-  public LastMinute lastMinute() {
+  LastMinute lastMinute() {
     var written = last;
     var queues = new ArrayList<QueueMinute>();
     written

@@ -18,10 +18,10 @@ import tools.jackson.databind.node.ObjectNode;
  * What management asks of a queue, run on the writer. Counts come from watermarks: their cost
  * follows the number of partitions, never the number of messages.
  */
-public final class QueueTasks {
+final class QueueTasks {
   private QueueTasks() {}
 
-  public static QueueView configure(
+  static QueueView configure(
       Writer writer,
       UUID tenant,
       String name,
@@ -81,7 +81,7 @@ public final class QueueTasks {
     return sent == null || sent.isEmpty() ? fallback : sent;
   }
 
-  public static boolean delete(Writer writer, UUID tenant, String name) throws SQLException {
+  static boolean delete(Writer writer, UUID tenant, String name) throws SQLException {
     var queue = writer.directory.find(tenant, name);
     if (queue == null) {
       return false;
@@ -96,7 +96,7 @@ public final class QueueTasks {
     return true;
   }
 
-  public static QueueView view(Queue queue, String groupName, boolean withPartitions) {
+  static QueueView view(Queue queue, String groupName, boolean withPartitions) {
     long retained = 0;
     long pending = 0;
     long processing = 0;

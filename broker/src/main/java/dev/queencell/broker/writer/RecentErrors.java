@@ -10,7 +10,7 @@ import java.util.UUID;
  * PostgreSQL. Each tenant has its own few places, so a tenant's failures displace no other tenant's
  * errors. Used by the writer's thread.
  */
-public final class RecentErrors {
+final class RecentErrors {
   static final int ERRORS_PER_TENANT_MAX = 64;
   static final int TEXT_CHARS_MAX = 300;
 
@@ -22,7 +22,7 @@ public final class RecentErrors {
    *
    * @param moves of the cursor at the failure; a later seek makes the error obsolete
    */
-  public record Failure(long offset, String text, long atMicros, int moves) {}
+  record Failure(long offset, String text, long atMicros, int moves) {}
 
   private record Place(long groupId, long partitionId) {
     static Place of(GroupCursor cursor) {
@@ -46,7 +46,7 @@ public final class RecentErrors {
   }
 
   /** The last failure of a message that the cursor has yet to complete; null when none is known. */
-  public Failure of(GroupCursor cursor) {
+  Failure of(GroupCursor cursor) {
     var own = byTenant.get(cursor.group.queue.key.tenant());
     var failure = own == null ? null : own.get(Place.of(cursor));
     boolean current =

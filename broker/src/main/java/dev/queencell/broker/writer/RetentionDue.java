@@ -21,7 +21,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  * are, beside the writer, and deletes afterwards what is dead. The new first offset is durable
  * before the first row goes. Used by the writer's thread.
  */
-public final class RetentionDue {
+final class RetentionDue {
 
   private static final long MICROS = 1_000_000L;
   private static final long SECONDS_PER_DAY = 86_400L;
@@ -36,7 +36,7 @@ public final class RetentionDue {
   private final Alarms<Partition> due = new Alarms<>();
 
   /** Partitions that are due for the cleanup; some may be in use again. */
-  public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
+  final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
 
   private volatile long nextMicros = Long.MAX_VALUE;
 
@@ -48,7 +48,7 @@ public final class RetentionDue {
    *
    * @param start as it was when they died
    */
-  public record Dead(Partition partition, Start start) {}
+  record Dead(Partition partition, Start start) {}
 
   RetentionDue(Deliveries delivery, DedupBudget windows, RetentionConfig config) {
     this.commit = delivery.commit;
@@ -60,12 +60,12 @@ public final class RetentionDue {
   }
 
   /** When the next partition is due, by the message clock; read from anywhere. */
-  public long nextMicros() {
+  long nextMicros() {
     return nextMicros;
   }
 
   /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
-  public void watch(Partition partition) {
+  void watch(Partition partition) {
     if (partition.due == TAKEN || partition.waitsForGroup) {
       return;
     }
@@ -94,7 +94,7 @@ public final class RetentionDue {
   }
 
   /** A group has completed something: old segments may have waited for that. */
-  public void completed(Partition partition) {
+  void completed(Partition partition) {
     if (partition.queue.retention.completedSeconds() > 0 && partition.waitsForGroup) {
       watchAnew(partition);
     }
@@ -135,7 +135,7 @@ public final class RetentionDue {
    * Takes out partitions of which something is old enough, up to a number. Each must come back, to
    * {@link #expire} or {@link #leave}.
    */
-  public List<Partition> take(int partitionsMax) {
+  List<Partition> take(int partitionsMax) {
     var taken = new ArrayList<Partition>();
     long now = commit.createdAtMicros();
     while (taken.size() < partitionsMax) {
@@ -202,7 +202,7 @@ public final class RetentionDue {
   }
 
   /** Where what is kept of a partition begins. */
-  public static Start start(Partition partition) {
+  static Start start(Partition partition) {
     return new Start(partition.id, partition.firstOffset, partition.queue.slotMax);
   }
 
@@ -213,7 +213,7 @@ public final class RetentionDue {
    * @param heads the oldest segments of each, which may not be all
    * @return all whose dead rows are to be deleted
    */
-  public List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
+  List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
     long now = commit.createdAtMicros();
     var dead = new ArrayList<Dead>();
     for (var partition : partitions) {
@@ -300,7 +300,7 @@ public final class RetentionDue {
   }
 
   /** The dead rows of partitions have been deleted. */
-  public void swept(List<Dead> dead) {
+  void swept(List<Dead> dead) {
     for (var one : dead) {
       var partition = one.partition();
       if (partition.firstOffset == one.start().firstOffset() && directory.isThere(partition)) {
@@ -312,7 +312,7 @@ public final class RetentionDue {
   }
 
   /** A partition that was taken has nothing to expire for now. */
-  public void leave(Partition partition) {
+  void leave(Partition partition) {
     partition.due = null;
     watch(partition);
   }
@@ -321,7 +321,7 @@ public final class RetentionDue {
    * Removes those of the partitions that are still unused and have neither dead letters nor a
    * stream's state.
    */
-  public int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
+  int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
     long now = commit.createdAtMicros();
     int removed = 0;
     for (var partition : partitions) {

@@ -12,7 +12,7 @@ import dev.queencell.broker.store.Slice;
  *
  * <p>Whoever appends on the writer asks {@link #refusal} first; {@link Writer#append} seals.
  */
-public final class Sealing {
+final class Sealing {
   private static final String NO_KEY =
       "the queue is encrypted (encryptionEnabled) and this broker has no QUEEN_ENCRYPTION_KEY";
 
@@ -80,13 +80,13 @@ public final class Sealing {
   }
 
   /** A stored payload as its producer sent it, before it is appended anew. */
-  public Slice opened(Slice payload) {
+  Slice opened(Slice payload) {
     var plain = cipher.open(payload.array(), payload.offset(), payload.length());
     return plain == null ? payload : Slice.of(plain);
   }
 
   /** A value that belongs to no queue, as it is stored: sealed whenever this broker has a key. */
-  public byte[] sealedIfPossible(Slice value) {
+  byte[] sealedIfPossible(Slice value) {
     return (cipher.loaded() ? sealed(value) : value).toBytes();
   }
 

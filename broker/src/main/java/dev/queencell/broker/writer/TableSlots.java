@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.Set;
 
 /** Which slot of each ring the writer writes to. Used by the writer's thread. */
-public final class TableSlots {
+final class TableSlots {
   private final Map<Ring, Short> slots = new EnumMap<>(Ring.class);
   private final Set<Ring> written = EnumSet.noneOf(Ring.class);
 
   /** The slot for a row that is about to be written; for no ring, the one that keeps. */
-  public short slot(Ring ring) {
+  short slot(Ring ring) {
     if (ring == null) {
       return Ring.KEPT;
     }
@@ -21,13 +21,13 @@ public final class TableSlots {
   }
 
   /** From here on a ring is written elsewhere. */
-  public void moveOn(Ring ring, short slot) {
+  void moveOn(Ring ring, short slot) {
     slots.put(ring, slot);
     written.remove(ring);
   }
 
   /** Whether anything has gone to a ring since it moved on. */
-  public boolean isWritten(Ring ring) {
+  boolean isWritten(Ring ring) {
     return written.contains(ring);
   }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
  * {@link #TENANTS_MAX} tenants have counters of their own, all others share one set: so their
  * memory is bounded, and no counter ever goes back. Thread-safe.
  */
-public final class TenantMeters {
+final class TenantMeters {
   /** Tenants with counters of their own, at about 300 bytes each. */
   static final int TENANTS_MAX = 100_000;
 
@@ -50,7 +50,7 @@ public final class TenantMeters {
   }
 
   /** All series by label. */
-  public Map<String, Metering.TenantCounts> read() {
+  Map<String, Metering.TenantCounts> read() {
     var all = new HashMap<String, Metering.TenantCounts>();
     own.forEach((tenant, counters) -> all.put(tenant.toString(), counters.read()));
     if (own.size() >= TENANTS_MAX) {

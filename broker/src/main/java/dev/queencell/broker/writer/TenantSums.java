@@ -8,20 +8,20 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** What each tenant has beside its messages and entries, for its quotas. Thread-safe. */
-public final class TenantSums {
+final class TenantSums {
   private final Map<UUID, TenantTotals> sums = new ConcurrentHashMap<>();
 
-  public TenantTotals of(UUID tenant) {
+  TenantTotals of(UUID tenant) {
     return sums.getOrDefault(tenant, TenantTotals.NONE);
   }
 
   /** The tenants that have any of these. */
-  public Set<UUID> tenants() {
+  Set<UUID> tenants() {
     return Collections.unmodifiableSet(sums.keySet());
   }
 
   /** The sums of all tenants together. */
-  public TenantTotals total() {
+  TenantTotals total() {
     return sums.values().stream().reduce(TenantTotals.NONE, TenantTotals::plus);
   }
 
@@ -33,7 +33,7 @@ public final class TenantSums {
     add(tenant, new TenantTotals(0, more, 0));
   }
 
-  public void addTraceBytes(UUID tenant, long more) {
+  void addTraceBytes(UUID tenant, long more) {
     add(tenant, new TenantTotals(0, 0, more));
   }
 

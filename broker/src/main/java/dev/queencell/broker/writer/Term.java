@@ -36,13 +36,13 @@ public final class Term {
 
   public final long epoch;
   public final Clock clock;
-  public final EngineCounters counters;
-  public final TermQueues queues;
-  public final Writer writer;
-  public final MovingTenants moving = new MovingTenants();
+  final EngineCounters counters;
+  final TermQueues queues;
+  final Writer writer;
+  final MovingTenants moving = new MovingTenants();
 
   /** Samples what the process uses. */
-  public final ProcessSampler sampler;
+  final ProcessSampler sampler;
 
   private final Database database;
   private final Host host;
@@ -50,8 +50,7 @@ public final class Term {
   private final Map<UUID, Semaphore> deadLetterTurns = new ConcurrentHashMap<>();
 
   /** Opens the writer's session; its memory is empty and its thread is not started. */
-  public Term(
-      long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Storage storage)
+  Term(long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Storage storage)
       throws SQLException {
     this(epoch, counters, ids, config, storage, storage.journal(epoch));
   }
@@ -59,7 +58,7 @@ public final class Term {
   /**
    * An empty term on temporary tables. No owner has its epoch, so the fence keeps its reads out.
    */
-  public static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
+  static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
     var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
     var journal = storage.scratchJournal();
     var term = new Term(-1, counters, new HighestIds(0, 0, 0, 0), config, storage, journal);
@@ -89,7 +88,7 @@ public final class Term {
   }
 
   /** Gives the writer work; refused at once when the term is over. */
-  public void post(Work work) {
+  void post(Work work) {
     if (writer.inbox.put(work)) {
       host.workArrived();
     } else {
@@ -107,12 +106,12 @@ public final class Term {
    *
    * @param tenant whose turn it takes; null: the broker's own
    */
-  public <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
+  <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
     return start(new WriterTask<>(tenant, body));
   }
 
   /** The same without a value. */
-  public CompletableFuture<Void> tell(UUID tenant, Consumer<Writer> action) {
+  CompletableFuture<Void> tell(UUID tenant, Consumer<Writer> action) {
     return ask(
         tenant,
         writer -> {
@@ -152,19 +151,19 @@ public final class Term {
   }
 
   /** The turn of those who remove a tenant's dead letters: one at a time. */
-  public Semaphore deadLetterTurns(UUID tenant) {
+  Semaphore deadLetterTurns(UUID tenant) {
     return deadLetterTurns.computeIfAbsent(tenant, _ -> new Semaphore(1, true));
   }
 
   /** The tenants whose turn for dead letters is taken. */
-  public List<UUID> tenantsInDeadLetterTurn() {
+  List<UUID> tenantsInDeadLetterTurn() {
     return deadLetterTurns.keySet().stream()
         .filter(tenant -> deadLetterTurns(tenant).availablePermits() == 0)
         .toList();
   }
 
   /** Sessions to the database that are open for the ownership, the journal and cold reads. */
-  public int sessions() {
+  int sessions() {
     return writer.reader.isOpen() ? 3 : 2;
   }
 
@@ -198,7 +197,7 @@ public final class Term {
     return writer.partitionCount;
   }
 
-  public EngineStats stats(EngineCounters counted) {
+  EngineStats stats(EngineCounters counted) {
     return counted.snapshot(
         queues.all().size(), writer.partitionCount, writer.cacheBytes, writer.inbox.bytes());
   }

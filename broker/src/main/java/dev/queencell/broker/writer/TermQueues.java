@@ -12,11 +12,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * All queues of a term by number, and the numbers of what is new. Every thread may find a queue and
  * read what is fixed or atomic in it; the writer's thread alone changes anything.
  */
-public final class TermQueues {
+final class TermQueues {
   /** A queue, a group or a partition is gone, and its rows are left. */
-  public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
+  final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
-  public final TenantSums sums = new TenantSums();
+  final TenantSums sums = new TenantSums();
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();
@@ -25,24 +25,24 @@ public final class TermQueues {
   private long partitionId;
   private long groupId;
 
-  public TermQueues(HighestIds ids) {
+  TermQueues(HighestIds ids) {
     this.queueId = ids.queueId();
     this.partitionId = ids.partitionId();
     this.groupId = ids.groupId();
   }
 
   /** A queue by number, or null. */
-  public Queue find(long id) {
+  Queue find(long id) {
     return byId.get(id);
   }
 
   /** A tenant's queue by number; null also for another tenant's. */
-  public Queue find(UUID tenant, long id) {
+  Queue find(UUID tenant, long id) {
     var queue = byId.get(id);
     return queue != null && queue.key.tenant().equals(tenant) ? queue : null;
   }
 
-  public Collection<Queue> all() {
+  Collection<Queue> all() {
     return byId.values();
   }
 
@@ -83,7 +83,7 @@ public final class TermQueues {
    * @param partitionFloor all partitions get higher numbers from here on
    * @return the numbers before the free ones
    */
-  public HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
+  HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
     var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId, 0);
     queueId += queues;
     partitionId = before.partitionId() + partitions;

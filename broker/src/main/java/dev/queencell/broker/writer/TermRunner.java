@@ -64,7 +64,9 @@ public final class TermRunner {
     terms.become(Role.OWNER, current.term, config.ownUrl());
   }
 
-  /** Ends the serving term. The writer finishes its commit; other requests wait for the next term. */
+  /**
+   * Ends the serving term. The writer finishes its commit; other requests wait for the next term.
+   */
   public void end() throws InterruptedException {
     var ending = current;
     current = null;

@@ -100,12 +100,12 @@ public final class Terms {
   }
 
   /** The term that serves now; null between terms. */
-  public Term now() {
+  Term now() {
     return state.term();
   }
 
   /** The term that serves now; throws the refusal between terms. */
-  public Term required() {
+  Term required() {
     var now = state;
     if (now.term() == null) {
       throw refusal(now);
@@ -118,7 +118,7 @@ public final class Terms {
    *
    * @param deadlineNanos when the request has waited for long enough
    */
-  public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
+  CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
     var next = enter(new Waiter(tenant, false, new CompletableFuture<>()));
     WriterCalls.whenLate(
         clock, next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
@@ -126,7 +126,7 @@ public final class Terms {
   }
 
   /** The same for a pop that ends its wait itself, by completing this. */
-  public CompletableFuture<Term> servingParked(UUID tenant) {
+  CompletableFuture<Term> servingParked(UUID tenant) {
     return enter(new Waiter(tenant, true, new CompletableFuture<>()));
   }
 
@@ -176,7 +176,7 @@ public final class Terms {
   }
 
   /** Why nothing is done now. */
-  public EngineUnavailableException refusal() {
+  EngineUnavailableException refusal() {
     return refusal(state);
   }
 

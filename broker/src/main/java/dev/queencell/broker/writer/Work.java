@@ -8,11 +8,11 @@ import java.util.UUID;
  * One request's work on the writer, which decides it and answers it after the commit that makes it
  * durable; or refuses it when the ownership ends before.
  */
-public abstract class Work {
-  public final UUID tenant;
+abstract class Work {
+  final UUID tenant;
 
   /** The number of refused commits that carried the work. */
-  public int strikes;
+  int strikes;
 
   /** When it came to the writer's inbox. */
   long arrivedNanos;
@@ -37,21 +37,21 @@ public abstract class Work {
   }
 
   /** Answers the request; the work's commit is durable. */
-  public abstract void answer();
+  abstract void answer();
 
   /** Refuses the request: the work was not done, or its commit is in doubt. */
-  public abstract void refuse(EngineUnavailableException why);
+  abstract void refuse(EngineUnavailableException why);
 
   /**
    * Prepares to be processed anew, in another term's memory, after a commit that did not happen;
    * false when it can't be.
    */
-  public boolean again() {
+  boolean again() {
     return false;
   }
 
   /** Fails the request for good, because PostgreSQL refuses its rows. */
-  public void fail() {
+  void fail() {
     refuse(new EngineUnavailableException("the database has refused the commit", null));
   }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
  * How works come in and how they share commits, by kind, since the start of the process: what waits
  * for the writer and for how long, and how much one commit carries. Thread-safe.
  */
-public final class WorkMeters {
+final class WorkMeters {
   private final Map<WorkKind, Counters> byKind = new EnumMap<>(WorkKind.class);
 
   private static final class Counters {
@@ -72,7 +72,7 @@ public final class WorkMeters {
         });
   }
 
-  public Metering.Works read(WorkKind kind) {
+  Metering.Works read(WorkKind kind) {
     var counters = byKind.get(kind);
     // Those that left first: what is read later can only be more.
     long left = counters.admitted.sum() + counters.refused.sum();

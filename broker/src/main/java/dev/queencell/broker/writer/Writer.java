@@ -37,28 +37,28 @@ import java.util.function.Consumer;
  * same commit. Memory runs ahead of the commit; when a commit fails, the whole term's memory is
  * dropped and loaded anew, so that it never holds what PostgreSQL does not.
  */
-public final class Writer {
+final class Writer {
   private static final int COMMIT_WORKS_MAX = 4_096;
   private static final long COMMIT_BYTES_MAX = 8L * 1024 * 1024;
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
-  public final Clock clock;
-  public final Inbox inbox;
-  public final AppendWatch appends = new AppendWatch();
+  final Clock clock;
+  final Inbox inbox;
+  final AppendWatch appends = new AppendWatch();
 
-  public final TermQueues queues;
+  final TermQueues queues;
 
-  public final OpenCommit commit;
-  public final QueueMinutes history;
-  public final QueueDirectory directory;
-  public final ColdReader reader;
-  public final Deliveries delivery;
-  public final RetentionDue retention;
-  public final TableSlots slots = new TableSlots();
-  public final Entries entries;
+  final OpenCommit commit;
+  final QueueMinutes history;
+  final QueueDirectory directory;
+  final ColdReader reader;
+  final Deliveries delivery;
+  final RetentionDue retention;
+  final TableSlots slots = new TableSlots();
+  final Entries entries;
   final DedupWindows dedup;
-  public final MovingTenants moving;
+  final MovingTenants moving;
 
   private final Journal journal;
   private final CommitPace pace;
@@ -129,7 +129,7 @@ public final class Writer {
   }
 
   /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
-  public void run() throws SQLException, InterruptedException {
+  void run() throws SQLException, InterruptedException {
     while (step(true)) {
       // Until the writer has stopped.
     }
@@ -141,7 +141,7 @@ public final class Writer {
    * @param waits for the pace, and for work or an alarm
    * @return false once the writer has stopped
    */
-  public boolean step(boolean waits) throws SQLException, InterruptedException {
+  boolean step(boolean waits) throws SQLException, InterruptedException {
     boolean goesOn = false;
     try {
       if (stopping) {
@@ -172,7 +172,7 @@ public final class Writer {
   }
 
   /** How long the writer has nothing to do, unless work arrives; between two steps. */
-  public long idleNanos() {
+  long idleNanos() {
     return repeated.isEmpty() && inbox.isEmpty() ? untilAlarmNanos() : 0;
   }
 
@@ -188,10 +188,10 @@ public final class Writer {
    * @param turn which of them was being processed; their number when all had been
    * @param answers those of them and others that the commit was to carry
    */
-  public record Unfinished(List<Work> works, int turn, List<Work> answers, Commit commit) {}
+  record Unfinished(List<Work> works, int turn, List<Work> answers, Commit commit) {}
 
   /** The failed pass; call this after the writer's loop has ended. */
-  public Unfinished unfinished() {
+  Unfinished unfinished() {
     return new Unfinished(List.copyOf(gathered), turn, List.copyOf(commit.answers), commit.rows());
   }
 
@@ -224,7 +224,7 @@ public final class Writer {
   }
 
   /** Writes the open commit, if there is anything in it, and answers what it carried. */
-  public void flush(long nanoTime) throws SQLException {
+  void flush(long nanoTime) throws SQLException {
     sealSegments();
     commit.closeCursors(nanoTime, retention::completed);
     addCheckpoint(nanoTime);
@@ -362,7 +362,7 @@ public final class Writer {
   }
 
   /** Has the loop end after its pass; parked pops are answered, what is decided is committed. */
-  public void stop() {
+  void stop() {
     stopping = true;
     inbox.wake();
   }
@@ -425,7 +425,7 @@ public final class Writer {
   }
 
   /** The works that wait for a read or for messages; after its thread has ended. */
-  public List<Work> waiting() {
+  List<Work> waiting() {
     var waiting = new ArrayList<Work>(held);
     for (var pop : delivery.pops.allParked()) {
       delivery.pops.leave(pop);
@@ -435,16 +435,16 @@ public final class Writer {
   }
 
   /** Work of a term before, to be done alone and first; before the thread is started. */
-  public void repeat(Work work) {
+  void repeat(Work work) {
     repeated.add(work);
   }
 
   /** The repeated works that have not had their turn; after the thread has ended. */
-  public List<Work> notRepeated() {
+  List<Work> notRepeated() {
     return List.copyOf(repeated);
   }
 
-  public Journal journal() {
+  Journal journal() {
     return journal;
   }
 }

@@ -39,13 +39,13 @@ public final class WriterCalls {
   static final long ANSWER_NANOS_MAX = 28_000_000_000L;
 
   final Clock clock;
-private final Metering metering;
+  private final Metering metering;
   final Terms terms;
   private final ReadSessions reads;
 
   public WriterCalls(Terms terms, ReadSessions reads) {
     this.clock = terms.clock();
-this.metering = new WriterMetering(terms.counters, this, reads);
+    this.metering = new WriterMetering(terms.counters, this, reads);
     this.terms = terms;
     this.reads = reads;
   }
@@ -83,21 +83,19 @@ this.metering = new WriterMetering(terms.counters, this, reads);
   }
 
   /** As {@link Engine#metering}. */
-public Metering metering() {
-return metering;
-}
+  public Metering metering() {
+    return metering;
+  }
 
-/** As {@link Engine#stats}. */
-public EngineStats stats() {
+  /** As {@link Engine#stats}. */
+  public EngineStats stats() {
     var now = terms.now();
     return now == null ? terms.counters.snapshot(0, 0, 0, 0) : now.stats(terms.counters);
   }
 
-public Shares shares() {
+  public Shares shares() {
     return reads.shares();
   }
-
-
 
   /** Reads by the statements of a subject, once this broker owns the database. */
   public <T> T read(Statements statements, NamedReading<T> query) {
@@ -154,7 +152,7 @@ public Shares shares() {
    *
    * @return ends in doubt when it takes too long
    */
-  public <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
+  <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
     return start(tenant, body, deadlineNanos(clock));
   }
 
@@ -174,7 +172,7 @@ public Shares shares() {
   }
 
   /** Runs a function on the writer's thread, in a tenant's turn. */
-  public <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
+  <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
     return joined(start(tenant, term -> term.ask(tenant, body)));
   }
 
@@ -230,7 +228,7 @@ public Shares shares() {
   }
 
   /** Looks at a queue on the writer's thread; empty without such a queue, or for a null value. */
-  public <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> look) {
+  <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> look) {
     return onWriter(
         tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(look));
   }

@@ -7,9 +7,9 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /** Runs a function on the writer's thread and gives its value once what it changed is durable. */
-public final class WriterTask<T> extends WriterWork<T> {
+final class WriterTask<T> extends WriterWork<T> {
   /** What runs on the writer. */
-  public interface Body<T> {
+  interface Body<T> {
     T run(Writer writer) throws SQLException;
   }
 

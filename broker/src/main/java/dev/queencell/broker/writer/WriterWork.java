@@ -6,7 +6,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Work that decides for itself on the memory of the writer, and is answered with a value. */
-public abstract class WriterWork<T> extends Work {
+abstract class WriterWork<T> extends Work {
   final CompletableFuture<T> future = new CompletableFuture<>();
   private T value;
 

@@ -1,6 +1,5 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.writer.WriterMemory;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
