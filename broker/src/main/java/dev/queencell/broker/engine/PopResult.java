@@ -30,6 +30,14 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
   }
 
   /**
+   * The answer to a pop that is sent again.
+   *
+   * @param result the messages of the first answer; without claims when it can't be repeated
+   * @param leaseIdFree no message is leased under the id, so a new pop may take the id
+   */
+  public record Repeated(PopResult result, boolean leaseIdFree) {}
+
+  /**
    * The stored policy of the groups that were asked.
    *
    * @param conflation one of them takes only the newest message of a partition

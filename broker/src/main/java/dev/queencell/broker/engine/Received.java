@@ -31,6 +31,9 @@ public record Received(
   /** One delivery of a message; valid across restarts and moves. */
   public record Handle(UUID partitionId, long offset, UUID leaseId) {}
 
+  /** A new deadline for a message, in seconds from now; 0 makes the message visible. */
+  public record Hiding(Handle handle, int seconds) {}
+
   /**
    * The messages of a result.
    *

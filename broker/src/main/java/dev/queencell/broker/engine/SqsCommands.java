@@ -82,6 +82,13 @@ public interface SqsCommands {
     }
   }
 
+  /**
+   * A message that a move task has received.
+   *
+   * @param item the new message; null when the message names no queue that it came from
+   */
+  record Move(Received.Handle handle, PushItem item) {}
+
   /** The messages of a queue that are not deleted. */
   record Counts(long visible, long inFlight, long delayed) {}
 }

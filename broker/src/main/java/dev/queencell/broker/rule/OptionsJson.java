@@ -53,6 +53,9 @@ public final class OptionsJson {
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
+    require(
+        options.sqs() == null || options.delivery().equals(current.delivery()),
+        "delivery of an SQS queue can't be changed");
     Undeliverable.check(options, changes);
     DeliveryOptions.check(options);
     return options;

@@ -20,12 +20,20 @@ public final class Actions implements AutoCloseable {
   private final SqsCalls calls;
   private final Queues queues;
   private final Sends sends;
+  private final Receives receives;
+  private final Receipts receipts;
+  private final MoveTasks moves;
+  private final MoveRunner runner;
 
   /** Starts the threads that end waits and run move tasks. */
   public Actions(Engine engine, SqsCalls calls, Maintenance maintenance, PayloadCipher cipher) {
     this.calls = calls;
     this.queues = new Queues(calls, new QueueAttributes(calls, cipher.loaded()));
     this.sends = new Sends(calls, maintenance);
+    this.receives = new Receives(engine, calls, maintenance, cipher);
+    this.receipts = new Receipts(calls);
+    this.runner = new MoveRunner(engine, calls, maintenance, cipher);
+    this.moves = new MoveTasks(calls, queues, runner);
   }
 
   /** Begins a call; throws its refusal, or sees to its answer. */
@@ -38,6 +46,11 @@ public final class Actions implements AutoCloseable {
     switch (call.action) {
       case SEND_MESSAGE, SEND_MESSAGE_BATCH ->
           onQueue(call, parameters, queue -> sends.send(call, queue, parameters));
+      case RECEIVE_MESSAGE -> receives.receive(call, parameters);
+      case DELETE_MESSAGE, DELETE_MESSAGE_BATCH ->
+          onQueue(call, parameters, queue -> receipts.delete(call, queue, parameters));
+      case CHANGE_MESSAGE_VISIBILITY, CHANGE_MESSAGE_VISIBILITY_BATCH ->
+          onQueue(call, parameters, queue -> receipts.changeVisibility(call, queue, parameters));
       case CREATE_QUEUE -> call.answer(queues.create(call, parameters));
       case GET_QUEUE_URL -> call.answer(queues.url(call, parameters));
       case LIST_QUEUES -> call.answer(queues.list(call, parameters));
@@ -49,7 +62,10 @@ public final class Actions implements AutoCloseable {
       case UNTAG_QUEUE -> call.answer(queues.untag(call, parameters));
       case PURGE_QUEUE -> call.answer(queues.purge(call, parameters));
       case DELETE_QUEUE -> call.answer(queues.delete(call, parameters));
-      default ->
+      case START_MESSAGE_MOVE_TASK -> call.answer(moves.start(call, parameters));
+      case LIST_MESSAGE_MOVE_TASKS -> call.answer(moves.list(call, parameters));
+      case CANCEL_MESSAGE_MOVE_TASK -> call.answer(moves.cancel(call, parameters));
+      case ADD_PERMISSION, REMOVE_PERMISSION ->
           throw UNSUPPORTED_OPERATION.because(
               call.action.wireName() + " is not supported: the scopes of a key grant access.");
     }
@@ -63,5 +79,8 @@ public final class Actions implements AutoCloseable {
   }
 
   @Override
-  public void close() {}
+  public void close() {
+    receives.close();
+    runner.close();
+  }
 }

@@ -8,6 +8,7 @@ import static dev.queencell.http.sqs.SqsError.UNKNOWN_OPERATION;
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.auth.AccessControl.Holder;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
@@ -163,6 +164,9 @@ public record SqsFront(
       admit(bearer, call.action, exchange);
       call.tenant = tenancy.of(ctx);
       OwnerForward.alsoSend(ctx, () -> forwardedHeaders(call));
+      if (engine.role() == Engine.Role.STANDBY) {
+        throw new EngineUnavailableException("this broker is a standby", engine.ownerUrl());
+      }
       Payer.as(
           call.tenant,
           () -> {

@@ -3,8 +3,9 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.Received.Handle;
+import dev.queencell.broker.engine.Received.Hiding;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.List;
@@ -18,17 +19,6 @@ import java.util.function.Supplier;
  * result is durable.
  */
 record MessageLeases(WriterCalls calls) {
-  /** A new deadline for a message, in seconds from now; 0 makes the message visible. */
-  record Hiding(Handle handle, int seconds) {}
-
-  /**
-   * The answer to a pop that is sent again.
-   *
-   * @param result the messages of the first answer; without claims when it can't be repeated
-   * @param leaseIdFree no message is leased under the id, so a new pop may take the id
-   */
-  record Repeated(PopResult result, boolean leaseIdFree) {}
-
   /** Completes messages. A message that is gone counts as completed. */
   CompletableFuture<List<HandleOutcome>> complete(UUID tenant, String queue, List<Handle> handles) {
     return start(tenant, () -> new Completion(tenant, queue, handles));

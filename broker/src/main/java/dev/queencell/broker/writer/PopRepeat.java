@@ -3,10 +3,10 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.writer.MessageLeases.Repeated;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -59,6 +59,7 @@ final class PopRepeat extends WriterWork<Repeated> {
     if (all.isEmpty() || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
       finish(writer, new Repeated(PopResult.EMPTY, all.isEmpty()));
     } else if (held.entrySet().stream().noneMatch(e -> reads(writer, e.getKey(), e.getValue()))) {
+      all.forEach(message -> message.leaseSize = all.size());
       finish(writer, new Repeated(renew(writer.delivery, held), false));
     }
   }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.rule.RetentionPolicy;
@@ -194,6 +195,13 @@ final class RetentionDue {
 
   /** Every group has completed everything below; without a group nothing is completed. */
   private static long completedBelow(Partition partition) {
+    if (partition.queue.options.sqs() != null) {
+      // An SQS queue keeps its messages for queue mode, also before the first receive.
+      var group = partition.queue.groups.get(PopRequest.QUEUE_MODE);
+      if (group == null || partition.cursor(group) == null) {
+        return 0;
+      }
+    }
     long below = partition.cursors().length == 0 ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
       below = Math.min(below, cursor.committed + 1);

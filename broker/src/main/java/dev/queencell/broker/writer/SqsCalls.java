@@ -1,9 +1,14 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.HandleOutcome;
+import dev.queencell.broker.engine.PopResult.Repeated;
+import dev.queencell.broker.engine.Received.Handle;
+import dev.queencell.broker.engine.Received.Hiding;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.Counts;
 import dev.queencell.broker.engine.SqsCommands.Creation;
+import dev.queencell.broker.engine.SqsCommands.Move;
 import dev.queencell.broker.engine.SqsCommands.Send;
 import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
@@ -120,6 +125,33 @@ public record SqsCalls(WriterCalls calls) {
           term.counters.pushMessages.add(sends.size());
           return term.start(new SqsSendWork(queue, sends, groupsMax));
         });
+  }
+
+  /** Deletes received messages; one outcome for each, in order. */
+  public CompletableFuture<List<HandleOutcome>> complete(SqsQueue queue, List<Handle> handles) {
+    return new MessageLeases(calls).complete(queue.tenant(), queue.name(), handles);
+  }
+
+  /**
+   * Gives received messages new deadlines; one outcome for each, in order.
+   *
+   * @param secondsMax no deadline lies further behind its receive
+   */
+  public CompletableFuture<List<HandleOutcome>> hide(
+      SqsQueue queue, List<Hiding> changes, int secondsMax) {
+    return new MessageLeases(calls).hide(queue.tenant(), queue.name(), changes, secondsMax);
+  }
+
+  /** The messages of a young lease once more, if none of them was deleted or changed. */
+  public CompletableFuture<Repeated> repeat(
+      SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds) {
+    return new MessageLeases(calls)
+        .repeat(queue.tenant(), queue.name(), leaseId, leaseSeconds, withinSeconds);
+  }
+
+  /** Does a step of a move task; false when some of the messages are left in the source. */
+  public boolean move(SqsQueue source, UUID taskId, List<Move> moves) {
+    return await(source.tenant(), () -> new SqsMoveWork(source, taskId, moves));
   }
 
   private <T> T await(UUID tenant, Supplier<WriterWork<T>> work) {

@@ -46,6 +46,7 @@ final class SqsCounts {
       if (cursor != null) {
         from = Math.max(from, cursor.nextWanted());
         inFlight += cursor.processing();
+        waiting += cursor.openCount() - cursor.processing();
       }
       waiting += partition.nextOffset - from;
       long delayMicros = delayMicros(partition);

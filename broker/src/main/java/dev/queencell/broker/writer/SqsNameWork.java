@@ -43,7 +43,10 @@ abstract sealed class SqsNameWork<T> extends WriterWork<T> {
 
     @Override
     Creation decide(Writer writer) {
-      if (writer.directory.find(tenant, name) != null) {
+      // Native consumers that await the queue become its groups, and none of those may conflate.
+      var known = writer.directory.findPopped(tenant, name);
+      if (known != null
+          && (!known.awaited || known.groups.values().stream().anyMatch(one -> one.conflation))) {
         return Creation.NAME_TAKEN;
       }
       var mark = writer.entries.get(deleted);

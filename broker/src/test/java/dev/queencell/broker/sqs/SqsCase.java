@@ -63,7 +63,7 @@ abstract class SqsCase {
 
   @AfterEach
   void checkNeighbour() {
-    assertEquals("1 0 0", neighbour.counts(Q));
-    assertEquals("1 0 0", neighbour.counts(FIFO));
+    assertEquals(List.of("theirs"), neighbour.bodies(Q, ""));
+    assertEquals(List.of("a1"), neighbour.bodies(FIFO, ""));
   }
 }

@@ -10,6 +10,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.http.Json;
 import dev.queencell.http.Waits;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A broker with an encryption key, whose clock runs by itself and can be put forward. */
 final class SqsCell implements AutoCloseable {
   static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
+  private static final UUID BYSTANDER = new UUID(1, 1);
 
   final OwnerEngine engine;
   final ApiFixture api;
@@ -69,7 +71,7 @@ final class SqsCell implements AutoCloseable {
 
   SqsCell(TestDatabase database) {
     this.database = database;
-    engine = OwnerEngine.open(config(ApiFixture.OWN_URL));
+    engine = OwnerEngine.open(config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(
@@ -77,9 +79,9 @@ final class SqsCell implements AutoCloseable {
             new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, CIPHER));
   }
 
-  EngineConfig config(String ownUrl) {
+  private EngineConfig config() {
     var address = new Database(database.jdbcUrl(), database.user(), database.password());
-    return new EngineConfig(address, ownUrl, 8 << 20, 8 << 20)
+    return new EngineConfig(address, ApiFixture.OWN_URL, 8 << 20, 8 << 20)
         .with(CIPHER)
         .with(clock)
         .with(new RetentionConfig(100, 1_000, 30, 30));
@@ -88,22 +90,21 @@ final class SqsCell implements AutoCloseable {
   /** Lets time pass, and wakes the writer so that it notices. */
   void pass(long seconds) {
     clock.aheadNanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
-    engine.queues(new UUID(1, 1));
+    engine.queues(BYSTANDER);
   }
 
   long nowMs() {
     return clock.instant().toEpochMilli();
   }
 
-  /** Cuts all sessions, so that the engine forgets its memory and loads it anew. */
+  /** Cuts the writer's session and has a commit fail, so that the engine loads its memory anew. */
   void reload() {
     long takeovers = engine.stats().takeovers();
     count(
-        "pg_stat_activity WHERE CASE WHEN datname = current_database()"
-            + " AND pid <> pg_backend_pid() THEN pg_terminate_backend(pid) END");
-    Await.until(
-        "the engine owns its database again",
-        () -> engine.stats().takeovers() > takeovers && engine.role() == Engine.Role.OWNER);
+        "pg_stat_activity WHERE CASE WHEN datname = current_database() AND application_name"
+            + " LIKE '%journal%' THEN pg_terminate_backend(pid, 30000) END");
+    engine.configure(BYSTANDER, "written", null, null, Json.object(), false);
+    Await.until("a new term serves", () -> engine.stats().takeovers() > takeovers);
   }
 
   long count(String from) {

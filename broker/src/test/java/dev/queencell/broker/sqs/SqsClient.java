@@ -292,7 +292,7 @@ record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, 
           .parse(new InputSource(new StringReader(document)))
           .getDocumentElement();
     } catch (IOException | SAXException | ParserConfigurationException e) {
-      throw new AssertionError("no XML: " + document, e);
+      throw new AssertionError("no XML: " + Texts.quoted(document), e);
     }
   }
 }

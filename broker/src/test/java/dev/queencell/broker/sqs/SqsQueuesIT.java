@@ -63,6 +63,10 @@ class SqsQueuesIT extends SqsCase {
         List.of(
             "SendMessage",
             "SendMessageBatch",
+            "ReceiveMessage",
+            "DeleteMessage",
+            "DeleteMessageBatch",
+            "ChangeMessageVisibility",
             "GetQueueAttributes",
             "SetQueueAttributes",
             "TagQueue",
@@ -144,6 +148,21 @@ class SqsQueuesIT extends SqsCase {
     var capped = sqs.with(SqsHeaders.QUEUES_MAX, 3);
     assertEquals("403 OverLimit", capped.error("CreateQueue", null, "'QueueName':'fourth'"));
     assertEquals(OK, capped.error("CreateQueue", null, "'QueueName':'q'"));
+  }
+
+  @Test
+  void aNativeConfigureCallChangesAttributesButNotTheKindOfQueue() {
+    var configure = "{\"queue\":\"q\",\"options\":{%s}}";
+    var api = cell.api;
+    assertEquals(
+        200,
+        api.postAs(sqs.tenant(), "/api/v1/configure", configure.formatted("\"leaseTime\":7"))
+            .status());
+    assertEquals("7", fields(sqs.attributes(Q), "VisibilityTimeout"));
+    assertEquals(
+        400,
+        api.postAs(sqs.tenant(), "/api/v1/configure", configure.formatted("\"delivery\":\"span\""))
+            .status());
   }
 
   @Test

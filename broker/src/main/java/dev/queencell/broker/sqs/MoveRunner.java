@@ -1,0 +1,187 @@
+package dev.queencell.broker.sqs;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.SqsCommands.Change;
+import dev.queencell.broker.engine.SqsCommands.Move;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.SqsOptions.MoveStatus;
+import dev.queencell.broker.store.SqsOptions.MoveTask;
+import dev.queencell.broker.writer.SqsCalls;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that gives each running move task a step in turn, while this broker owns the database.
+ * A step receives some messages of the source; one commit then appends them to their destinations,
+ * deletes them in the source, and writes the task's progress. So a task goes on after a crash, and
+ * neither loses nor doubles a message. Without a task the thread asks the database nothing.
+ */
+final class MoveRunner implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(MoveRunner.class);
+  private static final long ROUND_NANOS = 100_000_000L;
+  private static final long IDLE_NANOS = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
+  /** How long a step that a crash has cut short keeps its messages hidden. */
+  private static final int LEASE_SECONDS = 10;
+
+  private final Engine engine;
+  private final SqsCalls calls;
+  private final Maintenance maintenance;
+  private final PayloadCipher cipher;
+  private final Thread thread = Thread.ofVirtual().name("sqs-moves").unstarted(this::work);
+  private Map<UUID, Run> runs = new HashMap<>();
+  private volatile boolean closed;
+
+  /** The memory of a running task. */
+  private static final class Run {
+    /** The time until here has been spent on messages, at the task's rate. */
+    long spentNanos = System.nanoTime();
+
+    /** The task skips its steps until then. */
+    long restsUntilNanos = spentNanos;
+
+    long lastMessageNanos = spentNanos;
+
+    /** The messages that may move now. A pause saves up for one second at most. */
+    int allowance(int perSecond, long nanoTime) {
+      long nanosEach = Math.ceilDiv(NANOS_PER_SECOND, perSecond);
+      long unspent = Math.min(nanoTime - spentNanos, NANOS_PER_SECOND + nanosEach - 1);
+      spentNanos = nanoTime - unspent % nanosEach;
+      return (int) (unspent / nanosEach);
+    }
+  }
+
+  /** Starts the thread. */
+  MoveRunner(Engine engine, SqsCalls calls, Maintenance maintenance, PayloadCipher cipher) {
+    this.engine = engine;
+    this.calls = calls;
+    this.maintenance = maintenance;
+    this.cipher = cipher;
+    thread.start();
+  }
+
+  /** A task has been started. */
+  void wake() {
+    LockSupport.unpark(thread);
+  }
+
+  private void work() {
+    while (!closed) {
+      long beginNanos = System.nanoTime();
+      if (!maintenance.pushPaused() && !maintenance.popPaused()) {
+        round();
+      }
+      LockSupport.parkNanos(
+          runs.isEmpty() ? IDLE_NANOS : beginNanos + ROUND_NANOS - System.nanoTime());
+    }
+  }
+
+  private void round() {
+    var running = new HashMap<UUID, Run>();
+    for (var source : calls.withRunningMove()) {
+      var task = source.sqs().runningMove();
+      var run = runs.containsKey(task.id()) ? runs.get(task.id()) : new Run();
+      running.put(task.id(), run);
+      if (System.nanoTime() - run.restsUntilNanos >= 0) {
+        pacedStep(source, task, run);
+      }
+    }
+    runs = running;
+  }
+
+  /** A step counts as long work of its tenant; after one that met an obstacle the task rests. */
+  private void pacedStep(SqsQueue source, MoveTask task, Run run) {
+    long beginNanos = System.nanoTime();
+    boolean goesOn = false;
+    try {
+      goesOn = step(source, task, run);
+    } catch (EngineUnavailableException e) {
+      LOG.debug("move task {} waits: {}", task.id(), e.getMessage());
+    } catch (RuntimeException e) {
+      LOG.warn("a step of move task {} failed", task.id(), e);
+    }
+    var pace = engine.shares().pace;
+    pace.charge(source.tenant(), System.nanoTime() - beginNanos);
+    run.restsUntilNanos =
+        System.nanoTime() + Math.max(goesOn ? 0 : IDLE_NANOS, pace.waitNanos(source.tenant()));
+  }
+
+  /** Moves the messages that the task's rate allows; false when it should rest. */
+  private boolean step(SqsQueue source, MoveTask task, Run run) {
+    if (task.moved() >= task.toMove()) {
+      return complete(source, task);
+    }
+    int perSecond = task.perSecond() == 0 ? MoveTasks.PER_SECOND_MAX : task.perSecond();
+    long batch =
+        Math.min(run.allowance(perSecond, System.nanoTime()), task.toMove() - task.moved());
+    if (batch == 0) {
+      return true;
+    }
+    var terms = new MessageTerms(Integer.MAX_VALUE, LEASE_SECONDS, false, null);
+    var ticket =
+        engine.pop(
+            PopRequest.ofMessages(
+                source.tenant(), source.name(), (int) batch, 0, null, Caller.UNKNOWN, terms));
+    boolean movedAll = false;
+    try (var share = engine.shares().answers.open(source.tenant())) {
+      var popped = Answers.await(ticket.result());
+      share.resize(popped.sharedBytes());
+      if (popped.claims().isEmpty()) {
+        return isDrained(source, run) && complete(source, task);
+      }
+      run.lastMessageNanos = System.nanoTime();
+      var moves =
+          Received.of(popped, cipher::opened).stream().map(one -> move(source, task, one)).toList();
+      movedAll = calls.move(source, task.id(), moves);
+      return movedAll;
+    } finally {
+      if (!movedAll) {
+        ticket.cancel();
+      }
+    }
+  }
+
+  private static Move move(SqsQueue source, MoveTask task, Received message) {
+    var delivery = new Delivery(source.name(), message);
+    var destination = task.destination() == null ? delivery.sourceQueue() : task.destination();
+    return new Move(message.handle(), destination == null ? null : delivery.renewed(destination));
+  }
+
+  /**
+   * Whether a source that has handed out nothing holds no more for the task. Messages in flight may
+   * be those of a lost step; what stays in flight for longer is some consumer's.
+   */
+  private boolean isDrained(SqsQueue source, Run run) {
+    var counts = calls.count(source);
+    long quietNanos = System.nanoTime() - run.lastMessageNanos;
+    return !source.options().paused().pops()
+        && (counts.visible() + counts.inFlight() == 0
+            || quietNanos > TimeUnit.SECONDS.toNanos(2L * LEASE_SECONDS));
+  }
+
+  private boolean complete(SqsQueue source, MoveTask task) {
+    var completed = task.with(MoveStatus.COMPLETED, task.moved(), null);
+    return calls.change(source, Change.of(source.sqs().withNewestMove(completed)));
+  }
+
+  /** Ends the thread after its round; the tasks stay for the next owner. */
+  @Override
+  public void close() {
+    closed = true;
+    LockSupport.unpark(thread);
+  }
+}

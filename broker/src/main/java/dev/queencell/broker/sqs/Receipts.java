@@ -1,0 +1,119 @@
+package dev.queencell.broker.sqs;
+
+import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.http.sqs.SqsError.RECEIPT_HANDLE_IS_INVALID;
+
+import dev.queencell.broker.engine.HandleOutcome;
+import dev.queencell.broker.engine.Received.Handle;
+import dev.queencell.broker.engine.Received.Hiding;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.http.sqs.SqsException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.UUID;
+import java.util.zip.CRC32C;
+
+/**
+ * Receipt handles, and the actions that take one: deletes and changes of visibility.
+ *
+ * <p>A handle is the message's address and lease id, with a checksum that covers the queue's name
+ * too. Nothing is stored for a handle, so it outlives a restart. It need not be secret: the engine
+ * looks only among the queues of the caller's tenant. Does not block. Thread-safe.
+ */
+record Receipts(SqsCalls calls) {
+  private static final int ADDRESS_BYTES = 5 * Long.BYTES;
+  private static final int HANDLE_BYTES = ADDRESS_BYTES + Integer.BYTES;
+
+  static String text(String queueName, Handle handle) {
+    var bytes = ByteBuffer.allocate(HANDLE_BYTES);
+    put(bytes, handle.partitionId()).putLong(handle.offset());
+    put(bytes, handle.leaseId()).putInt(checksum(queueName, bytes.array()));
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+  }
+
+  private static ByteBuffer put(ByteBuffer bytes, UUID id) {
+    return bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+  }
+
+  /** Reads a receipt handle; refuses any text that a receive from this queue did not give out. */
+  static Handle parse(String queueName, String text) {
+    ByteBuffer bytes;
+    try {
+      bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+    } catch (IllegalArgumentException e) {
+      bytes = ByteBuffer.allocate(0);
+    }
+    if (bytes.remaining() != HANDLE_BYTES
+        || bytes.getInt(ADDRESS_BYTES) != checksum(queueName, bytes.array())) {
+      throw RECEIPT_HANDLE_IS_INVALID.because(
+          Texts.quoted(text) + " is no receipt handle of this queue.");
+    }
+    return new Handle(
+        new UUID(bytes.getLong(), bytes.getLong()),
+        bytes.getLong(),
+        new UUID(bytes.getLong(), bytes.getLong()));
+  }
+
+  private static int checksum(String queueName, byte[] handle) {
+    var crc = new CRC32C();
+    crc.update(queueName.getBytes(StandardCharsets.UTF_8));
+    crc.update(handle, 0, ADDRESS_BYTES);
+    return (int) crc.getValue();
+  }
+
+  void delete(Call call, SqsQueue queue, Parameters parameters) {
+    var entries = Batch.entries(call.action, parameters);
+    var batch = Batch.read(call.action, entries, entry -> handle(queue, entry));
+    call.then(
+        calls.complete(queue, batch.map(handle -> handle)),
+        outcomes -> answer(call, queue, batch, outcomes));
+  }
+
+  void changeVisibility(Call call, SqsQueue queue, Parameters parameters) {
+    var entries = Batch.entries(call.action, parameters);
+    var batch = Batch.read(call.action, entries, entry -> hiding(queue, entry));
+    call.then(
+        calls.hide(queue, batch.map(hiding -> hiding), Attribute.VISIBILITY_TIMEOUT.max),
+        outcomes -> answer(call, queue, batch, outcomes));
+  }
+
+  private static Handle handle(SqsQueue queue, Parameters entry) {
+    return parse(queue.name(), entry.required("ReceiptHandle"));
+  }
+
+  private static Hiding hiding(SqsQueue queue, Parameters entry) {
+    var timeout = Attribute.VISIBILITY_TIMEOUT;
+    int seconds = entry.number(timeout.wireName, timeout.min, timeout.max, -1);
+    if (seconds < 0) {
+      throw Parameters.missing(timeout.wireName);
+    }
+    return new Hiding(handle(queue, entry), seconds);
+  }
+
+  private static void answer(
+      Call call, SqsQueue queue, Batch<?> batch, List<HandleOutcome> outcomes) {
+    if (outcomes.contains(HandleOutcome.NO_QUEUE)) {
+      throw Call.noSuchQueue(queue.name());
+    }
+    call.answer(batch.write(call.result(), outcomes, one -> refusal(queue, one), (_, _) -> {}));
+  }
+
+  private static SqsException refusal(SqsQueue queue, HandleOutcome outcome) {
+    return switch (outcome) {
+      case DONE -> null;
+      case NO_QUEUE -> Call.noSuchQueue(queue.name());
+      case NOT_HELD ->
+          INVALID_PARAMETER_VALUE.because(
+              "The message of this ReceiptHandle is gone, or has been received again.");
+      case EXPIRED ->
+          INVALID_PARAMETER_VALUE.because(
+              "The ReceiptHandle has expired: its visibility timeout is over.");
+      case TOO_LONG ->
+          INVALID_PARAMETER_VALUE.because(
+              "The VisibilityTimeout would end more than 12 hours after the receive.");
+    };
+  }
+}

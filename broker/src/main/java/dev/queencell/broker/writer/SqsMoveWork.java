@@ -1,0 +1,113 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.Move;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.SqsOptions.MoveStatus;
+import dev.queencell.broker.store.SqsOptions.MoveTask;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * One step of a move task. One commit appends the new messages, deletes the received ones, and
+ * writes the task's progress. A message that is no longer open is skipped, so the step can be
+ * repeated after a commit in doubt. The value says whether the step got through all its messages.
+ */
+final class SqsMoveWork extends WriterWork<Boolean> {
+  private final SqsQueue addressed;
+  private final UUID taskId;
+  private final List<Move> moves;
+
+  SqsMoveWork(SqsQueue source, UUID taskId, List<Move> moves) {
+    super(source.tenant());
+    this.addressed = source;
+    this.taskId = taskId;
+    this.moves = moves;
+  }
+
+  @Override
+  WorkKind kind() {
+    return WorkKind.PUSH;
+  }
+
+  @Override
+  long bytes() {
+    return moves.stream()
+        .mapToLong(one -> one.item() == null ? 0 : one.item().contentBytes())
+        .sum();
+  }
+
+  @Override
+  void process(Writer writer) {
+    var source = SqsCalls.find(writer, addressed);
+    var before = source == null ? null : source.options.sqs().runningMove();
+    if (before == null || !before.id().equals(taskId)) {
+      finish(writer, false);
+      return;
+    }
+    var task = before;
+    int passed = 0;
+    while (passed < moves.size() && task.status() == MoveStatus.RUNNING) {
+      var next = move(writer, source, task, moves.get(passed));
+      if (next == null) {
+        break;
+      }
+      task = next;
+      passed += task.status() == MoveStatus.FAILED ? 0 : 1;
+    }
+    if (!task.equals(before)) {
+      source.options =
+          OptionsJson.withSqs(source.options, source.options.sqs().withNewestMove(task));
+      writer.directory.write(source);
+    }
+    finish(writer, passed == moves.size());
+  }
+
+  /** Moves a message, and returns the task after that; null when the destination takes none now. */
+  private MoveTask move(Writer writer, Queue source, MoveTask task, Move move) {
+    var partition = writer.directory.find(tenant, PartitionId.of(move.handle().partitionId()));
+    var group = source.groups.get(PopRequest.QUEUE_MODE);
+    if (partition == null
+        || group == null
+        || !(partition.cursor(group) instanceof MessageCursor cursor)
+        || cursor.open.at(move.handle().offset()) == null) {
+      return task;
+    }
+    var item = move.item();
+    if (item == null) {
+      return failed(task, "A message names no queue that it came from; set a DestinationArn.");
+    }
+    var destination = writer.directory.find(tenant, item.queue());
+    if (destination == null
+        || destination == source
+        || destination.options.sqs() == null
+        || item.queue().endsWith(SqsCommands.FIFO_SUFFIX) != addressed.isFifo()) {
+      return failed(task, "The destination of a message does not exist.");
+    }
+    if (SqsSendWork.obstacle(writer, destination) != null
+        || writer.commit.sealing.refusal(source.options) != null) {
+      return null;
+    }
+    if (SqsSendWork.lacksRoomForGroup(writer, destination, item.partition(), task.groupsMax())) {
+      return failed(task, "The plan allows no more message groups (max_message_groups).");
+    }
+    // A message that was sealed stays sealed in any queue.
+    if (!destination.options.encryptionEnabled()) {
+      item = writer.commit.sealing.stored(item, source.options);
+    }
+    SqsSendWork.append(writer, destination, item, writer.commit.mint());
+    writer.history.pushed(destination, 1);
+    cursor.complete(writer.delivery, move.handle().offset());
+    long moved = task.moved() + 1;
+    return task.with(
+        moved < task.toMove() ? MoveStatus.RUNNING : MoveStatus.COMPLETED, moved, null);
+  }
+
+  private static MoveTask failed(MoveTask task, String reason) {
+    return task.with(MoveStatus.FAILED, task.moved(), reason);
+  }
+}

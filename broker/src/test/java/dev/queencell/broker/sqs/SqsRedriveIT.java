@@ -1,0 +1,191 @@
+package dev.queencell.broker.sqs;
+
+import static dev.queencell.broker.sqs.SqsClient.arn;
+import static dev.queencell.broker.sqs.SqsClient.bodies;
+import static dev.queencell.broker.sqs.SqsClient.each;
+import static dev.queencell.broker.sqs.SqsClient.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.testsupport.Await;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Dead-letter queues and move tasks. */
+class SqsRedriveIT extends SqsCase {
+  private static final String DLQ = "dlq";
+  private static final String AT_ONCE = "'VisibilityTimeout':0";
+  private static final String MOVED = "ApproximateNumberOfMessagesMoved";
+  private static final String NOT_FOUND = "404 ResourceNotFoundException";
+  private static final String START = "StartMessageMoveTask";
+  private static final String FROM_DLQ = "'SourceArn':'" + arn(DLQ) + "'";
+  private static final String TO_Q = FROM_DLQ + ",'DestinationArn':'" + arn(Q) + "'";
+
+  @BeforeEach
+  void createDeadLetterQueue() {
+    sqs.create(DLQ, "");
+    sqs.redrive(Q, DLQ, 2);
+  }
+
+  /** Receives from a queue until its messages have gone to the dead-letter queue. */
+  private JsonNode exhaust(String queue) {
+    var first = sqs.receive(queue, AT_ONCE).getFirst();
+    assertEquals(first.get("Body"), sqs.receive(queue, AT_ONCE).getFirst().get("Body"));
+    assertEquals(List.of(), sqs.bodies(queue, AT_ONCE));
+    return first;
+  }
+
+  private JsonNode newestTask() {
+    return sqs.call("ListMessageMoveTasks", null, FROM_DLQ).at("/Results/0");
+  }
+
+  private JsonNode awaitStatus(String status) {
+    return Await.value(
+        "the task is " + status, this::newestTask, task -> fields(task, "Status").equals(status));
+  }
+
+  @Test
+  void theReceiveBeyondTheCountMovesTheMessageWithItsIdAttributesAndPast() {
+    sqs.send(Q, "m", "'MessageAttributes':{'k':{'DataType':'String','StringValue':'v'}}");
+    cell.pass(100);
+    var before = exhaust(Q);
+    assertEquals("0 0 0", sqs.counts(Q));
+    cell.reload();
+    var after = sqs.receive(DLQ, "").getFirst();
+    var same = new String[] {"MessageId", "Body", "MD5OfMessageAttributes"};
+    assertEquals(fields(before, same), fields(after, same));
+    assertEquals(
+        fields(before.get("Attributes"), "SentTimestamp") + " 3 " + arn(Q),
+        fields(
+            after.get("Attributes"),
+            "SentTimestamp",
+            "ApproximateReceiveCount",
+            "DeadLetterQueueSourceArn"));
+  }
+
+  @Test
+  void onAFifoQueueTheGroupGoesOnAndTheMessageIdBecomesTheDeduplicationId() {
+    sqs.create("dlq.fifo", "");
+    sqs.redrive(FIFO, "dlq.fifo", 1);
+    var id = fields(sqs.sendInGroup(FIFO, "a", "a1"), "MessageId");
+    assertEquals(List.of("a1"), sqs.bodies(FIFO, AT_ONCE));
+    sqs.sendInGroup(FIFO, "a", "a2");
+    assertEquals(List.of("a2"), sqs.bodies(FIFO, ""));
+    var letter = sqs.receive("dlq.fifo", AT_ONCE).getFirst().get("Attributes");
+    assertEquals("a " + id, fields(letter, "MessageGroupId", "MessageDeduplicationId"));
+    sqs.call(START, null, "'SourceArn':'" + arn("dlq.fifo") + "'");
+    Await.until("the message is back", () -> sqs.counts("dlq.fifo").equals("0 0 0"));
+    assertEquals(
+        2, IntStream.of(0, 1).map(i -> Integer.parseInt(sqs.counts(FIFO).split(" ", -1)[i])).sum());
+  }
+
+  @Test
+  void aMessageWhoseDeadLetterQueueIsGoneIsDeliveredOn() {
+    sqs.send(Q, "m", "");
+    sqs.call("DeleteQueue", DLQ, "");
+    for (int i = 0; i < 4; i++) {
+      assertEquals(List.of("m"), sqs.bodies(Q, AT_ONCE));
+    }
+  }
+
+  @Test
+  void aMoveTaskSendsEachMessageAnewToWhereItCameFrom() {
+    sqs.create("two", "");
+    sqs.redrive("two", DLQ, 2);
+    var id = sqs.send(Q, "of q", "").get("MessageId");
+    sqs.send("two", "of two", "");
+    exhaust(Q);
+    exhaust("two");
+    sqs.call(START, null, FROM_DLQ);
+    var task = awaitStatus("COMPLETED");
+    assertEquals(
+        arn(DLQ) + " 2 2 - - -",
+        fields(
+            task,
+            "SourceArn",
+            MOVED,
+            "ApproximateNumberOfMessagesToMove",
+            "TaskHandle",
+            "DestinationArn",
+            "FailureReason"));
+    assertTrue(Math.abs(cell.nowMs() - task.get("StartedTimestamp").asLong()) < 120_000);
+    var back = sqs.receive(Q, "");
+    assertEquals(List.of("of q"), bodies(back));
+    assertNotEquals(id, back.getFirst().get("MessageId"));
+    assertEquals(
+        "1 -",
+        fields(
+            back.getFirst().get("Attributes"),
+            "ApproximateReceiveCount",
+            "DeadLetterQueueSourceArn"));
+    assertEquals(List.of("of two"), sqs.bodies("two", ""));
+    assertEquals("0 0 0", sqs.counts(DLQ));
+  }
+
+  @Test
+  void aMoveTaskGoesOnAfterARestartAndDoublesNothing() {
+    var sent = IntStream.range(0, 10).mapToObj(i -> "m" + i).toList();
+    sent.forEach(body -> sqs.send(DLQ, body, ""));
+    sqs.call(START, null, TO_Q + ",'MaxNumberOfMessagesPerSecond':10");
+    Await.until("some are moved", () -> newestTask().get(MOVED).asLong() > 0);
+    cell.reload();
+    // A step that the restart has cut short keeps its messages hidden for a while.
+    Await.until(
+        "the task is completed",
+        () -> {
+          cell.pass(1);
+          return fields(newestTask(), "Status").equals("COMPLETED");
+        });
+    assertEquals(
+        "10 10 " + arn(Q),
+        fields(newestTask(), MOVED, "MaxNumberOfMessagesPerSecond", "DestinationArn"));
+    assertEquals("10 0 0", sqs.counts(Q));
+    assertEquals(sent, sqs.bodies(Q, "").stream().sorted().toList());
+  }
+
+  @Test
+  void aSourceHasOneRunningTaskWhichCanBeCancelled() {
+    for (int batch = 0; batch < 10; batch++) {
+      var entries = new ArrayList<String>();
+      IntStream.range(0, 10).forEach(i -> entries.add("{'Id':'e" + i + "','MessageBody':'m'}"));
+      sqs.call("SendMessageBatch", DLQ, "'Entries':" + entries);
+    }
+    var handle =
+        fields(sqs.call(START, null, TO_Q + ",'MaxNumberOfMessagesPerSecond':1"), "TaskHandle");
+    assertEquals("RUNNING " + handle, fields(newestTask(), "Status", "TaskHandle"));
+    assertEquals(INVALID, sqs.error(START, null, FROM_DLQ));
+    var cancel = "'TaskHandle':'" + handle + "'";
+    assertEquals(NOT_FOUND, neighbour.error("CancelMessageMoveTask", null, cancel));
+    long moved = sqs.call("CancelMessageMoveTask", null, cancel).get(MOVED).asLong();
+    assertTrue(moved < 100);
+    assertEquals(NOT_FOUND, sqs.error("CancelMessageMoveTask", null, cancel));
+    assertEquals(moved + " 0 0", sqs.counts(Q));
+    Await.until("nothing is in flight", () -> sqs.counts(DLQ).equals(100 - moved + " 0 0"));
+    sqs.call(START, null, FROM_DLQ);
+    assertTrue(fields(awaitStatus("FAILED"), "FailureReason").contains("DestinationArn"));
+    var both = sqs.call("ListMessageMoveTasks", null, FROM_DLQ + ",'MaxResults':10").get("Results");
+    assertEquals(List.of("FAILED", "CANCELLED"), each(both, "Status"));
+    Await.until("nothing is lost", () -> sqs.counts(DLQ).equals(100 - moved + " 0 0"));
+  }
+
+  @Test
+  void aMoveTaskNeedsADeadLetterQueueAndADestinationOfItsKind() {
+    assertEquals(MISSING, sqs.error(START, null, ""));
+    assertEquals(NOT_FOUND, sqs.error(START, null, "'SourceArn':'" + arn("none") + "'"));
+    assertEquals(INVALID, sqs.error(START, null, "'SourceArn':'" + arn(Q) + "'"));
+    assertEquals(
+        NOT_FOUND, sqs.error(START, null, FROM_DLQ + ",'DestinationArn':'" + arn("none") + "'"));
+    assertEquals(
+        INVALID, sqs.error(START, null, FROM_DLQ + ",'DestinationArn':'" + arn(FIFO) + "'"));
+    assertEquals(INVALID, sqs.error(START, null, FROM_DLQ + ",'MaxNumberOfMessagesPerSecond':501"));
+    assertEquals(INVALID, sqs.error("ListMessageMoveTasks", null, FROM_DLQ + ",'MaxResults':11"));
+    assertEquals(NOT_FOUND, sqs.error("CancelMessageMoveTask", null, "'TaskHandle':'!'"));
+    sqs.call(START, null, FROM_DLQ);
+    assertEquals("0", fields(awaitStatus("COMPLETED"), MOVED));
+  }
+}
