@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 /**
  * What an acknowledgement did.
  *
- * @param error null on success, else the contract's text
+ * @param error null on success, else the text that clients of Queen MQ expect
  * @param leaseReleased this call ended the lease of the pair
  * @param deadLettered its message became a dead letter
  * @param noop completed before, nothing changed

@@ -1,13 +1,13 @@
 package dev.queencell.broker.engine;
 
-/** A consumer's word on a message. Of two for the same message, the one declared later wins. */
+/** The status that a consumer reports. Of two for one message, the later constant wins. */
 public enum AckStatus {
   COMPLETED,
   RETRY,
   FAILED,
   DLQ;
 
-  /** Reads the word of a request: exact and case-sensitive; what is unknown has failed. */
+  /** Parses a request's status, case-sensitively; an unknown status counts as failed. */
   public static AckStatus of(String word) {
     return switch (word) {
       case null -> COMPLETED;

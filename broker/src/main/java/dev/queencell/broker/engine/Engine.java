@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * All that a broker can be asked. Thread-safe; calls block the calling (virtual) thread until the
+ * What a broker is asked about messages and queues; other subjects have their commands in the package {@code writer}. Thread-safe; calls block the calling (virtual) thread until the
  * answer is durable. Names are checked by the caller (see {@link Limits}); identity is always
  * (tenant, name).
  *
@@ -20,14 +20,14 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public interface Engine extends AutoCloseable {
 
-  /** What this broker is to its database. */
+  /** This broker's role for its database. */
   enum Role {
     OWNER,
     STANDBY,
-    /** Owner to be: taking over, or reloading after a doubt. */
+    /** About to be the owner: taking over, or reloading after a commit in doubt. */
     LOADING;
 
-    /** As answers call it. */
+    /** The role as answers spell it. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -82,7 +82,7 @@ public interface Engine extends AutoCloseable {
   ExtendOutcome extend(UUID tenant, String leaseId, int seconds);
 
   /**
-   * Creates or changes a queue's options by the contract's merge and replace rules.
+   * Creates a queue or changes its options. With {@code replace}, absent options are reset too.
    *
    * @param options the body's option object: absent keeps, null resets, a value sets
    * @throws OptionRefusedException naming the option whose value has the wrong type or range
@@ -113,7 +113,7 @@ public interface Engine extends AutoCloseable {
   /** What the metrics pages show of tenants, queues and sessions. */
   Metering metering();
 
-  /** What tenants share of heap and turns. */
+  /** The heap budgets and turns that tenants share. */
   Shares shares();
 
   /** Counters since start and gauges of now. */

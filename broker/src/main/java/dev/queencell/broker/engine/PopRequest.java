@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * A wish for messages.
+ * A request for messages.
  *
  * @param queue null for a discovery pop over all queues of {@code namespace} and {@code task}
  * @param partition null: the broker picks
@@ -80,7 +80,7 @@ public record PopRequest(
         terms);
   }
 
-  /** Who says how many partitions a pop claims at most. */
+  /** Who chooses the number of partitions that a pop claims at most. */
   public enum Width {
     /** The caller. */
     SENT,

@@ -65,7 +65,7 @@ public final class Commit {
     void write(Connection session) throws SQLException;
   }
 
-  /** A line of the checkpoint. */
+  /** One partition's row of the checkpoint. */
   record PartitionContents(long partitionId, Contents contents) {}
 
   public void segment(SegmentRow row) {
@@ -91,7 +91,7 @@ public final class Commit {
         && isPlain();
   }
 
-  /** Nothing in it but rows of the hot path. */
+  /** Whether the commit has only rows of the hot path. */
   boolean isPlain() {
     return queues.isEmpty()
         && changes.isEmpty()

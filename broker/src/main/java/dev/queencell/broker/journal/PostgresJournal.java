@@ -25,7 +25,7 @@ import java.util.Map;
 final class PostgresJournal implements Journal {
   private static final Statements SQL = Statements.beside(PostgresJournal.class);
 
-  /** Up to here rows go as VALUES, above by COPY. */
+  /** Up to so many segment rows are inserted as VALUES, more by COPY. */
   private static final int VALUES_ROWS_MAX = 64;
 
   private static final long VALUES_BYTES_MAX = 1024 * 1024;

@@ -9,7 +9,7 @@ import java.util.List;
  * comes again. Each is answered by what follows for its message. Pure.
  */
 public final class AckRules {
-  /** Resolutions that are no offset: nowhere, beyond the leased span, at or below the cursor. */
+  /** In place of an offset: not found, beyond the leased span, at or below the cursor. */
   public static final long UNKNOWN = -1;
 
   public static final long BELOW_CURSOR = -2;
@@ -62,7 +62,7 @@ public final class AckRules {
       return switch (status) {
         case COMPLETED -> offset < signalAt ? Verdict.DONE : notHonoured(offset);
         case DLQ -> offset == signalAt ? Verdict.DONE : Verdict.BEHIND_FAILURE;
-        // Behind the signal it comes again, which is what it asks for.
+        // A message after the first failure is redelivered, which is what this status asks for.
         case RETRY, FAILED -> Verdict.DONE;
       };
     }

@@ -67,7 +67,7 @@ public final class DedupWindow {
     return rank < 0 ? null : new Seen(recent.offset(rank), recent.createdAtMicros(rank));
   }
 
-  /** Whether it reaches back to an instant; it may not, after the queue's window has grown. */
+  /** Whether the window reaches back to an instant; it may not after its option was raised. */
   public boolean covers(long sinceMicros) {
     return knownSinceMicros <= sinceMicros;
   }
@@ -76,7 +76,7 @@ public final class DedupWindow {
     return forgotten != null && forgotten.mayHold(key, sinceMicros);
   }
 
-  /** The offset behind the forgotten keys. */
+  /** The offset after the last key that was dropped from memory. */
   public long forgottenBelow() {
     return forgottenBelow;
   }
@@ -97,7 +97,7 @@ public final class DedupWindow {
     }
   }
 
-  /** Whether its room is about to double. */
+  /** Whether the window's capacity is about to double. */
   public boolean isCrowded() {
     return recent.size() > keysKept();
   }
@@ -107,7 +107,7 @@ public final class DedupWindow {
     forgetAllBut(keysKept());
   }
 
-  /** Gives half of its room back, and forgets the oldest keys for that. */
+  /** Halves the window's capacity, and drops its oldest keys for that. */
   public void halve() {
     forgetAllBut(keysKept() / 2 - 1);
     recent.shrinkFor(recent.size());
@@ -128,7 +128,7 @@ public final class DedupWindow {
     }
   }
 
-  /** The heap that it holds, with its empty places. */
+  /** The window's heap, unused capacity included. */
   public long bytes() {
     return OVERHEAD_BYTES
         + (forgotten == null ? 0 : SUMMARY_BYTES)

@@ -38,12 +38,12 @@ public record RetentionPolicy(
     return smallestPositive(allSeconds(), completedSeconds);
   }
 
-  /** Where new segments go; null: to where they are kept. */
+  /** The ring of table slots for new segments; null for the slot that is never truncated. */
   public Ring segmentRing() {
     return firstSeconds() == 0 ? null : Ring.of(Ring.Kind.SEGMENTS, firstSeconds());
   }
 
-  /** Where new transaction keys go; null: to where they are kept. */
+  /** The ring of table slots for new keys; null for the slot that is never truncated. */
   public Ring hashRing() {
     return Ring.of(Ring.Kind.HASHES, hashSeconds);
   }

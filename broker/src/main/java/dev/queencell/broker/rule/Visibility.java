@@ -26,7 +26,7 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
         Math.max(0, options.windowBuffer()) * MICROS_PER_SECOND);
   }
 
-  /** How old a message of a queue must be, whatever delay of its own it has. */
+  /** The queue's delay for every message; a message's own delay may be longer. */
   public static long delayMicros(QueueOptions options) {
     return Math.max(0, options.delayedProcessing()) * MICROS_PER_SECOND;
   }
@@ -37,12 +37,12 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
     return createdAtMicros + Math.max(delayMicros, own * MICROS_PER_SECOND);
   }
 
-  /** What was written before, without a delay of its own, is never delivered. */
+  /** Messages written before this instant have outlived the {@code ttl}, unless delayed. */
   public long aliveFromMicros() {
     return Math.max(0, nowMicros - ttlMicros - delayMicros);
   }
 
-  /** Whether one message of a segment is too old. */
+  /** Whether one message of a segment has outlived the {@code ttl}. */
   public boolean isExpired(Segment segment, int index) {
     return ttlMicros > 0
         && dueMicros(segment.createdAtMicros(), segment.frames(), index, delayMicros) + ttlMicros
@@ -67,12 +67,12 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
     return index - skip;
   }
 
-  /** How long until a segment may be seen; 0 when it may. Its messages may have more to wait. */
+  /** How long the queue's delay still hides a segment; a message's own delay may be longer. */
   public long untilVisibleMicros(Segment segment) {
     return delayMicros == 0 ? 0 : Math.max(0, segment.createdAtMicros() + delayMicros - nowMicros);
   }
 
-  /** How long the message at the head waits for others; 0 when it has waited. */
+  /** How long {@code windowBuffer} still holds the first pending message; 0 when it is over. */
   public long untilGatheredMicros(Segment head) {
     return windowMicros == 0 ? 0 : Math.max(0, head.createdAtMicros() + windowMicros - nowMicros);
   }

@@ -186,7 +186,7 @@ public final class Frames {
       this.frames = frames;
     }
 
-    /** Moves to the next frame; false behind the last. */
+    /** Moves to the next frame; false after the last one. */
     public boolean next() {
       if (nextAt >= frames.length) {
         return false;
@@ -290,7 +290,7 @@ public final class Frames {
       return (flags & FLAG_SQS) != 0;
     }
 
-    /** How long after the segment's time it may be delivered; 0 for at once. */
+    /** The message's own delay, counted from the segment's time; 0 for none. */
     public int delaySeconds() {
       return delaySeconds;
     }

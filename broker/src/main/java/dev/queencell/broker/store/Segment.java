@@ -10,7 +10,7 @@ import java.util.List;
  * @param frames see {@link Frames}
  */
 public record Segment(long base, int count, long createdAtMicros, byte[] frames) {
-  /** The first offset behind it. */
+  /** The offset after the segment's last message. */
   public long end() {
     return base + count;
   }

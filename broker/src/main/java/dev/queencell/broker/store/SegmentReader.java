@@ -29,7 +29,7 @@ public final class SegmentReader implements StoredSegments {
    * @param slotMax the highest slot that its queue has ever written
    */
   public record Source(long partitionId, short slotMax) {
-    /** Anywhere: for reads that are rare. */
+    /** A source that covers all table slots, for rare reads. */
     public static Source of(long partitionId) {
       return new Source(partitionId, Short.MAX_VALUE);
     }

@@ -127,7 +127,7 @@ final class ColdReader {
           segments.forEach(segment -> cache.add(partition, segment));
           long found = segments.isEmpty() ? to : segments.getFirst().base();
           if (cursor.moves == moves && found > from) {
-            // Retention has taken what was between: it is stepped over.
+            // Retention has deleted the offsets in between, so the cursor skips them.
             cursor.skipTo = Math.max(cursor.skipTo, found);
           }
         },
@@ -191,7 +191,7 @@ final class ColdReader {
         });
   }
 
-  /** Lets go of what was fetched for a cursor; it may still be in the cache. */
+  /** Releases the segments that were fetched for a cursor; they may stay in the tail cache. */
   void drop(GroupCursor cursor) {
     cursor.fetched = List.of();
     var share = fetchedShares.remove(cursor);
@@ -200,7 +200,7 @@ final class ColdReader {
     }
   }
 
-  /** Reads whatever a part of the writer wants to know, on this reader's session. */
+  /** Runs a read on the reader's thread, and hands its result to the writer's thread. */
   <T> void ask(UUID tenant, Question<T> question, Consumer<T> then) {
     afterCommit.add(() -> turns.ask(tenant, turn -> begin(turn, () -> run(question, then))));
   }
@@ -325,7 +325,7 @@ final class ColdReader {
     ask(tenant, stored -> reading.read(stored.segments()), then);
   }
 
-  /** Starts what was asked for during the pass; its commit is durable. */
+  /** Starts the reads that the pass asked for, now that its commit is durable. */
   void start() {
     if (!wantedIds.isEmpty()) {
       wantedIds.forEach(this::readIds);
@@ -353,7 +353,7 @@ final class ColdReader {
     return turns.waiting();
   }
 
-  /** Whether it has opened its session, which it does when it is first needed. */
+  /** Whether the reader's session is open; the first read opens it. */
   boolean isOpen() {
     return session != null;
   }

@@ -6,13 +6,13 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 
 /**
- * Decides when a partition is ready for a group, and when it rests. Nothing polls: a push, an
+ * Decides when a partition is ready for a group, and when its delivery is suspended. Nothing polls: a push, an
  * acknowledgement, an expired lease or a finished read makes a partition ready, and the next pass
- * of {@link PopMatch} hands it out. The other parts of a delivery find each other here. Used by the
+ * of {@link PopMatch} hands it out. This class also holds the other parts of delivery. Used by the
  * writer's thread.
  */
 final class Deliveries {
-  /** So many messages need not wait for the end of a window. */
+  /** With so many messages pending, a partition is delivered before its {@code windowBuffer} ends. */
   static final int WINDOW_MESSAGES = 100;
 
   final Leases leases = new Leases(this);
@@ -81,7 +81,7 @@ final class Deliveries {
     }
   }
 
-  /** New messages: every group that reads the partition has something to deliver. */
+  /** Makes a partition with new messages ready for every group that reads it. */
   void appended(Partition partition) {
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
@@ -98,7 +98,7 @@ final class Deliveries {
     discovery.look(partition.queue);
   }
 
-  /** Lets a partition take its turn in its group, if there is anything to deliver. */
+  /** Puts a cursor into its group's ready list, if it has anything to deliver. */
   void ready(GroupCursor cursor) {
     if (!cursor.isHeld() && (cursor.deliverable() > 0 || cursor.isBehindGap())) {
       cursor.lineUp(false);
@@ -107,17 +107,17 @@ final class Deliveries {
   }
 
   private void touch(GroupCursor cursor) {
-    cursor.group.lookAt(cursor.partition.name);
+    cursor.group.markPinned(cursor.partition.name);
     touch(cursor.group);
   }
 
-  /** Has those served who wait for a group's ready partitions. */
+  /** Marks a group for the next match of ready partitions and parked pops. */
   void touch(Group group) {
     match.touched.add(group);
     discovery.look(group);
   }
 
-  /** Has nobody look at a partition until an instant. */
+  /** Suspends delivery from a partition until a deadline. */
   void rest(GroupCursor cursor, CursorRest.Why why, long untilNanos) {
     reader.drop(cursor);
     endRest(cursor);
@@ -131,7 +131,7 @@ final class Deliveries {
     cursor.rest = new CursorRest(why, alarm);
   }
 
-  /** Has a partition looked at again, whatever it rested for; the caller makes it ready. */
+  /** Ends a suspension early, whatever its reason; the caller makes the cursor ready. */
   void endRest(GroupCursor cursor) {
     if (cursor.rest != null) {
       cursor.rest.alarm().cancel();
@@ -154,8 +154,8 @@ final class Deliveries {
     commit.dirty(cursor);
   }
 
-  /** Has a partition rest whose delivery has failed, if its queue asks for that. */
-  void restAfterFailure(SpanCursor cursor) {
+  /** Suspends a partition after a failed delivery, if its queue has a {@code retryDelay}. */
+  void suspendAfterFailure(SpanCursor cursor) {
     long millis = cursor.partition.queue.options.retryDelayMs(cursor.attempts);
     if (millis > 0) {
       rest(cursor, CursorRest.Why.RETRY, clock.nanoTime() + millis * 1_000_000);
@@ -175,7 +175,7 @@ final class Deliveries {
     touch(cursor);
   }
 
-  /** The cursors of a group have been placed: it is served from here on. */
+  /** Begins delivery to a group whose cursors have just been placed. */
   void seeded(Group group) {
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
@@ -183,7 +183,7 @@ final class Deliveries {
         ready(cursor);
       }
     }
-    group.lookAtAllPinned();
+    group.markAllPinned();
     touch(group);
   }
 

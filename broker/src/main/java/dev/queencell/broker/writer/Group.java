@@ -21,16 +21,16 @@ final class Group {
 
   final long createdAtMicros;
 
-  /** It has a subscription: partitions without a cursor start at their beginning. */
+  /** The group has a subscription: it reads new partitions from their beginning. */
   boolean registered;
 
-  /** How it subscribed: {@code new}, {@code all} or {@code timestamp}. */
+  /** The subscription's mode: {@code new}, {@code all} or {@code timestamp}. */
   String mode;
 
-  /** It wants the messages since then; 0 for all. */
+  /** The subscription covers the messages since then; 0 for all. */
   long subscribedFromMicros;
 
-  /** It takes only the newest message of each partition. */
+  /** The group gets only the newest message of each partition. */
   boolean conflation;
 
   /**
@@ -38,7 +38,7 @@ final class Group {
    */
   boolean seeded;
 
-  /** Where its cursors belong is being read; nothing is delivered to it meanwhile. */
+  /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
   boolean seeding;
 
   /** When a pop last came or ended, and when an acknowledgement last came; 0: not in this term. */
@@ -46,13 +46,13 @@ final class Group {
 
   long lastAckMicros;
 
-  /** Its last pop took a message that had waited for long: pacing must not slow its consumers. */
+  /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
   boolean behind;
 
-  /** Counts the seedings of this term: a read that comes late must not pass for the newest. */
+  /** Numbers the seedings of this term, so that the read of an earlier one is ignored. */
   int seedings;
 
-  /** Cursors with something to deliver, in turn. May hold some that are not any more. */
+  /** Cursors with something to deliver, in order. An entry may have become stale. */
   final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
   /** Pops on the whole queue, in order of arrival. */
@@ -61,7 +61,7 @@ final class Group {
   /** Pops on one partition, by its name. */
   final Map<String, Set<PopWork>> pinned = new HashMap<>();
 
-  /** Of those partitions, the ones whose pops are to be looked at. */
+  /** The partitions whose pinned pops the next match must try. */
   private final Set<String> pinnedDue = new LinkedHashSet<>();
 
   /** Pops on the whole queue that want an answer now, and wait only for a read. */
@@ -135,19 +135,19 @@ final class Group {
     }
   }
 
-  /** Has the pops looked at that wait for one partition, if there are any. */
-  void lookAt(String partition) {
+  /** Marks a partition's pinned pops, if any, for the next match. */
+  void markPinned(String partition) {
     if (pinned.containsKey(partition)) {
       pinnedDue.add(partition);
     }
   }
 
-  /** Has all pops looked at that wait for one partition, whichever. */
-  void lookAtAllPinned() {
+  /** Marks the pinned pops of all partitions for the next match. */
+  void markAllPinned() {
     pinnedDue.addAll(pinned.keySet());
   }
 
-  /** The partitions whose pops are to be looked at, once. */
+  /** Returns and clears the partitions that are marked for the match. */
   List<String> takePinnedDue() {
     if (pinnedDue.isEmpty()) {
       return List.of();

@@ -24,28 +24,28 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   /** Number of the last write of the stored row; 0: there is none yet. */
   int revision;
 
-  /** Stands in the group's ready list. */
+  /** The cursor is in its group's ready list. */
   boolean inReady;
 
-  /** Its next segments are being read from PostgreSQL. */
+  /** The cursor's next segments are being read from PostgreSQL. */
   boolean fetching;
 
-  /** It was deleted; a read or an alarm that still holds it must bring nothing back. */
+  /** The cursor was deleted; a pending read or alarm must not revive it. */
   boolean gone;
 
-  /** The rest that keeps the partition from being delivered; null for none. */
+  /** The suspension of the partition's delivery; null for none. */
   CursorRest rest;
 
   /** Segments that a read brought for the next delivery, whatever the cache has room for. */
   List<Segment> fetched = List.of();
 
-  /** Will be written by the commit that is being filled. */
+  /** The open commit will write the cursor's row. */
   boolean dirty;
 
-  /** Counts the moves from outside; a read that began before a move is discarded. */
+  /** Counts seeks and purges; a read that began before one of them is discarded. */
   int moves;
 
-  /** Offsets below are known to be gone, though not completed; 0 when nothing is known. */
+  /** Retention has deleted the offsets below this; 0 when no gap is known. */
   long skipTo;
 
   /**
@@ -84,12 +84,12 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
     this.committed = committed;
   }
 
-  /** Its row is written once more. After the highest number comes 2, since 1 is a row's first. */
+  /** Numbers the next write of the row. The number wraps to 2, since 1 means an insert. */
   void nextRevision() {
     revision = revision == Integer.MAX_VALUE ? 2 : revision + 1;
   }
 
-  /** Enters the group's ready list, unless it stands there. */
+  /** Adds the cursor to its group's ready list, unless it is there. */
   void lineUp(boolean inFront) {
     if (!inReady && inFront) {
       group.ready.addFirst(this);
@@ -99,7 +99,7 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
     inReady = true;
   }
 
-  /** Holds the cursor until {@link Deliveries#fetched}; returns its {@link #moves}. */
+  /** Blocks delivery until {@link Deliveries#fetched}; returns the cursor's {@link #moves}. */
   int beginFetch() {
     fetching = true;
     group.fetching++;
@@ -116,7 +116,7 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
     return partition.cachedAt(offset);
   }
 
-  /** Whether pops must pass the cursor over, even with messages pending. */
+  /** Whether pops must skip the cursor, even with messages pending. */
   boolean isHeld() {
     return fetching || rest != null || gone || group.seeding || group.queue.options.paused().pops();
   }
@@ -196,12 +196,12 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
 
   // Consumers.
 
-  /** Offers a pop what there is; or begins a read or a rest. The cursor is not held. */
+  /** Offers a pop the next messages, or begins a read or a suspension. The cursor is not held. */
   abstract void look(PopClaims claims);
 
   abstract Acks acks(AckGroup request);
 
-  /** Moves the deadlines of a lease on, never back. */
+  /** Extends the deadlines of a lease; never shortens them. */
   abstract Renewal renew(Deliveries delivery, UUID leaseId, int seconds);
 
   /**

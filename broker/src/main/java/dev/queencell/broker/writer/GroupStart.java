@@ -79,7 +79,7 @@ final class GroupStart {
     }
   }
 
-  /** Nothing is delivered to a group until its cursors are placed; gives the placing's number. */
+  /** Blocks delivery to a group until its cursors are placed; returns the seeding's number. */
   private static int begin(Group group) {
     group.seeding = true;
     group.fetching++;
@@ -106,7 +106,7 @@ final class GroupStart {
       delivery.commit.rows().groups.add(group.toRow());
       delivery.seeded(group);
     } else {
-      // Its cursors were deleted meanwhile; somebody may still wait for this.
+      // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
       delivery.touch(group);
     }
   }
@@ -179,7 +179,7 @@ final class GroupStart {
   /** Places a cursor on a partition that came after the group did. */
   static GroupCursor placeNew(Deliveries delivery, Group group, Partition partition) {
     if (group.registered && delivery.commit.createdAtMicros() < group.subscribedFromMicros) {
-      // It subscribed to what comes later than now.
+      // The subscription begins in the future, so the group skips this partition's messages.
       var cursor = partition.addCursor(group, partition.nextOffset - 1);
       delivery.commit.dirty(cursor);
       return cursor;
@@ -187,7 +187,7 @@ final class GroupStart {
     return partition.addCursor(group, partition.firstOffset - 1);
   }
 
-  /** Says anew since when a group wants messages; moves no cursor. */
+  /** Changes the instant from which a group subscribes; moves no cursor. */
   static void resubscribe(Deliveries delivery, Group group, Instant from) {
     group.mode = TIMESTAMP;
     group.subscribedFromMicros = micros(from);

@@ -37,13 +37,13 @@ final class Inbox {
 
   private static final long ENOUGH_BYTES = 512 * 1024;
 
-  /** A consumer that takes longer for its next request loses little by a paced commit. */
-  private static final long HURRY_NANOS = 20_000_000;
+  /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
+  private static final long EXPEDITE_NANOS = 20_000_000;
 
   private final Clock clock;
   private final WorkMeters meters;
 
-  /** Is told of each tenant whose work is taken. */
+  /** Called with each tenant whose turn is taken. */
   private final Consumer<UUID> onTurn;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -51,8 +51,8 @@ final class Inbox {
   private final Map<UUID, ArrayDeque<Work>> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
 
-  /** Until when the pops and acknowledgements of a tenant end a pause. */
-  private final Map<UUID, Long> hurried = new HashMap<>();
+  /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
+  private final Map<UUID, Long> expedited = new HashMap<>();
 
   private int works;
   private long bytes;
@@ -63,8 +63,8 @@ final class Inbox {
   private boolean waiting;
   private boolean woken;
 
-  /** The number of open bursts, see {@link #holdOn}. */
-  private int held;
+  /** The number of open bursts, see {@link #beginBurst}. */
+  private int openBursts;
 
   Inbox(Clock clock, WorkMeters meters, Consumer<UUID> onTurn) {
     this.clock = clock;
@@ -72,7 +72,7 @@ final class Inbox {
     this.meters = meters;
   }
 
-  /** Adds work at its tenant's end; false when the writer takes no more. */
+  /** Appends a work to its tenant's queue; false once the inbox is closed. */
   boolean put(Work work) {
     lock.lock();
     try {
@@ -90,7 +90,7 @@ final class Inbox {
       bytes += work.bytes();
       works++;
       note(work);
-      if (held == 0 && isAwaited()) {
+      if (openBursts == 0 && shouldWakeWriter()) {
         filled.signal();
       }
       return true;
@@ -107,34 +107,34 @@ final class Inbox {
     if (kind == WorkKind.MAINT) {
       urgent = true;
     } else if (kind != WorkKind.PUSH) {
-      var untilNanos = hurried.get(work.tenant);
+      var untilNanos = expedited.get(work.tenant);
       urgent |= untilNanos != null && work.arrivedNanos - untilNanos < 0;
     }
   }
 
-  private boolean isAwaited() {
-    return waiting ? works > 0 : pausing && isPressing();
+  private boolean shouldWakeWriter() {
+    return waiting ? works > 0 : pausing && mustCommitNow();
   }
 
-  private boolean isPressing() {
+  private boolean mustCommitNow() {
     return urgent || works >= ENOUGH_WORKS || bytes >= ENOUGH_BYTES || woken || closed;
   }
 
-  /** Lets the consumers of some tenants, who are falling behind, end pauses for a moment. */
-  void hurry(Set<UUID> tenants, long nanoTime) {
+  /** Lets the pops and acknowledgements of lagging tenants end the next pauses early. */
+  void expedite(Set<UUID> tenants, long nanoTime) {
     if (tenants.isEmpty()) {
       return;
     }
     lock.lock();
     try {
-      hurried.values().removeIf(untilNanos -> nanoTime - untilNanos >= 0);
-      tenants.forEach(tenant -> hurried.put(tenant, nanoTime + HURRY_NANOS));
+      expedited.values().removeIf(untilNanos -> nanoTime - untilNanos >= 0);
+      tenants.forEach(tenant -> expedited.put(tenant, nanoTime + EXPEDITE_NANOS));
     } finally {
       lock.unlock();
     }
   }
 
-  /** Lets work gather for as long as the pace asks, unless something presses. */
+  /** Waits as long as the pace asks, so that works gather; urgent or ample work ends the wait. */
   void pause(CommitPace pace) throws InterruptedException {
     long start = clock.nanoTime();
     long left = pace.waitNanos(start);
@@ -144,11 +144,11 @@ final class Inbox {
     lock.lockInterruptibly();
     try {
       pausing = true;
-      while (left > 0 && !isPressing()) {
+      while (left > 0 && !mustCommitNow()) {
         left = filled.awaitNanos(left);
       }
       pausing = false;
-      if (!isPressing()) {
+      if (!mustCommitNow()) {
         pace.waited(start, clock.nanoTime(), works, lastWriteNanos);
       }
     } finally {
@@ -156,23 +156,23 @@ final class Inbox {
     }
   }
 
-  /** A caller has several works: the writer is not woken for the first one, see {@link #goOn}. */
-  void holdOn() {
+  /** Begins a burst of works: the writer is not woken until {@link #endBurst}. */
+  void beginBurst() {
     lock.lock();
     try {
-      held++;
+      openBursts++;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Ends the burst that {@link #holdOn} began. */
-  void goOn() {
+  /** Ends the burst that {@link #beginBurst} began. */
+  void endBurst() {
     lock.lock();
     try {
-      held--;
-      // Whoever else holds on: nobody waits for longer than the burst that it is part of.
-      if (isAwaited()) {
+      openBursts--;
+      // Other bursts may still be open, but a work waits only for the burst that it is part of.
+      if (shouldWakeWriter()) {
         filled.signal();
       }
     } finally {
@@ -246,7 +246,7 @@ final class Inbox {
     }
   }
 
-  /** Takes no more; returns what was waiting. */
+  /** Closes the inbox, and returns the works that were waiting. */
   List<Work> close() {
     lock.lock();
     try {

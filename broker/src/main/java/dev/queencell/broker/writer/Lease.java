@@ -20,7 +20,7 @@ import java.util.UUID;
  * <p>A lease that was loaded from PostgreSQL has no keys until they are read back.
  */
 final class Lease {
-  /** From here on a map of first offsets is cheaper than scanning. */
+  /** Above so many messages, a map from keys to offsets is cheaper than a scan. */
   private static final int SCAN_MAX = 64;
 
   final UUID id;
@@ -31,7 +31,7 @@ final class Lease {
   /** Who popped; null for a lease that was loaded, since no row stores it. */
   Caller holder;
 
-  /** It is in memory only, see {@link Leases}. */
+  /** The lease is relaxed and not stored yet, see {@link Leases}. */
   boolean unwritten;
 
   /**

@@ -4,8 +4,7 @@ import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
- * The expiry of a lease without a word of its holder, who may have died of a message. By itself it
- * costs nothing. Where a queue has expired leases counted, the message is given up in the end, so
+ * The expiry of an unacknowledged lease, whose consumer may have crashed on a poison message. By default an expiry costs no retry. Where a queue has expired leases counted, the message is given up in the end, so
  * that what stands behind it is delivered. Nobody knows which message it was of a lease for
  * several: those come again one by one, and only a lease for a single one is held against it.
  *

@@ -24,7 +24,7 @@ final class Leases {
     this.delivery = delivery;
   }
 
-  /** Watches over a span's lease; also for one that was loaded. */
+  /** Indexes a span's new or loaded lease, and schedules its expiry. */
   void watch(SpanCursor cursor) {
     var lease = cursor.lease;
     add(lease.id, cursor);
@@ -43,7 +43,7 @@ final class Leases {
       if (lease.unwritten) {
         delivery.commit.dirty(cursor);
       }
-      // It was renewed meanwhile, or has just grown old enough to be written.
+      // The lease was extended meanwhile, or is relaxed and has just been written.
       lease.alarm = delivery.alarms.at(lease.deadlineNanos, () -> due(cursor, lease));
       return;
     }
@@ -51,7 +51,7 @@ final class Leases {
     LeaseEnd.expired(delivery, cursor);
   }
 
-  /** Has every lease written that is in memory only; for the end of a term in order. */
+  /** Writes all relaxed leases that are in memory only, before a clean stop or a move. */
   void writeAll() {
     for (var holders : byId.values()) {
       for (var cursor : holders) {
@@ -96,7 +96,7 @@ final class Leases {
     return held;
   }
 
-  /** Moves the ends of a lease on, never back. */
+  /** Extends the deadlines of a lease; never shortens them. */
   ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
@@ -118,13 +118,13 @@ final class Leases {
     }
   }
 
-  /** Takes back what was leased to a pop but never reached its consumer. */
+  /** Releases what was leased to a pop whose answer never reached its consumer. */
   void giveBack(PopWork pop, UUID leaseId) {
     held(pop.tenant, leaseId).forEach(cursor -> cursor.giveBack(delivery, leaseId, pop.cameNanos));
   }
 
-  /** Takes back the leases of an id that a pop names again: the first answer was lost. */
-  void askedAgain(PopWork pop) {
+  /** Releases the leases of an id that a pop repeats: the first answer was lost. */
+  void releaseRepeated(PopWork pop) {
     for (var cursor : held(pop.tenant, pop.request.leaseId())) {
       if (cursor.group.name.equals(pop.request.group())) {
         cursor.giveBack(delivery, pop.request.leaseId(), 0);

@@ -47,16 +47,16 @@ public final class MessageCalls {
     if (term == null) {
       return () -> {};
     }
-    term.writer.inbox.holdOn();
-    return term.writer.inbox::goOn;
+    term.writer.inbox.beginBurst();
+    return term.writer.inbox::endBurst;
   }
 
-  /** Starts a push. The items of one whose commit takes too long are answered as in doubt. */
+  /** Starts a push. If its commit takes too long, its items are answered as in doubt. */
   public CompletableFuture<List<PushOutcome>> push(UUID tenant, List<PushItem> items) {
     var term = terms.required();
     counters.pushRequests.increment();
     var answer = term.start(new PushWork(tenant, items));
-    // The watch outlives the answer by a moment, and so must not hold the payloads.
+    // The timeout is removed only after the answer, so it must not reference the payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
         clock, answer, WriterCalls.deadlineNanos(clock), () -> answer.complete(null));
@@ -73,7 +73,7 @@ public final class MessageCalls {
     if (terms.role() == Role.STANDBY) {
       throw terms.refusal();
     }
-    // One more waiting consumer than there is room for is answered at once; it will ask again.
+    // Beyond the bound of parked pops, a long poll is answered at once; its client asks again.
     boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
     var work = new PopWork(request, waits, pops);
     pops.enter(work);
@@ -120,7 +120,7 @@ public final class MessageCalls {
             .thenApply(done -> joined(parts, outcomes));
   }
 
-  /** The outcomes; refused as a whole when nothing of it was done, so that it may be repeated. */
+  /** Joins the parts' outcomes. If no part was done, throws, so that the call may be repeated. */
   private List<AckOutcome> joined(
       List<CompletableFuture<EngineUnavailableException>> parts, AckOutcome[] outcomes) {
     EngineUnavailableException last = null;
@@ -150,7 +150,7 @@ public final class MessageCalls {
     return Arrays.asList(outcomes);
   }
 
-  /** The places of those that are decided together. */
+  /** The indices of the acknowledgements, grouped by partition and lease. */
   private static Collection<List<Integer>> together(List<AckItem> items) {
     if (items.size() == 1) {
       return List.of(List.of(0));

@@ -19,10 +19,10 @@ final class OpenCommit {
 
   final Sealing sealing;
 
-  /** Messages that it appends. */
+  /** The number of messages that the commit appends. */
   int messagesAppended;
 
-  /** Tenants with a consumer in it that falls behind. */
+  /** Tenants for which the commit answers a lagging consumer. */
   final Set<UUID> behind = new HashSet<>();
 
   /** Runs something with a later commit, when others have had their turn. */
@@ -47,7 +47,7 @@ final class OpenCommit {
     return rows;
   }
 
-  /** The time of the messages that it appends. */
+  /** The creation time of the commit's messages. */
   long createdAtMicros() {
     return createdAtMicros;
   }
@@ -60,7 +60,7 @@ final class OpenCommit {
     return mint.next(createdAtMicros);
   }
 
-  /** Puts work aside until the commit is durable. */
+  /** Answers a work once the commit is durable. */
   void answer(Work work) {
     answers.add(work);
   }
@@ -72,7 +72,7 @@ final class OpenCommit {
     }
   }
 
-  /** Writes a cursor as it is when the commit is closed. */
+  /** Marks a cursor as changed: its row is written as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
     cursor.partition.usedAtSeconds = (int) (createdAtMicros / 1_000_000);
 
@@ -93,7 +93,7 @@ final class OpenCommit {
     dirtyCursors.clear();
   }
 
-  /** Writes a partition's row. */
+  /** Marks a partition as changed: the commit writes its row. */
   void contentsChanged(Partition partition) {
     if (!partition.contentsChanged) {
       partition.contentsChanged = true;
@@ -109,7 +109,7 @@ final class OpenCommit {
     contentsChanged.clear();
   }
 
-  /** The partition's stored next offset is behind what its segments say. */
+  /** Marks a partition for the next checkpoint: its row lags its segments. */
   void checkpointDue(Partition partition) {
     if (!partition.checkpointDue) {
       partition.checkpointDue = true;
@@ -121,7 +121,7 @@ final class OpenCommit {
     return !checkpointDue.isEmpty();
   }
 
-  /** Takes partitions into the checkpoint, up to a number; true when these were all. */
+  /** Adds a bounded number of partitions to the checkpoint; true when none is left. */
   boolean checkpoint() {
     boolean all = checkpointDue.size() <= CHECKPOINT_ROWS_MAX;
     var some = all ? checkpointDue : checkpointDue.subList(0, CHECKPOINT_ROWS_MAX);
@@ -135,14 +135,14 @@ final class OpenCommit {
     return all;
   }
 
-  /** A partition is going: its row is not written any more. */
+  /** Takes a deleted partition out of the next checkpoint. */
   void drop(Partition partition) {
     if (partition.checkpointDue) {
       checkpointDue.remove(partition);
     }
   }
 
-  /** A queue is going: nothing of it may be written any more. */
+  /** Takes a deleted queue's partitions out of the next checkpoint. */
   void drop(Queue queue) {
     checkpointDue.removeIf(partition -> partition.queue == queue);
   }

@@ -16,7 +16,7 @@ import java.util.UUID;
 final class OpenSegment {
   final long base;
 
-  /** Framed only at the sealing: then their size is known, and nothing is copied twice. */
+  /** Messages are framed when the segment is sealed, so that its buffer is allocated once. */
   private final List<Message> messages = new ArrayList<>(1);
 
   private int framesBytes;

@@ -41,7 +41,7 @@ final class Ownership {
     Doubt {
       for (var work : answers) {
         if (work instanceof PopWork pop) {
-          pop.doubted();
+          pop.markInDoubt();
         }
       }
     }

@@ -34,13 +34,13 @@ final class Partition {
   DedupWindow window;
   boolean windowLoading;
 
-  /** It was made in this term and has not been asked for a key: it needs no window yet. */
+  /** The partition is new and has no transaction key yet, so no window has to be read. */
   boolean keyless;
 
-  /** The window has been read in this term. */
+  /** The deduplication window has been read in this term. */
   boolean windowRead;
 
-  /** Works that need the window to stay. */
+  /** The number of works that keep the deduplication window in memory. */
   int windowPins;
 
   /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
@@ -48,7 +48,7 @@ final class Partition {
 
   boolean checkpointDue;
 
-  /** Its row is to be written by the commit that is being filled. */
+  /** The open commit will write the partition's row. */
   boolean contentsChanged;
 
   /** Rows below {@link #firstOffset} may still be in the database. */
@@ -68,12 +68,12 @@ final class Partition {
 
   long retainedBytes;
 
-  /** Times of the oldest kept message, not younger than it is, and of the newest ever. */
+  /** A lower bound on the oldest kept message's time, and the time of the newest message. */
   long oldestAtMicros;
 
   long newestAtMicros;
 
-  /** The next look of retention at the partition, by the message clock; or null. */
+  /** When retention next checks the partition, by the message clock; or null. */
   Alarms.Alarm<Partition> due;
 
   private GroupCursor[] cursors = NO_CURSORS;
@@ -98,7 +98,7 @@ final class Partition {
     this.sweepDue = contents.sweepDue();
   }
 
-  /** The values for the partition's row; true between passes, when no segment is open. */
+  /** The values for the partition's row; valid only while no segment is open. */
   Contents contents() {
     return new Contents(
         firstOffset,
@@ -110,7 +110,7 @@ final class Partition {
         sweepDue);
   }
 
-  /** A segment has been sealed. */
+  /** Counts a sealed segment in the partition's size and times. */
   void sealed(long createdAt, int packedBytes) {
     if (segmentCount == 0) {
       oldestAtMicros = createdAt;
@@ -126,17 +126,17 @@ final class Partition {
     queue.deadLetters.addAndGet(more);
   }
 
-  /** The offset behind its sealed segments: messages of an open segment are not counted. */
+  /** The offset after the last sealed message; an open segment does not count. */
   long sealedEnd() {
     return open == null ? nextOffset : Math.max(firstOffset, open.base);
   }
 
-  /** Where its segments are. */
+  /** The table slots that may hold the partition's segments. */
   Source source() {
     return new Source(id, queue.slotMax);
   }
 
-  /** Where its transaction keys are. */
+  /** The table slots that may hold the partition's transaction keys. */
   Source keySource() {
     return new Source(id, queue.hashSlotMax);
   }
@@ -207,7 +207,7 @@ final class Partition {
     return offset < segment.end() ? segment : null;
   }
 
-  /** Keeps a segment; false when it is there already. */
+  /** Caches a segment; false when it is cached already. */
   boolean cache(Segment segment) {
     int at = indexBefore(segment.base() + 1);
     if (at >= 0 && cached.get(at).base() == segment.base()) {
@@ -244,7 +244,7 @@ final class Partition {
   private int indexBefore(long offset) {
     int low = 0;
     int high = cached.size() - 1;
-    // Most look for the newest, and a search would touch segments that no CPU cache holds.
+    // Most reads want the newest segment, and a binary search would miss the CPU's cache.
     if (high > 0 && cached.get(high).base() < offset) {
       return high;
     }

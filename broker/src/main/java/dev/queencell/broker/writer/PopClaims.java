@@ -22,13 +22,13 @@ import java.util.UUID;
  * the cursors for the open commit. Used by the writer's thread, for one pop.
  */
 final class PopClaims {
-  /** An answer is closed behind the message that passes this, or its tenant's allowance. */
+  /** An answer ends with the message that exceeds this, or its tenant's allowance. */
   private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
 
-  /** A message that waited for longer shows that its consumers fall behind. */
+  /** A message that was due for longer shows that its consumers lag. */
   private static final long BEHIND_MICROS = 50_000;
 
-  /** Reads that one pop may set off per pass. */
+  /** The cold reads that one pop may start in one pass. */
   private static final int READS_MAX = 8;
 
   final Deliveries delivery;
@@ -52,7 +52,7 @@ final class PopClaims {
   private int messages;
   private long bytes;
 
-  /** What the tenant's share of the answers allows this one; 0 without room. */
+  /** The bytes that the tenant's heap budget allows this answer; 0 without room. */
   private final long allowance;
 
   /** The allowance, or more for segments that were read for the pop and hold their room already. */
@@ -82,11 +82,11 @@ final class PopClaims {
     this.leaseId = pop.request.autoAck() ? null : chosen == null ? delivery.commit.mint() : chosen;
   }
 
-  /** Looks at a group's ready partitions; true when they have something for the pop. */
+  /** Collects offers from a group's ready partitions; true when they added messages. */
   boolean claimReady(Group group) {
     int before = messages;
     int partitionsMax = partitionsMax(group);
-    // Every ready partition gets one look; those that become ready meanwhile stand behind.
+    // Each ready partition is tried once; one that becomes ready meanwhile waits its turn.
     for (int looks = group.ready.size(); looks > 0 && wantsMore(partitionsMax); looks--) {
       if (waitsForRoom(group.ready.element())) {
         break;
@@ -132,7 +132,7 @@ final class PopClaims {
     return isShadow() ? sent : width;
   }
 
-  /** Looks what this partition has for the pop. */
+  /** Collects one partition's offer for the pop. */
   void claim(GroupCursor cursor) {
     if (cursor.isHeld() || waitsForRoom(cursor)) {
       return;
@@ -184,7 +184,7 @@ final class PopClaims {
     return bytes < bytesMax;
   }
 
-  /** Whether the pop rather waits for a read than takes fewer messages. */
+  /** Whether the pop waits for a cold read instead of taking fewer messages. */
   boolean waitsForReads() {
     return patient && bytes < allowance;
   }
@@ -224,7 +224,7 @@ final class PopClaims {
       if (!pop.untake()) {
         delivery.pops.leave(pop);
       } else if (lacksRoom && reading.isEmpty()) {
-        // What it has read in vain may be what takes the room.
+        // Segments that were read for this pop may be what fills the tenant's budget.
         pop.reads.end(delivery.reader);
         delivery.rooms.add(pop);
       }

@@ -26,7 +26,7 @@ final class PopDiscovery {
 
   private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
 
-  /** What the next pass has to look after, of tenants with pops that wait. */
+  /** The changes since the last match, for each tenant with parked discovery pops. */
   private final Map<UUID, Due> due = new TreeMap<>();
 
   private long servings;
@@ -46,7 +46,7 @@ final class PopDiscovery {
     /** Groups that may have ready partitions. */
     final Set<Group> groups = new LinkedHashSet<>();
 
-    /** In plain loops: it is asked for every pop that waits. */
+    /** Whether a change may serve a pop. Plain loops, since this runs for every parked pop. */
     boolean concerns(PopWork pop) {
       boolean concerned = everything || pops.contains(pop);
       for (var queue : queues) {
@@ -80,7 +80,7 @@ final class PopDiscovery {
     }
   }
 
-  /** A pop waits from here on. */
+  /** Parks a discovery pop. */
   void arrive(PopWork pop) {
     waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
     look(pop);
@@ -109,7 +109,7 @@ final class PopDiscovery {
     return waited;
   }
 
-  /** Has all pops of a tenant looked after. */
+  /** Marks all discovery pops of a tenant for the next match. */
   void touch(UUID tenant) {
     if (waiting.containsKey(tenant)) {
       dueOf(tenant).everything = true;
@@ -122,14 +122,14 @@ final class PopDiscovery {
     }
   }
 
-  /** A queue is new, or got a message: groups that are new to it are to know it. */
+  /** Marks a queue that is new or got a message, so that matching pops subscribe to it. */
   void look(Queue queue) {
     if (waiting.containsKey(queue.key.tenant())) {
       dueOf(queue.key.tenant()).queues.add(queue);
     }
   }
 
-  /** Something of a group may be deliverable now. */
+  /** Marks a group that may have a ready partition for the next match. */
   void look(Group group) {
     if (waiting.containsKey(group.queue.key.tenant())) {
       dueOf(group.queue.key.tenant()).groups.add(group);
@@ -144,7 +144,7 @@ final class PopDiscovery {
     return waiting.values().stream().flatMap(Set::stream).toList();
   }
 
-  /** Serves all that can be served. */
+  /** Serves the discovery pops that a marked change concerns. */
   void match(long nanoTime) {
     if (due.isEmpty()) {
       return;

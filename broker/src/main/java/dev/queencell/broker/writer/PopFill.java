@@ -13,7 +13,7 @@ final class PopFill {
   private static final long HOLD_MS_MAX = 60_000;
   private static final long NANOS_PER_MS = 1_000_000;
 
-  /** How long before a pop's end it is served with what there is. */
+  /** How long before its deadline a held pop is served with a partial batch. */
   private static final long BEFORE_END_NANOS = 20 * NANOS_PER_MS;
 
   private long untilNanos;
@@ -63,7 +63,7 @@ final class PopFill {
     return held;
   }
 
-  /** Nobody is held any more; the next one begins anew. */
+  /** Ends the hold; the next pop starts a new one. */
   void end() {
     if (alarm != null) {
       alarm.cancel();

@@ -20,7 +20,7 @@ final class PopMatch {
     this.pollHoldNanos = pollHoldMs * 1_000_000L;
   }
 
-  /** Serves all that can be served. */
+  /** Serves the parked pops of every group that was marked since the last pass. */
   void run(long nanoTime) {
     if (!touched.isEmpty()) {
       var groups = new ArrayList<>(touched);
@@ -87,7 +87,7 @@ final class PopMatch {
     }
   }
 
-  /** Its partitions are being read; those behind it may find others. */
+  /** Moves a pop that waits for reads to the end, so that later pops can take other partitions. */
   private static void moveBack(Group group, PopWork pop) {
     if (group.parked.remove(pop)) {
       group.parked.add(pop);

@@ -39,14 +39,14 @@ final class PopReads {
     newestRound = reading;
   }
 
-  /** Has the pop take what is there from here on; true when it was waiting for more. */
+  /** Stops the pop's waiting for reads; true when it was waiting for some. */
   boolean lastCall() {
     boolean waited = haveBegun() && !over;
     over |= waited;
     return waited;
   }
 
-  /** The pop is served or gone; what was read for it and not taken stays in the cache only. */
+  /** Releases the segments that were read for an ended pop; they may stay in the tail cache. */
   void end(ColdReader reader) {
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);

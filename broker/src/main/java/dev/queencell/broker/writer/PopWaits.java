@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 
 /** Begins and ends the waits of pops. Used by the writer's thread. */
 final class PopWaits {
-  /** A pop whose time is over while it waits for reads or a fuller batch gets what there is. */
+  /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
   private final Deliveries delivery;
@@ -20,10 +20,10 @@ final class PopWaits {
     this.delivery = delivery;
   }
 
-  /** A pop has come: it waits from here on, if only until the end of this pass. */
+  /** Parks a new pop. One that is no long poll stays only until the end of this pass. */
   void arrive(PopWork pop) {
     if (pop.request.leaseId() != null) {
-      delivery.leases.askedAgain(pop);
+      delivery.leases.releaseRepeated(pop);
     }
     if (pop.isOver()) {
       return;
@@ -43,7 +43,7 @@ final class PopWaits {
         return;
       }
       var group = delivery.directory.group(queue, request.group());
-      // A policy is declared by registering, on one partition too.
+      // Conflation is stored with the subscription, so a pinned pop that asks for it subscribes.
       if (request.partition() == null || request.conflation()) {
         GroupStart.register(delivery, group, request);
       } else {
@@ -56,7 +56,7 @@ final class PopWaits {
       delivery.match.touched.add(group);
     }
     if (pop.waits) {
-      // Not in this pass: a pop whose time ran out in the inbox still gets what is there.
+      // Times out after this pass, so that a pop which expired in the inbox still gets messages.
       long now = delivery.clock.nanoTime();
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
     }
@@ -86,7 +86,7 @@ final class PopWaits {
   private void timedOut(PopWork pop) {
     if (!pop.isOver() && lastCall(pop)) {
       endAt(pop, delivery.clock.nanoTime() + LAST_CALL_NANOS);
-      lookAgain(pop);
+      markForMatch(pop);
       return;
     }
     leave(pop);
@@ -95,12 +95,12 @@ final class PopWaits {
     }
   }
 
-  /** Has the next match look for messages for a waiting pop. */
-  void lookAgain(PopWork pop) {
+  /** Marks a parked pop for the next match. */
+  void markForMatch(PopWork pop) {
     if (pop.group == null) {
       delivery.discovery.look(pop);
     } else {
-      pop.group.lookAt(pop.request.partition());
+      pop.group.markPinned(pop.request.partition());
       delivery.touch(pop.group);
     }
   }
@@ -109,7 +109,7 @@ final class PopWaits {
     return pop.reads.lastCall() || (pop.group != null && pop.group.fill.lastCall(pop.group, pop));
   }
 
-  /** A pop waits no more. */
+  /** Unparks a pop, and ends its reads and its timeout. */
   void leave(PopWork pop) {
     pop.reads.end(delivery.reader);
     delivery.rooms.leave(pop);
@@ -155,7 +155,7 @@ final class PopWaits {
     }
   }
 
-  /** Everybody who waits for messages. */
+  /** All parked pops, of all tenants. */
   List<PopWork> allParked() {
     var all = new ArrayList<>(delivery.discovery.all());
     delivery.directory.queues().forEach(queue -> all.addAll(queue.waiting()));

@@ -18,10 +18,10 @@ import java.util.concurrent.atomic.AtomicReference;
  * state decides who was first.
  */
 final class PopWork extends Work implements PopTicket {
-  /** How long before the client's own deadline it is answered. */
+  /** How long before the client's own deadline a long poll is answered. */
   private static final long ANSWER_EARLY_NANOS = 10_000_000;
 
-  /** A pop's way to the term that serves. */
+  /** Connects a pop to whichever term serves. */
   interface Calls {
     Clock clock();
 
@@ -30,19 +30,19 @@ final class PopWork extends Work implements PopTicket {
      */
     CompletableFuture<?> nextTerm(PopWork pop);
 
-    /** Gives it to the term that serves now, or has it wait for the next one. */
+    /** Posts the pop to the term that serves now, or has the pop wait for the next term. */
     void enter(PopWork pop);
 
-    /** Its consumer went away while it waited. */
+    /** Unparks a pop whose consumer has disconnected. */
     void forget(PopWork pop);
 
-    /** A leased answer did not reach its consumer; without a lease there is nothing to do. */
+    /** Releases the lease of an answer that did not reach its consumer; does nothing for null. */
     void giveBack(PopWork pop, UUID leaseId);
   }
 
   private enum State {
     WAITING,
-    /** The writer is looking whether it has something, for the length of that look. */
+    /** The writer is searching messages for the pop; the client's side can't end it meanwhile. */
     TAKEN,
     SERVED,
     DONE
@@ -53,10 +53,10 @@ final class PopWork extends Work implements PopTicket {
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
 
-  /** The client waits for messages, and not only for an answer. */
+  /** The pop is a long poll. */
   final boolean waits;
 
-  /** The group it waits in; null for a discovery pop. Set by the writer. */
+  /** The group in which the pop is parked; null for a discovery pop. Set by the writer. */
   Group group;
 
   Alarms.Alarm<Runnable> alarm;
@@ -69,17 +69,17 @@ final class PopWork extends Work implements PopTicket {
   private volatile boolean mayHold;
   private volatile boolean held;
 
-  /** It was served by a commit of which nobody knows yet whether it happened. */
+  /** The pop was served by a commit whose outcome is unknown. */
   private volatile boolean inDoubt;
 
-  /** Guarded by this: where it waits for a term; null while it has one. */
+  /** Guarded by this: the pop's wait for the next term; null while it has a term. */
   private CompletableFuture<?> nextTerm;
 
   volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
   private PopResult served;
   private int messages;
 
-  /** The heap of its messages until its caller has them; null while it is not served. */
+  /** The messages' share of the tenant's heap budget; null until the pop is served. */
   private volatile Share share;
 
   PopWork(PopRequest request, boolean waits, Calls calls) {
@@ -120,13 +120,13 @@ final class PopWork extends Work implements PopTicket {
               if (refusal == null) {
                 calls.enter(this);
               } else {
-                letGo(refusal);
+                endWithoutTerm(refusal);
               }
             });
   }
 
   /** Ends a pop that gets no term: a long poll without messages, any other with the refusal. */
-  private void letGo(Throwable why) {
+  private void endWithoutTerm(Throwable why) {
     if (waits) {
       endEmpty();
     } else if (state.compareAndSet(State.WAITING, State.DONE)) {
@@ -134,12 +134,12 @@ final class PopWork extends Work implements PopTicket {
     }
   }
 
-  /** Its client's wait is over, and nobody may come again to end it. */
+  /** Whether the pop is a long poll whose deadline has passed. */
   private boolean isLate() {
     return waits && calls.clock().nanoTime() - deadlineNanos >= 0;
   }
 
-  /** Leaves the place where it waits for a term, if it does. */
+  /** Cancels the pop's wait for the next term, if it has one. */
   void stopWaitingForTerm() {
     CompletableFuture<?> left;
     synchronized (this) {
@@ -150,8 +150,8 @@ final class PopWork extends Work implements PopTicket {
     }
   }
 
-  /** The commit that served it is in doubt. */
-  void doubted() {
+  /** Notes that the commit which served the pop is in doubt. */
+  void markInDoubt() {
     inDoubt = true;
   }
 
@@ -177,13 +177,13 @@ final class PopWork extends Work implements PopTicket {
         : new PopResult(null, List.of(), policy, 0, 0);
   }
 
-  /** Whether it is served or at its end. */
+  /** Whether the pop is served or ended. */
   boolean isOver() {
     var now = state.get();
     return now == State.SERVED || now == State.DONE;
   }
 
-  /** Claims the right to serve it; false when its end was faster. */
+  /** Reserves the pop for the writer; false when the pop has ended first. */
   boolean take() {
     return state.compareAndSet(State.WAITING, State.TAKEN);
   }
@@ -201,14 +201,14 @@ final class PopWork extends Work implements PopTicket {
     return !cancelled || !state.compareAndSet(State.WAITING, State.DONE);
   }
 
-  /** Serves it with the commit that is being filled. */
+  /** Sets the result that the pop gets once the open commit is durable. */
   void serve(PopResult result, int count) {
     messages = count;
     served = result;
     state.set(State.SERVED);
   }
 
-  /** Counts the messages that it is served with in its tenant's share, until it is answered. */
+  /** Keeps the messages' share of the tenant's heap budget until the pop is answered. */
   void holds(Share messagesShare) {
     share = messagesShare;
   }
@@ -233,7 +233,7 @@ final class PopWork extends Work implements PopTicket {
     }
   }
 
-  /** Ends it without messages; false when it is being served or over. */
+  /** Ends the pop without messages; false when it is being served or has ended. */
   boolean endEmpty() {
     boolean ended = state.compareAndSet(State.WAITING, State.DONE);
     if (ended) {
@@ -260,10 +260,10 @@ final class PopWork extends Work implements PopTicket {
       inDoubt = false;
       waitForTerm();
     } else if (inDoubt && endsInDoubt()) {
-      endDoubted();
+      endInDoubt();
     } else {
       if (why.inDoubt()) {
-        // Its client gets none of it, should it turn out to be leased.
+        // The client gets no messages, so a lease that did commit must be released.
         cancelled = true;
       }
       state.set(State.DONE);
@@ -276,8 +276,8 @@ final class PopWork extends Work implements PopTicket {
     return waits && !request.autoAck();
   }
 
-  /** Ends it without messages; what it may have been leased is given back once that is known. */
-  private void endDoubted() {
+  /** Ends the pop empty; if its commit turns out durable, its lease is released. */
+  private void endInDoubt() {
     cancelled = true;
     future.complete(nothing());
   }
@@ -293,7 +293,7 @@ final class PopWork extends Work implements PopTicket {
     if (endEmpty()) {
       calls.forget(this);
     } else if (inDoubt && endsInDoubt()) {
-      endDoubted();
+      endInDoubt();
     }
   }
 
@@ -305,7 +305,7 @@ final class PopWork extends Work implements PopTicket {
     }
   }
 
-  /** Keeps a pop waiting that found nothing; false when its caller does not allow that. */
+  /** Holds an empty pop for the next messages; false when its caller does not allow that. */
   boolean hold() {
     held = true;
     return mayHold;

@@ -27,8 +27,8 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
   private final PushOutcome[] outcomes;
   private final TransactionKey[] keys;
 
-  /** Per item: the offset of the message that has its key, as the window says. */
-  private long[] seen;
+  /** For each item: the offset of its original in the deduplication window, or negative. */
+  private long[] originalOffsets;
 
   private final long bytes;
   private int unreadOriginals;
@@ -52,7 +52,7 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     this.bytes = sum;
   }
 
-  /** What an item is known by; null when its id is yet to be minted, so that nobody can have it. */
+  /** An item's deduplication key; null when its id is yet to be minted, and so is unique. */
   private static TransactionKey key(PushItem item) {
     if (item.transactionId() != null) {
       return TransactionKey.of(item.transactionId());
@@ -77,8 +77,8 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
 
   @Override
   void process(Writer writer) {
-    seen = writer.originals(this, items, keys);
-    if (seen == null) {
+    originalOffsets = writer.originals(this, items, keys);
+    if (originalOffsets == null) {
       return;
     }
     Map<OwnKey, PushOutcome> own = new HashMap<>(0);
@@ -122,11 +122,11 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
         return new PushOutcome(Status.DUPLICATE, leader.messageId(), item.transactionId());
       }
     }
-    if (seen[index] >= 0) {
-      return duplicate(writer, partition, item, seen[index], index);
+    if (originalOffsets[index] >= 0) {
+      return duplicate(writer, partition, item, originalOffsets[index], index);
     }
-    // What was promised before, with its id, is owed a place.
-    var refusal = item.id() == null ? obstacle(writer, partition.queue, item) : null;
+    // An item with an id was accepted earlier, into the spool: no pause or limit refuses it.
+    var refusal = item.id() == null ? refusalOf(writer, partition.queue, item) : null;
     if (refusal != null) {
       return PushOutcome.failed(item.transactionId(), refusal);
     }
@@ -142,8 +142,8 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     return outcome;
   }
 
-  /** Why a queue takes no such message now; null when it does. */
-  private static Failure obstacle(Writer writer, Queue queue, PushItem item) {
+  /** Why a queue refuses an item now; null when the queue accepts it. */
+  private static Failure refusalOf(Writer writer, Queue queue, PushItem item) {
     int kept = queue.retention.allSeconds();
     if (kept > 0 && item.delaySeconds() >= kept) {
       return Failure.refused(

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * identity and tenant are fixed and may be read anywhere.
  */
 final class Queue {
-  /** Identity: never the name alone. */
+  /** A queue's identity: its name is unique only within its tenant. */
   record Key(UUID tenant, String name) {}
 
   final long id;
@@ -31,7 +31,7 @@ final class Queue {
   final Map<Long, Partition> partitionsById = new HashMap<>();
   final Map<String, Group> groups = new HashMap<>();
 
-  /** It is only popped from, see {@link QueueDirectory#awaited}. */
+  /** The queue was popped before any push or configure, see {@link QueueDirectory#awaited}. */
   boolean awaited;
 
   long createdAtMicros;
@@ -41,13 +41,13 @@ final class Queue {
 
   final QueueSize size = new QueueSize(this);
 
-  /** When it last had something for a discovery pop, by the writer's count of servings. */
+  /** The serial number of the last discovery pop that the queue served. */
   long served;
 
   /** What the options say about how long messages stay. */
   RetentionPolicy retention;
 
-  /** Where new segments and transaction keys go; null: to the slot that keeps. */
+  /** The rings of table slots for new segments and keys; null for the slot that is never truncated. */
   Ring segmentRing;
 
   Ring hashRing;
@@ -69,17 +69,17 @@ final class Queue {
   /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
   QueueCounts minuteCounts;
 
-  /** What its tenant did, over all its queues. */
+  /** The counters of the queue's tenant, over all its queues. */
   final TenantMeters.Counters meters;
 
-  /** A queue that is of use after its first {@link #change}. */
+  /** Makes a queue without options; call {@link #change} before any other use. */
   Queue(long id, Key key, TenantMeters.Counters meters) {
     this.id = id;
     this.key = key;
     this.meters = meters;
   }
 
-  /** Gives it other options; rows go to other slots from here on. */
+  /** Sets the queue's options, and with them the table slots of its new rows. */
   void change(String namespace, String task, QueueOptions changed) {
     this.namespace = namespace;
     this.task = task;
@@ -92,7 +92,7 @@ final class Queue {
         hashRing == null ? Ring.KEPT : hashRing.lastSlot);
   }
 
-  /** Rows of this queue may be in slots up to these. */
+  /** Widens the range of table slots that reads of this queue must cover. */
   void mayBeIn(short segments, short hashes) {
     slotMax = (short) Math.max(slotMax, segments);
     hashSlotMax = (short) Math.max(hashSlotMax, hashes);
@@ -118,7 +118,7 @@ final class Queue {
     return group;
   }
 
-  /** Everybody who waits for messages of it. */
+  /** The pops that are parked on the queue, in all its groups. */
   List<PopWork> waiting() {
     var all = new ArrayList<PopWork>();
     groups.values().forEach(group -> all.addAll(group.waiting()));

@@ -25,7 +25,7 @@ final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
       QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
 
-  /** The options of a queue that an encrypted message brings into being. */
+  /** The options of a queue that is created by an encrypted message. */
   static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
 
   private final TermQueues all;
@@ -93,13 +93,13 @@ final class QueueDirectory {
         : queue.partitions.get(item.partition());
   }
 
-  /** A queue; one that a push names comes into being with the implicit lease time. */
+  /** Finds a queue, or creates it with the implicit lease time. */
   Queue queue(UUID tenant, String name) {
     var queue = find(tenant, name);
     return queue != null ? queue : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT);
   }
 
-  /** A queue for messages of an encrypted one; if it comes into being, it is encrypted too. */
+  /** Finds a queue, or creates it with {@code encryptionEnabled}. */
   Queue queueForEncrypted(UUID tenant, String name) {
     var queue = find(tenant, name);
     return queue != null
@@ -113,11 +113,11 @@ final class QueueDirectory {
     return queue != null ? queue : awaited.find(tenant, name);
   }
 
-  /** A queue to pop from; one that there isn't is awaited from here on. */
+  /** Finds a queue to pop from; a missing one is created as awaited. */
   Queue popped(UUID tenant, String name) {
     var queue = findPopped(tenant, name);
     if (queue == null) {
-      // The oldest at which nobody waits make room.
+      // At the bound, the oldest awaited queues without a parked pop are deleted.
       awaited.of(tenant).stream()
           .filter(old -> old.groups.values().stream().noneMatch(Group::hasWaiting))
           .limit(Math.max(0, awaited.of(tenant).size() + 1 - Limits.AWAITED_QUEUES_MAX))
@@ -131,7 +131,7 @@ final class QueueDirectory {
     return queue;
   }
 
-  /** Nobody awaits a queue any more. */
+  /** Deletes an awaited queue with its groups. */
   void forget(Queue queue) {
     uncount(queue);
     awaited.remove(queue);
@@ -141,7 +141,7 @@ final class QueueDirectory {
     all.rowsLeft.set(true);
   }
 
-  /** Creates a queue; who awaited it is among its groups. */
+  /** Creates a queue; an awaited queue of that name becomes it, and keeps its groups. */
   Queue create(UUID tenant, String name, String namespace, String task, QueueOptions options) {
     var queue = awaited.find(tenant, name);
     if (queue == null) {
@@ -155,7 +155,7 @@ final class QueueDirectory {
     return queue;
   }
 
-  /** A queue gets a message with a delay of its own, which is remembered from the first on. */
+  /** Records that a queue has had a message with a delay of its own. */
   void delaysMessages(Queue queue) {
     if (!queue.options.delaysMessages()) {
       queue.options = OptionsJson.delaying(queue.options);
@@ -290,7 +290,7 @@ final class QueueDirectory {
     all.sums.addDeadLetterBytes(queue.key.tenant(), more);
   }
 
-  /** Takes a queue that goes out of its tenant's sums. */
+  /** Subtracts a deleted queue from its tenant's totals. */
   private void uncount(Queue queue) {
     long named = queue.groups.values().stream().filter(group -> !group.isQueueMode()).count();
     all.sums.addGroups(queue.key.tenant(), -named);

@@ -13,14 +13,14 @@ import java.util.UUID;
  * thread.
  */
 final class RoomWaits {
-  private static final long LOOK_NANOS = 5_000_000;
+  private static final long CHECK_NANOS = 5_000_000;
   private static final long IMPATIENT_NANOS_MAX = 10_000_000_000L;
 
   private final Deliveries delivery;
   private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
-  private boolean looking;
+  private boolean checkScheduled;
 
-  /** The number of pops, as of the last look; read from anywhere. */
+  /** The number of waiting pops at the last check; read from anywhere. */
   volatile int count;
 
   RoomWaits(Deliveries delivery) {
@@ -33,8 +33,8 @@ final class RoomWaits {
       pop.alarm =
           delivery.alarms.at(delivery.clock.nanoTime() + IMPATIENT_NANOS_MAX, () -> refuse(pop));
     }
-    if (!looking) {
-      lookSoon();
+    if (!checkScheduled) {
+      scheduleCheck();
     }
   }
 
@@ -53,24 +53,24 @@ final class RoomWaits {
     pop.turnAway(delivery.answers.noRoom());
   }
 
-  private void lookSoon() {
-    looking = true;
-    delivery.alarms.at(delivery.clock.nanoTime() + LOOK_NANOS, this::look);
+  private void scheduleCheck() {
+    checkScheduled = true;
+    delivery.alarms.at(delivery.clock.nanoTime() + CHECK_NANOS, this::check);
   }
 
-  private void look() {
+  private void check() {
     waiting.forEach(
         (tenant, pops) -> {
           if (delivery.answers.allowance(tenant) > 0) {
-            pops.forEach(delivery.pops::lookAgain);
+            pops.forEach(delivery.pops::markForMatch);
             pops.clear();
           }
         });
     waiting.values().removeIf(Set::isEmpty);
     count = waiting.values().stream().mapToInt(Set::size).sum();
-    looking = false;
+    checkScheduled = false;
     if (!waiting.isEmpty()) {
-      lookSoon();
+      scheduleCheck();
     }
   }
 }

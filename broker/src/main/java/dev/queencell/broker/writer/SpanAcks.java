@@ -227,7 +227,7 @@ final class SpanAcks implements Acks {
       writer.delivery.leases.release(cursor);
     }
     if (decision.release() && !decision.batchCompleted()) {
-      writer.delivery.restAfterFailure(cursor);
+      writer.delivery.suspendAfterFailure(cursor);
     }
     writer.delivery.ready(cursor);
     if (changed || released) {

@@ -22,10 +22,10 @@ final class SpanCursor extends GroupCursor {
   /** What has been counted towards {@code retryLimit} for the batch at the cursor. */
   int retries;
 
-  /** Leases in a row that have ended without a word, see {@link LeaseEnd}. */
+  /** Leases in a row that expired without an acknowledgement, see {@link LeaseEnd}. */
   int unanswered;
 
-  /** Up to here messages are leased one by one; -1: nowhere. */
+  /** Up to this offset each lease covers one message; -1 for no such offset. */
   long singlyUpTo = -1;
 
   SpanCursor(Group group, Partition partition, long committed) {

@@ -11,10 +11,10 @@ import java.util.List;
  * conflating group only the newest. Nothing is leased before {@link #take}.
  */
 final class SpanOffer implements PopClaims.Offer {
-  /** Hidden segments that are passed in memory on the way to the newest that may be seen. */
+  /** Delayed segments that a conflating pop skips in memory before it asks the database. */
   private static final int NEWEST_LOOKS_MAX = 64;
 
-  /** How long a partition rests at most whose newest messages are all hidden. */
+  /** The longest suspension of a conflated partition whose newest messages are all delayed. */
   private static final long NEWEST_REST_MICROS_MAX = 1_000_000;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -87,7 +87,7 @@ final class SpanOffer implements PopClaims.Offer {
     offer(found, (int) (offset - start), offset - 1);
   }
 
-  /** Whether the partition's head is not to be seen yet; then it rests until it is. */
+  /** Suspends the partition until its next message is due; false when that message is due. */
   private boolean rests(Segment head, int index) {
     long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
     if (delay > 0) {
@@ -106,11 +106,11 @@ final class SpanOffer implements PopClaims.Offer {
   }
 
   private void rest(CursorRest.Why why, long micros) {
-    // One more: what is due within a microsecond must not be looked at within the same one.
+    // One microsecond more, so that the alarm never rings before the message is due.
     delivery.rest(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
   }
 
-  /** Takes the newest message that may be seen; what is below is completed with it. */
+  /** Offers the newest due message; its acknowledgement completes all older ones. */
   private void claimNewest() {
     long start = cursor.nextWanted();
     var head = cursor.partition.cachedAt(start);
@@ -134,7 +134,7 @@ final class SpanOffer implements PopClaims.Offer {
       int from = (int) Math.max(0, start - segment.base());
       int to = (int) Math.min(segment.count(), end - segment.base());
       if (from >= to) {
-        // It lies below what is wanted: all that is wanted is hidden.
+        // The newest due segment is below the cursor: every pending message is delayed.
         break;
       }
       int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
@@ -184,7 +184,7 @@ final class SpanOffer implements PopClaims.Offer {
       if (cursor.attemptBase == start) {
         attempt = Math.max(1, cursor.attempts + 1);
       } else {
-        // What retention took away meanwhile accuses nobody behind it.
+        // Expired leases of a deleted message don't count against the next message.
         cursor.unanswered = 0;
       }
       cursor.attempts = attempt;
@@ -207,7 +207,7 @@ final class SpanOffer implements PopClaims.Offer {
     if (durable) {
       delivery.commit.dirty(cursor);
     }
-    // Auto-acknowledged, it may have more; leased, this does nothing.
+    // After an auto-ack the partition may be ready again; a leased partition is not.
     delivery.ready(cursor);
     return attempt == 1 ? runs : runs.stream().map(run -> run.delivered(attempt, 0)).toList();
   }

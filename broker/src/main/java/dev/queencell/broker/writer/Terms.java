@@ -43,10 +43,10 @@ public final class Terms {
   /** Guarded by this; oldest first. */
   private final Set<Waiter> waiting = new LinkedHashSet<>();
 
-  /** Guarded by this: places that each tenant has. */
+  /** Guarded by this: the number of each tenant's waiting requests. */
   private final Map<UUID, Integer> places = new HashMap<>();
 
-  /** Guarded by this: places that all have. */
+  /** Guarded by this: the number of all waiting requests. */
   private int taken;
 
   /** Written under this. */
@@ -59,7 +59,7 @@ public final class Terms {
 
   private record State(Role role, Term term, String ownerUrl) {}
 
-  /** A waiting request. A parked pop ends its wait itself, and takes none of the places. */
+  /** A waiting request. A parked pop has its own timeout, and is not counted in the bound. */
   private record Waiter(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
 
   public Terms(Clock clock) {
@@ -175,7 +175,7 @@ public final class Terms {
     }
   }
 
-  /** Why nothing is done now. */
+  /** The refusal of a request while no term serves. */
   EngineUnavailableException refusal() {
     return refusal(state);
   }
@@ -189,7 +189,7 @@ public final class Terms {
         : refusal(LOADING);
   }
 
-  /** There will be no other term: nobody waits for one any more. */
+  /** Refuses all waiting and later requests: the broker is stopping. */
   public void close() {
     List<Waiter> left;
     synchronized (this) {

@@ -14,7 +14,7 @@ abstract class Work {
   /** The number of refused commits that carried the work. */
   int strikes;
 
-  /** When it came to the writer's inbox. */
+  /** When the work entered the inbox. */
   long arrivedNanos;
 
   Work(UUID tenant) {
@@ -26,7 +26,7 @@ abstract class Work {
     return WorkKind.MAINT;
   }
 
-  /** Messages that it stores, hands out or acknowledges; once it is decided. */
+  /** The messages that the work stores, delivers or acknowledges; valid once it is decided. */
   int messages() {
     return 0;
   }

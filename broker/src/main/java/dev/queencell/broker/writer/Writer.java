@@ -72,7 +72,7 @@ final class Writer {
   private final ArrayDeque<Work> repeated = new ArrayDeque<>();
   private final List<Work> gathered = new ArrayList<>();
 
-  /** Which of the gathered works is being processed; their number when all have been. */
+  /** Index of the gathered work that is being processed; the list's size once all are done. */
   private int turn;
 
   private final Set<Work> held = new LinkedHashSet<>();
@@ -195,7 +195,7 @@ final class Writer {
     return new Unfinished(List.copyOf(gathered), turn, List.copyOf(commit.answers), commit.rows());
   }
 
-  /** Decides, commits and answers once. */
+  /** One pass of the loop: decides the gathered works, commits, and answers them. */
   private void pass() throws SQLException {
     long now = clock.nanoTime();
     commit.stamp(messageClock.stamp(now));
@@ -223,7 +223,7 @@ final class Writer {
     }
   }
 
-  /** Writes the open commit, if there is anything in it, and answers what it carried. */
+  /** Commits the open commit, unless it is empty, and answers the works that it carried. */
   void flush(long nanoTime) throws SQLException {
     sealSegments();
     commit.closeCursors(nanoTime, retention::completed);
@@ -237,7 +237,7 @@ final class Writer {
       counters.committed(end - start, commit.messagesAppended);
       counters.works.committed(commit.answers);
       commit.begin();
-      // What this pass still appends is of another segment, and of a later time.
+      // Later appends of this pass go to a new segment, which needs a later time.
       commit.stamp(messageClock.stamp(clock.nanoTime()));
     }
     cacheBytes = cache.bytes();
@@ -245,7 +245,7 @@ final class Writer {
     dedup.budget.trim();
     entries.committed();
     reader.start();
-    inbox.hurry(commit.behind, clock.nanoTime());
+    inbox.expedite(commit.behind, clock.nanoTime());
     commit.behind.clear();
     // An answer may add work for the next pass, never for this list.
     if (!commit.answers.isEmpty()) {
@@ -339,7 +339,7 @@ final class Writer {
         : WAIT_NANOS_MAX;
   }
 
-  /** Forgets all that is kept of a queue that goes. */
+  /** Removes a deleted queue from every cache, schedule and index of the writer. */
   void drop(Queue queue) {
     delivery.leases.drop(queue);
     history.drop(queue);
@@ -361,7 +361,7 @@ final class Writer {
     flush(now);
   }
 
-  /** Has the loop end after its pass; parked pops are answered, what is decided is committed. */
+  /** Ends the loop after its pass, with a last commit and an answer to each parked pop. */
   void stop() {
     stopping = true;
     inbox.wake();
@@ -372,13 +372,13 @@ final class Writer {
     held.add(work);
   }
 
-  /** Forgets held work that has been answered as too late. */
+  /** Forgets a held work whose request has timed out. */
   void abandon(Work work) {
     held.remove(work);
     dedup.release(work);
   }
 
-  /** Processes work anew whose read has come back. */
+  /** Processes a held work again, now that its read has finished. */
   void resume(WriterWork<?> work) {
     held.remove(work);
     try {
@@ -434,7 +434,7 @@ final class Writer {
     return waiting;
   }
 
-  /** Work of a term before, to be done alone and first; before the thread is started. */
+  /** Queues an earlier term's work for a commit of its own; call before the thread starts. */
   void repeat(Work work) {
     repeated.add(work);
   }

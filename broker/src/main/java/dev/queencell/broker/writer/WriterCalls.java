@@ -130,7 +130,7 @@ public final class WriterCalls {
     return term == null ? TenantTotals.NONE : term.queues.sums.of(tenant);
   }
 
-  /** When a request that comes now is to be answered at the latest. */
+  /** The deadline for the answer to a request that arrives now. */
   static long deadlineNanos(Clock clock) {
     return clock.nanoTime() + ANSWER_NANOS_MAX;
   }
@@ -193,7 +193,7 @@ public final class WriterCalls {
     }
   }
 
-  /** The value, which may be null; when it does not come in time, what was asked is in doubt. */
+  /** Waits for a command's value, which may be null. After the deadline the command is in doubt. */
   public static <T> T joined(CompletableFuture<T> future) {
     return Answers.await(future, ANSWER_NANOS_MAX, WriterCalls::tooLate);
   }
@@ -207,7 +207,7 @@ public final class WriterCalls {
     return answer;
   }
 
-  /** Has {@code end} complete an answer that is still missing at a deadline. */
+  /** Runs {@code end} if the answer is still missing at the deadline. */
   static void whenLate(Clock clock, CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
     if (!answer.isDone()) {
       clock.poll(
@@ -227,7 +227,7 @@ public final class WriterCalls {
         : failure;
   }
 
-  /** Looks at a queue on the writer's thread; empty without such a queue, or for a null value. */
+  /** Reads a queue on the writer's thread; empty without such a queue, or for a null value. */
   <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> look) {
     return onWriter(
         tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(look));

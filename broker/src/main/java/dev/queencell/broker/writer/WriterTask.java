@@ -25,7 +25,7 @@ final class WriterTask<T> extends WriterWork<T> {
     try {
       finish(writer, body.run(writer));
     } catch (OptionRefusedException e) {
-      // A refusal by the contract: nothing was changed, everybody else goes on.
+      // A refused option has changed nothing, so only this request fails and the term goes on.
       future.completeExceptionally(e);
     }
   }

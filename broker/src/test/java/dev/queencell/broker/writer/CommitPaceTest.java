@@ -109,7 +109,7 @@ class CommitPaceTest {
     var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0), start);
     endless.committed(start, start + MS, 1, 1);
     var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
-    inbox.hurry(Set.of(TENANT), start + hour);
+    inbox.expedite(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
     inbox.put(work(UUID.randomUUID(), WorkKind.ACK));
     var pause =

@@ -192,12 +192,12 @@ class WriterPartsTest {
                   }
                 });
     Await.until("the writer waits", () -> writer.getState() == Thread.State.TIMED_WAITING);
-    inbox.holdOn();
+    inbox.beginBurst();
     inbox.put(new Item(UUID.randomUUID(), "first"));
     // Told too early it would be gone by now.
     assertFalse(writer.join(Duration.ofMillis(100)));
     inbox.put(new Item(UUID.randomUUID(), "second"));
-    inbox.goOn();
+    inbox.endBurst();
     writer.join();
     assertEquals(2, taken.size());
   }
