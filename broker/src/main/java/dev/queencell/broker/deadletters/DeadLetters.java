@@ -211,7 +211,6 @@ public record DeadLetters(WriterCalls calls) {
         new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload)
             .withHeaders(writer.opened(row.headers));
     var push = new Push(item, row.traceId, !payload.equals(row.payload));
-
     var removal =
         new Row(row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
     var outcome = writer.replay(tenant, push, removal);

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What a broker is asked about messages and queues; other subjects have their commands in the package {@code writer}. Thread-safe; calls block the calling (virtual) thread until the
- * answer is durable. Names are checked by the caller (see {@link Limits}); identity is always
- * (tenant, name).
+ * What a broker is asked about messages and queues; other subjects have their commands in the
+ * package {@code writer}. Thread-safe; calls block the calling (virtual) thread until the answer is
+ * durable. Names are checked by the caller (see {@link Limits}); identity is always (tenant, name).
  *
  * <p>Every method throws {@link EngineUnavailableException} while this broker is not the owner of
  * its database or the database does not answer; nothing has happened then, except where a method

@@ -182,7 +182,6 @@ public final class DueEntries implements AutoCloseable {
     if (term == null) {
       return 0;
     }
-
     long oldest =
         overdue.values().stream().reduce(new EntryCalls(term).firstDueMicros(kind), Math::min);
     return Math.max(0, term.nowMicros() - oldest) / 1e6;

@@ -4,6 +4,7 @@ import static dev.queencell.http.HttpProblem.Done.UNKNOWN;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.spool.Pushes;
@@ -48,8 +49,23 @@ public record Messages(Engine engine, Pushes pushes) {
       requireDeduplication(tenant, items);
     }
     return new Call<>(
-        pushes.start(tenant, items),
+        pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
         result -> Reply.of(status(result), PushAnswer.write(items, result.outcomes())));
+  }
+
+  /** Gives a push to the engine; the spool gets only the items that the engine fails. */
+  private CompletableFuture<Pushes.Result> store(UUID tenant, List<PushItem> items) {
+    var result = new CompletableFuture<Pushes.Result>();
+    try {
+      var _ =
+          engine
+              .startPush(tenant, items)
+              .whenComplete(
+                  (outcomes, refusal) -> pushes.complete(result, tenant, items, outcomes, refusal));
+    } catch (EngineUnavailableException e) {
+      pushes.complete(result, tenant, items, null, e);
+    }
+    return result;
   }
 
   /** Starts one acknowledgement, or a batch. */

@@ -56,7 +56,6 @@ public final class OwnerEngine implements Engine {
     calls = new WriterCalls(terms, reads);
     messages = new MessageCalls(calls);
     queues = new QueueCalls(calls);
-
     loop = new OwnerLoop(terms, config);
     loopThread = Thread.ofPlatform().name("owner").unstarted(loop);
   }

@@ -24,8 +24,8 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Sends pushes to the engine when it can store them, to the spool when the database is away or an
- * operator says so.
+ * Takes the pushes that the engine can't store: spools them while the database is away or an
+ * operator pauses pushes. While the spool is empty, pushes go straight to the engine.
  *
  * <p>Order: a push to a partition of which something is still spooled waits a moment for the replay
  * to get that stored, and is spooled behind it otherwise.
@@ -106,31 +106,38 @@ public final class Pushes implements AutoCloseable {
     return direct(pushSome(tenant, items, awaitSpooledPredecessors(tenant, items)));
   }
 
+  /** Whether a new push must go to {@link #divert} instead of the engine. Does not block. */
+  public boolean diverts() {
+    return spool != null
+        && !stopping
+        && (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER);
+  }
+
+  /** Stores or spools a push on a thread of its own, which may wait for the spool's replay. */
+  public CompletableFuture<Result> divert(UUID tenant, List<PushItem> items) {
+    return CompletableFuture.supplyAsync(() -> push(tenant, items), OWN_THREAD);
+  }
+
   /**
-   * Starts a push: straight to the engine as long as it takes it, else on a thread of its own,
-   * which may wait for the spool. The answer comes on a thread that must not be held up.
+   * Completes the result of a push that the engine has answered. Items that the database did not
+   * take are spooled first, on a thread of their own. Does not block.
+   *
+   * @param refusal why the engine took nothing; null when there are outcomes
    */
-  public CompletableFuture<Result> start(UUID tenant, List<PushItem> items) {
-    if (spool == null || stopping) {
-      return started(tenant, items).thenApply(Pushes::direct);
+  public void complete(
+      CompletableFuture<Result> result,
+      UUID tenant,
+      List<PushItem> items,
+      List<PushOutcome> outcomes,
+      Throwable refusal) {
+    if (spool != null && (refusal != null || anyFailed(outcomes))) {
+      var _ =
+          result.completeAsync(() -> direct(settled(tenant, items, outcomes, refusal)), OWN_THREAD);
+    } else if (refusal == null) {
+      result.complete(direct(outcomes));
+    } else {
+      result.completeExceptionally(refusal);
     }
-    if (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER) {
-      return CompletableFuture.supplyAsync(() -> push(tenant, items), OWN_THREAD);
-    }
-    var result = new CompletableFuture<Result>();
-    var _ =
-        started(tenant, items)
-            .whenComplete(
-                (outcomes, refusal) -> {
-                  if (refusal == null && !anyFailed(outcomes)) {
-                    result.complete(direct(outcomes));
-                  } else {
-                    var _ =
-                        result.completeAsync(
-                            () -> direct(settled(tenant, items, outcomes, refusal)), OWN_THREAD);
-                  }
-                });
-    return result;
   }
 
   private static boolean anyFailed(List<PushOutcome> outcomes) {
@@ -140,14 +147,6 @@ public final class Pushes implements AutoCloseable {
       }
     }
     return false;
-  }
-
-  private CompletableFuture<List<PushOutcome>> started(UUID tenant, List<PushItem> items) {
-    try {
-      return engine.startPush(tenant, items);
-    } catch (EngineUnavailableException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 
   private static Result direct(List<PushOutcome> outcomes) {

@@ -40,7 +40,6 @@ public final class TimerBatch implements Rider {
    * @param producer who schedules; null for nobody
    */
   public TimerBatch(UUID tenant, Slice producer, List<Fields> asked) {
-
     this.producer = producer == null ? null : producer.text();
     var named = new HashSet<EntryKey>();
     for (var fields : asked) {

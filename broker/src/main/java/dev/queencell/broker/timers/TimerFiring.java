@@ -108,12 +108,10 @@ public final class TimerFiring implements AutoCloseable {
 
   /** Due timers of one tenant, in the order of their times. */
   private final class Firing implements Rider {
-
     private final List<Shot> shots = new ArrayList<>();
     private long bytes;
 
     Firing(List<Entry> entries) {
-
       for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
         shots.add(prepare(entries.get(i)));
         bytes += shots.getLast().message().contentBytes();
@@ -137,7 +135,6 @@ public final class TimerFiring implements AutoCloseable {
 
     @Override
     public void apply(RiderContext context) {
-
       for (var shot : shots) {
         if (!context.isCurrent(shot.entry())) {
           continue;
@@ -162,7 +159,6 @@ public final class TimerFiring implements AutoCloseable {
         context.put(shot.entry().key(), retryAt, timer.attributes(), shot.entry().value());
       } else {
         context.remove(shot.entry().key());
-
         context.deadLetter(shot.toStore(context), problem, timer.attempts());
       }
     }

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
 /**
- * The suspension of a partition's delivery to a group until a deadline.
- * In memory only: a new owner tries the partition at once, and suspends it again if the reason still holds.
+ * The suspension of a partition's delivery to a group until a deadline. In memory only: a new owner
+ * tries the partition at once, and suspends it again if the reason still holds.
  *
  * @param alarm ends it
  */

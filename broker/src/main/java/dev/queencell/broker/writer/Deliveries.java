@@ -6,13 +6,15 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 
 /**
- * Decides when a partition is ready for a group, and when its delivery is suspended. Nothing polls: a push, an
- * acknowledgement, an expired lease or a finished read makes a partition ready, and the next pass
- * of {@link PopMatch} hands it out. This class also holds the other parts of delivery. Used by the
- * writer's thread.
+ * Decides when a partition is ready for a group, and when its delivery is suspended. Nothing polls:
+ * a push, an acknowledgement, an expired lease or a finished read makes a partition ready, and the
+ * next pass of {@link PopMatch} hands it out. This class also holds the other parts of delivery.
+ * Used by the writer's thread.
  */
 final class Deliveries {
-  /** With so many messages pending, a partition is delivered before its {@code windowBuffer} ends. */
+  /**
+   * With so many messages pending, a partition is delivered before its {@code windowBuffer} ends.
+   */
   static final int WINDOW_MESSAGES = 100;
 
   final Leases leases = new Leases(this);

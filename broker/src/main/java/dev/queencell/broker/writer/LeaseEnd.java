@@ -4,9 +4,11 @@ import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
- * The expiry of an unacknowledged lease, whose consumer may have crashed on a poison message. By default an expiry costs no retry. Where a queue has expired leases counted, the message is given up in the end, so
- * that what stands behind it is delivered. Nobody knows which message it was of a lease for
- * several: those come again one by one, and only a lease for a single one is held against it.
+ * The expiry of an unacknowledged lease, whose consumer may have crashed on a poison message. By
+ * default an expiry costs no retry. Where a queue has expired leases counted, the message is given
+ * up in the end, so that what stands behind it is delivered. Nobody knows which message it was of a
+ * lease for several: those come again one by one, and only a lease for a single one is held against
+ * it.
  *
  * <p>What is counted beyond {@code retryLimit} is in memory only: a new owner begins anew. Used by
  * the writer's thread.

@@ -47,7 +47,9 @@ final class Queue {
   /** What the options say about how long messages stay. */
   RetentionPolicy retention;
 
-  /** The rings of table slots for new segments and keys; null for the slot that is never truncated. */
+  /**
+   * The rings of table slots for new segments and keys; null for the slot that is never truncated.
+   */
   Ring segmentRing;
 
   Ring hashRing;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.journal;
 
-/** The storage in memory keeps the contract. */
+/** The storage in memory behaves as {@link StorageContract} says. */
 class MemoryStorageTest extends StorageContract {
   private long nowMicros;
   private final MemoryStorage storage = new MemoryStorage(() -> nowMicros);

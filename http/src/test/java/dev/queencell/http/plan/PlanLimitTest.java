@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Test;
 class PlanLimitTest {
   private static List<String> missingIn(String file, String form) throws IOException {
     var text = Files.readString(Path.of("..", file));
-    return PlanLimit.columns().stream().filter(name -> !text.contains(form.replace("NAME", name))).toList();
+    return PlanLimit.columns().stream()
+        .filter(name -> !text.contains(form.replace("NAME", name)))
+        .toList();
   }
 
   @Test
