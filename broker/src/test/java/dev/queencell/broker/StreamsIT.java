@@ -50,6 +50,20 @@ class StreamsIT {
     queryId = fields(register("'config_hash':'1'").json(), "query_id");
   }
 
+  @Test
+  void aQueueWithALeaseForEachMessageRefusesCycles() {
+    wire.configure("jobs", "{\"delivery\":\"ordered\"}");
+    wire.push("jobs", "p", "a");
+    first = wire.pop("jobs", "").getFirst();
+
+    var answer =
+        client.send("POST", "/streams/v1/cycle", body("'state_ops':[" + upsert("k", "1") + "]"));
+
+    assertEquals(400, answer.status());
+    assertTrue(answer.body().contains("a stream's cycle can't go with delivery"), answer.body());
+    assertEquals(0, state("").size());
+  }
+
   private ApiFixture.Answer register(String more) {
     return client.send(
         "POST", "/streams/v1/queries", "{'name':'sum','source_queue':'in'," + more + "}");

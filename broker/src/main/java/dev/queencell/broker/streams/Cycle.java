@@ -8,6 +8,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.http.HttpProblem;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,10 @@ final class Cycle implements Rider {
   private String queue;
 
   private String error;
+
+  /** Why the queue takes no cycle at all; null when it does. */
+  private String misuse;
+
   private StreamAck.Done acked;
 
   /** The output for each partition and status. */
@@ -77,8 +82,9 @@ final class Cycle implements Rider {
 
   @Override
   public boolean decide(RiderContext context) {
+    misuse = queue == null ? null : context.cycleRefusal(queue);
     error = body.problem() == null ? refusal(context) : body.problem();
-    return error == null;
+    return error == null && misuse == null;
   }
 
   private String refusal(RiderContext context) {
@@ -128,6 +134,9 @@ final class Cycle implements Rider {
 
   /** The answer, after the cycle was applied or refused. */
   Document document() {
+    if (misuse != null) {
+      throw HttpProblem.badRequest(misuse);
+    }
     var document =
         Document.of("success", error == null)
             .put("query_id", address.queryId())

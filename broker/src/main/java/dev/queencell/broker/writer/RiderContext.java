@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
@@ -93,6 +94,11 @@ public final class RiderContext {
   public boolean isEncrypted(String queueName) {
     var queue = writer.directory.find(tenant, queueName);
     return queue != null && queue.options.encryptionEnabled();
+  }
+
+  /** Why no stream can read a queue that exists; null when one can. */
+  public String cycleRefusal(String queueName) {
+    return DeliveryOptions.cycleRefusal(writer.directory.find(tenant, queueName).options);
   }
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
