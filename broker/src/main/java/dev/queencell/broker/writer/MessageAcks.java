@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
@@ -23,8 +24,11 @@ import java.util.UUID;
  * judges like a span of its own; nothing is completed or released with it.
  */
 final class MessageAcks implements Acks {
-  /** The dead letters of one call and lease; a failure beyond them is refused. */
+  /** The dead letters of one call and lease, as large as a pop; further failures are refused. */
   private static final long DEAD_LETTER_BYTES_MAX = 32L * 1024 * 1024;
+
+  /** A commit with so many dead letters leaves further ones to the next. */
+  private static final int COMMIT_LETTERS_MAX = 1_000;
 
   private final MessageCursor cursor;
   private final AckGroup request;
@@ -78,7 +82,7 @@ final class MessageAcks implements Acks {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
       }
     }
-    if (readsLetters(writer, waiter)) {
+    if (readsLetters(writer, waiter) || waitsForNextCommit(writer, waiter)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -90,6 +94,15 @@ final class MessageAcks implements Acks {
       }
     }
     return Step.READY;
+  }
+
+  private boolean waitsForNextCommit(Writer writer, WriterWork<?> waiter) {
+    if (letters.isEmpty() || writer.commit.rows().deadLetters.size() < COMMIT_LETTERS_MAX) {
+      return false;
+    }
+    writer.hold(waiter);
+    writer.commit.later.execute(() -> writer.resume(waiter));
+    return true;
   }
 
   private AckStatus status(int index) {
@@ -224,7 +237,7 @@ final class MessageAcks implements Acks {
   }
 
   private boolean hasLetterRoom() {
-    return letterBytes < DEAD_LETTER_BYTES_MAX;
+    return letterBytes < DEAD_LETTER_BYTES_MAX && letters.size() < Limits.BATCH_MAX;
   }
 
   @Override
