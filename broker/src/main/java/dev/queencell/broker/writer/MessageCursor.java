@@ -73,8 +73,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     while (first != null && first.copyBytes > 0) {
       first = open.after(first.offset);
     }
-    handedOut = passed();
-    committed = first == null ? handedOut : first.offset - 1;
+    committed = first == null ? passed() : first.offset - 1;
   }
 
   @Override
