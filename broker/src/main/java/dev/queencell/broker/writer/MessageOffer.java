@@ -94,8 +94,7 @@ final class MessageOffer implements PopClaims.Offer {
   private End addReturned() {
     for (var returned = cursor.returned(); returned.hasNext(); ) {
       var message = returned.next();
-      // One of the messages of an expired lease may have killed its consumer.
-      boolean alone = message.unanswered > 0;
+      boolean alone = comesAlone(message);
       if (!wantsMore() || (alone && !pieces.isEmpty())) {
         return End.COMPLETE;
       }
@@ -115,6 +114,16 @@ final class MessageOffer implements PopClaims.Offer {
       }
     }
     return End.EXHAUSTED;
+  }
+
+  /**
+   * Whether other messages of the same pop would be charged for this one's fault: it may have
+   * killed its last consumer, or those behind it are given back, at a cost, whenever it fails.
+   */
+  private boolean comesAlone(OpenMessage message) {
+    var options = cursor.partition.queue.options;
+    return message.unanswered > 0
+        || (message.failures > 0 && cursor.keepsOrder() && options.countsDeliveries());
   }
 
   private void add(Piece piece) {
