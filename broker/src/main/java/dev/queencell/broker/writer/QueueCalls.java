@@ -105,10 +105,17 @@ public record QueueCalls(WriterCalls calls) {
     long deleted = 0;
     for (var name : names) {
       var partition = queue == null ? null : queue.partitions.get(name);
-      if (partition != null && partition.firstOffset < partition.nextOffset) {
-        deleted += partition.nextOffset - partition.firstOffset;
+      if (partition == null) {
+        continue;
+      }
+      long kept = partition.nextOffset - partition.firstOffset;
+      if (kept > 0) {
+        deleted += kept;
         writer.retention.purge(partition);
-        for (var cursor : partition.cursors()) {
+      }
+      for (var cursor : partition.cursors()) {
+        // A straggler outlives the segments of its partition.
+        if (kept > 0 || cursor.openCount() > 0) {
           writer.delivery.move(cursor, partition.nextOffset - 1, Long.MAX_VALUE);
         }
       }
