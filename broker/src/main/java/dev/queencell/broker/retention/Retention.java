@@ -120,8 +120,8 @@ public final class Retention implements Runnable {
       }
     }
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
-      nextCleanupNanos = term.clock.nanoTime() + CLEANUP_INTERVAL_NANOS;
-      cleanUp(store);
+      boolean more = inSteps(() -> cleanUp(store));
+      nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
       tracesDue = config.traceDays() > 0 && term.totals(null).traceBytes() > 0;
     }
     if (tracesDue) {
@@ -163,7 +163,8 @@ public final class Retention implements Runnable {
     }
   }
 
-  private void cleanUp(RetentionStore store) throws SQLException {
+  /** Removes some unused partitions; false when these were the last. */
+  private boolean cleanUp(RetentionStore store) throws SQLException {
     var unused = writer.takeUnused(config.batchSize());
     if (unused.length > 0) {
       try {
@@ -174,6 +175,7 @@ public final class Retention implements Runnable {
         throw e;
       }
     }
+    return unused.length == config.batchSize();
   }
 
   /**

@@ -214,6 +214,7 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
     options.put("retentionEnabled", true).put("completedRetentionSeconds", LINGER_SECONDS);
     if (name.endsWith(SqsCommands.FIFO_SUFFIX)) {
       options.put("delivery", "ordered").put("emptyPartitionSeconds", LINGER_SECONDS);
+      options.put("dedupWindowSeconds", LINGER_SECONDS);
     } else {
       options.put("delivery", "shared");
     }

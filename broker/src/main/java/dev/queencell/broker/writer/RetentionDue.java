@@ -122,8 +122,10 @@ final class RetentionDue {
   }
 
   private long cleanupMicros(Partition partition) {
-    int seconds = partition.queue.options.emptyPartitionSeconds();
-    return seconds == 0 ? cleanupMicros : seconds * MICROS;
+    var options = partition.queue.options;
+    // The transaction keys go with their partition.
+    int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
+    return options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
   }
 
   private static long usedMicros(Partition partition) {
