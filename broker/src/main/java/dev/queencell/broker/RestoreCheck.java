@@ -65,6 +65,9 @@ public final class RestoreCheck {
       var queues = sealed == Sealed.ANYWHERE;
       requireKeys(session, cipher, SQL.named("restore/segments").formatted(queues));
       requireKeys(session, cipher, SQL.named("restore/dead_letters").formatted(queues));
+      if (tx.holds("restore/has_table", "queen.open_messages")) {
+        requireKeys(session, cipher, SQL.named("restore/stragglers").formatted(queues));
+      }
       if (tx.holds("restore/has_table", "queen.entries")) {
         requireKeys(session, cipher, SQL.named("restore/entries"));
       }

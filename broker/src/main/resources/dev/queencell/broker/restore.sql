@@ -20,6 +20,14 @@ FROM queen.queues q
 JOIN queen.dead_letters d ON d.queue_id = q.id
 WHERE %s OR q.options ->> 'encryptionEnabled' = 'true';
 
+-- name: stragglers
+-- The copy of a frame is a segment that is not packed.
+SELECT 'an open message of the queue ' || q.name AS place, 0 AS codec, o.frame AS bytes
+FROM queen.queues q
+JOIN queen.partitions p ON p.queue_id = q.id
+JOIN queen.open_messages o ON o.partition_id = p.id AND o.frame IS NOT NULL
+WHERE %s OR q.options ->> 'encryptionEnabled' = 'true';
+
 -- name: entries
 -- Those that have not expired; a timer that is due is still to fire.
 SELECT 'the stored state of kind ' || kind AS place, NULL AS codec, value AS bytes
