@@ -16,6 +16,10 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "queencell.answer.budget.free.bytes", "Free budget of answers", shares.answers::freeBytes);
     meters.gauge(
         "queencell.heavy.tenants", "Tenants whose long work is paced", shares.pace::heavyTenants);
+    meters.gauge(
+        "queencell.open.messages",
+        "Open messages of shared and ordered queues",
+        ofTerm(Term::openMessages));
     waiting("bodies", bodies::waiting);
     waiting(
         "answers", () -> shares.answers.waiting() + ofTerm(Term::popsWithoutRoom).getAsDouble());

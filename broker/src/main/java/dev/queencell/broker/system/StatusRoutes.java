@@ -89,6 +89,7 @@ public record StatusRoutes(
         .put("acknowledgmentsMax", Limits.ACK_ITEMS_MAX)
         .put("nestingMax", JsonGrammar.NESTING_MAX)
         .put("parkedConsumersMax", Limits.PARKED_CONSUMERS_MAX)
+        .put("openMessagesMax", Limits.OPEN_MESSAGES_MAX)
         .put("awaitedQueuesMax", Limits.AWAITED_QUEUES_MAX)
         .put("leaseSecondsMax", Limits.LEASE_SECONDS_MAX)
         .put("delaySecondsMax", Limits.DELAY_SECONDS_MAX)

@@ -187,6 +187,11 @@ public final class Term {
     return writer.delivery.popsWithoutRoom();
   }
 
+  /** The open messages of all tenants. */
+  public int openMessages() {
+    return writer.delivery.budget.total();
+  }
+
   /** Reads of the writer that wait for their turn. */
   public int coldReadsWaiting() {
     return writer.reader.waiting();
