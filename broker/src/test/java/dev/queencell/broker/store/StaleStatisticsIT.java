@@ -36,13 +36,18 @@ class StaleStatisticsIT {
         "journal/update_cursors",
         "journal/checkpoint_partitions",
         "journal/write_entries",
+        "journal/open_messages",
         "retention/retention_sweep",
         "retention/reclaim_cursors",
+        "retention/reclaim_open_messages",
         "retention/reclaim_hashes",
         "retention/reclaim_keys"
       })
   void aStatementThatJoinsABatchLooksEachRowUp(String name) throws SQLException {
-    var text = Resources.text("/dev/queencell/broker/" + name + ".sql").replaceAll("--.*", "");
+    var text =
+        Resources.text("/dev/queencell/broker/" + name + ".sql")
+            .replaceAll("\n-- name.*", ";")
+            .replaceAll("--.*", "");
     try (var session = DATABASE.connect();
         var statement = session.createStatement()) {
       statement.execute(

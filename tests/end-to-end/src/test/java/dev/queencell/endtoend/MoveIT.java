@@ -161,6 +161,12 @@ class MoveIT {
     acknowledge(acme, pop(acme), "completed");
     acknowledge(acme, pop(acme), "dlq");
     var leased = pop(acme);
+    acme.post(
+        "/api/v1/configure",
+        "{'queue':'jobs','options':{'delivery':'shared','partitionRate':3,'partitionRateSeconds':3600}}");
+    List.of("held", "done", "third", "beyond the rate").forEach(text -> acme.push("jobs", text));
+    var jobs = acme.get("/api/v1/pop/queue/jobs?batch=2").get("messages");
+    acknowledge(acme, jobs.get(1), "completed");
 
     for (var to : List.of("right", "left", "right")) {
       move("acme", to);
@@ -168,6 +174,8 @@ class MoveIT {
 
     assertTrue(pop(acme).isMissingNode(), "the lease holds");
     acknowledge(acme, leased, "completed");
+    assertEquals(List.of("third"), acme.take("jobs"));
+    acknowledge(acme, jobs.get(0), "completed");
     assertEquals("duplicate", acme.push("orders", "done"));
     assertEquals("queued", acme.push("orders", "new"));
     assertEquals(List.of("unread", "new"), acme.take("orders"));

@@ -1,0 +1,171 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.engine.HandleOutcome.DONE;
+import static dev.queencell.broker.engine.HandleOutcome.EXPIRED;
+import static dev.queencell.broker.engine.HandleOutcome.NOT_HELD;
+import static dev.queencell.broker.engine.HandleOutcome.NO_QUEUE;
+import static dev.queencell.broker.engine.HandleOutcome.TOO_LONG;
+import static dev.queencell.broker.writer.SimulatedQueue.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.HandleOutcome;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.OpenLimit;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.store.Slice;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Messages by their handles, repeated pops and redrives. */
+class MessageLeasesTest {
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final UUID tenant = UUID.randomUUID();
+  private final SimulatedQueue shared = queue(tenant, "shared", "shared");
+  private final SimulatedQueue ordered = queue(tenant, "ordered", "ordered");
+
+  private SimulatedQueue queue(UUID owner, String name, String delivery) {
+    return new SimulatedQueue(simulation, owner, name).configure("'delivery':'" + delivery + "'");
+  }
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  private static MessageTerms lease(int seconds) {
+    return new MessageTerms(OpenLimit.NONE, seconds, false, null);
+  }
+
+  private MessageLeases leases() {
+    return new MessageLeases(simulation.engine().calls());
+  }
+
+  private HandleOutcome complete(SimulatedQueue queue, Received message) {
+    return leases()
+        .complete(queue.tenant(), queue.name(), List.of(message.handle()))
+        .join()
+        .getFirst();
+  }
+
+  private HandleOutcome hide(SimulatedQueue queue, Received message, int seconds) {
+    var change = List.of(new Received.Hiding(message.handle(), seconds));
+    return leases().hide(queue.tenant(), queue.name(), change, 100).join().getFirst();
+  }
+
+  private void pass(long seconds) {
+    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
+  }
+
+  @Test
+  void aHandleOutlivesItsLeaseOnASharedQueue() {
+    shared.push("a");
+    var first = shared.pop(1, null, lease(10)).getFirst();
+    pass(10);
+    simulation.kill();
+    assertEquals(DONE, hide(shared, first, 5));
+    assertEquals(List.of(), shared.pop(1));
+    assertEquals(TOO_LONG, hide(shared, first, 95));
+    assertEquals(DONE, hide(shared, first, 0));
+
+    var second = shared.pop(1).getFirst();
+    assertEquals(2, second.deliveries());
+    assertEquals(first.firstDeliveredMicros(), second.firstDeliveredMicros());
+    assertEquals(NOT_HELD, hide(shared, first, 5));
+    assertEquals(DONE, complete(shared, first));
+    assertEquals(0, shared.view().pending());
+    assertEquals(DONE, complete(shared, second));
+    assertEquals(NOT_HELD, hide(shared, second, 5));
+  }
+
+  @Test
+  void aHandleEndsWithItsLeaseOnAnOrderedQueueUnlessTheLeaseHidNothing() {
+    ordered.push("a");
+    var first = ordered.pop(1, null, lease(10)).getFirst();
+    pass(10);
+    assertEquals(EXPIRED, complete(ordered, first));
+    assertEquals(EXPIRED, hide(ordered, first, 5));
+
+    ordered.pop(1, null, lease(0));
+    var third = ordered.pop(1, null, lease(0)).getFirst();
+    pass(1);
+    assertEquals(3, third.deliveries());
+    assertEquals(DONE, complete(ordered, third));
+    assertEquals(0, ordered.view().pending());
+  }
+
+  @Test
+  void aHandleGrantsNothingInAnotherQueueOrTenant() {
+    shared.push("a");
+    var message = shared.pop(1).getFirst();
+    var neighbour = UUID.randomUUID();
+
+    assertEquals(NO_QUEUE, complete(new SimulatedQueue(simulation, neighbour, "shared"), message));
+    assertEquals(NOT_HELD, hide(queue(neighbour, "shared", "shared"), message, 0));
+    assertEquals(NOT_HELD, hide(ordered, message, 0));
+    assertEquals(1, shared.view().processing());
+  }
+
+  @Test
+  void aPopIsRepeatedWithANewDeadlineUntilOneOfItsMessagesIsCompleted() {
+    ordered.push("a", "b");
+    ordered.pushTo("other", 0, "c");
+    var leaseId = UUID.randomUUID();
+    assertTrue(repeat(leaseId).leaseIdFree());
+    var got = ordered.pop(10, leaseId, lease(10));
+    pass(9);
+
+    var again = SimulatedQueue.messages(repeat(leaseId).result());
+    assertEquals(
+        got.stream().map(Received::handle).toList(), again.stream().map(Received::handle).toList());
+    pass(9);
+    assertEquals(DONE, complete(ordered, got.getFirst()));
+    assertEquals(List.of(), repeat(leaseId).result().claims());
+    assertFalse(repeat(leaseId).leaseIdFree());
+  }
+
+  @Test
+  void aPopIsRepeatedAfterAKill() {
+    ordered.push("a", "b");
+    var leaseId = UUID.randomUUID();
+    ordered.pop(10, leaseId, lease(10));
+    simulation.kill();
+
+    var again = SimulatedQueue.messages(repeat(leaseId).result());
+    assertEquals(List.of("a", "b"), texts(again));
+    assertEquals(1, again.getLast().deliveries());
+  }
+
+  private PopResult.Repeated repeat(UUID leaseId) {
+    return leases().repeat(tenant, "ordered", leaseId, 10, 300).join();
+  }
+
+  @Test
+  void aRedriveMovesAMessageWithItsIdAndThePopGoesOn() {
+    var redrive =
+        new MessageTerms.Redrive(
+            "dead",
+            2,
+            message -> {
+              var text = Slice.utf8(message.payload().text() + message.deliveries());
+              return new PushItem("dead", "p", null, null, text, message.frame().id());
+            });
+    var terms = new MessageTerms(OpenLimit.NONE, 0, false, redrive);
+    ordered.push("a", "b");
+    var id = ordered.pop(1, null, terms).getFirst().frame().id();
+    ordered.pop(1, null, terms);
+    assertEquals(List.of("a"), texts(ordered.pop(1, null, terms)), "while the target is missing");
+    var waiting = queue(tenant, "dead", "ordered").start(1, 60_000, null, lease(10));
+
+    assertEquals(List.of("b"), texts(ordered.pop(1, null, terms)));
+    assertEquals(List.of("a3"), texts(waiting.getNow(List.of())));
+    assertEquals(id, waiting.join().getFirst().frame().id());
+    assertEquals(1, ordered.view().pending());
+  }
+}

@@ -1,0 +1,260 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.engine.AckStatus.COMPLETED;
+import static dev.queencell.broker.engine.AckStatus.DLQ;
+import static dev.queencell.broker.engine.AckStatus.FAILED;
+import static dev.queencell.broker.engine.AckStatus.RETRY;
+import static dev.queencell.broker.writer.SimulatedQueue.ORDINARY;
+import static dev.queencell.broker.writer.SimulatedQueue.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.store.Slice;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What time, retention and the bounds do to open messages. */
+class OpenMessagesTest {
+  private static final String KEEPS_COMPLETED_BRIEFLY =
+      "'leaseTime':3600,'retentionEnabled':true,'completedRetentionSeconds':60";
+
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final SimulatedQueue queue =
+      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
+  private final SimulatedQueue neighbour =
+      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
+
+  @BeforeEach
+  void fillTheNeighboursQueue() {
+    neighbour.push("a", "b");
+  }
+
+  @AfterEach
+  void theNeighbourGetsAll() {
+    assertEquals(List.of("a", "b"), texts(neighbour.pop(10)));
+    simulation.close();
+  }
+
+  /** Lets some seconds pass, and a little more. */
+  private void pass(long seconds) {
+    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
+  }
+
+  @Test
+  void eachMessageHasItsOwnDeadlineAlsoAfterAKill() {
+    queue.configure("'leaseTime':10").push("a", "b");
+    var a = queue.pop(1).getFirst();
+    pass(5);
+    queue.pop(1);
+    simulation.kill();
+    var waiting = queue.start(10, 60_000, null, ORDINARY);
+
+    pass(4);
+    assertFalse(waiting.isDone());
+    pass(1);
+    assertEquals(List.of("a"), texts(waiting.getNow(List.of())));
+    assertEquals(AckOutcome.LEASE_INVALID, queue.ack(a, COMPLETED).error());
+  }
+
+  @Test
+  void theDelayOfAFailedMessageDoublesAndHoldsUpNoOther() {
+    queue.configure("'retryLimit':9,'retryDelay':2000,'retryDelayMax':5000").push("bad");
+    var bad = queue.pop(1).getFirst();
+    for (int seconds : new int[] {2, 4, 5, 5}) {
+      queue.ack(bad, FAILED);
+      simulation.kill();
+      pass(seconds - 1);
+      queue.push("good");
+      var others = queue.pop(10);
+      assertEquals(List.of("good"), texts(others));
+      queue.ack(others, COMPLETED);
+      pass(1);
+      bad = queue.pop(1).getFirst();
+    }
+    assertEquals(5, bad.deliveries());
+  }
+
+  @Test
+  void aMessageThatKillsItsConsumersBecomesADeadLetterWithoutItsBatch() {
+    queue.configure("'leaseTime':1,'retryLimit':1,'retryLimitCounts':'deliveries'");
+    queue.push("poison", "innocent");
+    queue.pop(10);
+    pass(1);
+
+    assertEquals(List.of("poison"), texts(queue.pop(10)));
+    queue.ack(queue.pop(10), COMPLETED);
+    simulation.kill();
+    pass(1);
+
+    assertEquals(List.of("poison"), deadLetters());
+    assertEquals(0, queue.view().pending());
+  }
+
+  private List<String> deadLetters() {
+    return simulation.storage.deadLetters().stream()
+        .map(row -> Slice.of(row.payload()).text())
+        .toList();
+  }
+
+  @Test
+  void theMessagesBehindAFailingOneAreNotChargedForItsRetries() {
+    var ordered = new SimulatedQueue(simulation, queue.tenant(), "ordered");
+    ordered.configure("'delivery':'ordered','retryLimit':2,'retryLimitCounts':'deliveries'");
+    ordered.push("bad", "behind");
+    for (int i = 0; i < 3; i++) {
+      var got = ordered.pop(10);
+      ordered.ack(got.getFirst(), FAILED);
+      ordered.ack(got.subList(1, got.size()), RETRY);
+    }
+
+    assertEquals(List.of("bad"), deadLetters());
+    assertEquals(List.of("behind"), texts(ordered.pop(10)));
+  }
+
+  @Test
+  void aDelayedMessageIsSetAsideWhileHalfOfTheRoomIsFree() {
+    var four = MessageTerms.ordinary(4);
+    queue.pushTo("p", 30, "later");
+    queue.push("now");
+    queue.pushTo("p", 30, "later too", "no room");
+    queue.push("behind");
+
+    var got = queue.pop(10, null, four);
+    assertEquals(List.of("now"), texts(got));
+    queue.ack(got, COMPLETED);
+    simulation.kill();
+    assertEquals(List.of(), queue.pop(10, null, four));
+    assertEquals(2, queue.cursor().open().waiting());
+
+    pass(30);
+    got = queue.pop(10, null, four);
+    assertEquals(List.of("later", "later too", "no room", "behind"), texts(got));
+    assertTrue(got.stream().allMatch(message -> message.deliveries() == 1));
+  }
+
+  @Test
+  void aPopThatWaitsAtTheBoundIsServedWhenAnotherQueueOfItsTenantCompletes() {
+    var one = MessageTerms.ordinary(1);
+    var other =
+        new SimulatedQueue(simulation, queue.tenant(), "other").configure("'delivery':'shared'");
+    queue.push("a");
+    other.push("b");
+    var held = queue.pop(1, null, one);
+    var waiting = other.start(1, 60_000, null, one);
+    pass(1);
+    assertFalse(waiting.isDone());
+
+    queue.ack(held, COMPLETED);
+    assertEquals(List.of("b"), texts(waiting.getNow(List.of())));
+  }
+
+  @Test
+  void aTenantHoldsAsManyOpenMessagesAsRemainFreeAndAFewInAnyCase() {
+    assertEquals(500, OpenBudget.share(1_000, 0, 0));
+    assertEquals(0, OpenBudget.share(1_000, 500, 500));
+    assertEquals(250, OpenBudget.share(1_000, 500, 0));
+    assertEquals(7, OpenBudget.share(1_000, 1_000, 3));
+  }
+
+  @Test
+  void aWaitingPopGetsAMessageAsSoonAsTheRateAllows() {
+    queue.configure("'partitionRate':2,'partitionRateSeconds':10").push("a", "b", "c", "d");
+    queue.pop(1);
+    pass(4);
+    assertEquals(List.of("b"), texts(queue.pop(10)));
+    simulation.kill();
+    var waiting = queue.start(10, 60_000, null, ORDINARY);
+
+    pass(5);
+    assertFalse(waiting.isDone());
+    pass(1);
+    assertEquals(List.of("c"), texts(waiting.getNow(List.of())));
+  }
+
+  @Test
+  void anOpenMessageThatHasBecomeTooOldIsNotDeliveredAgain() {
+    queue.configure("'ttl':10,'leaseTime':20").push("a");
+    queue.pop(1);
+    pass(20);
+
+    assertEquals(List.of(), queue.pop(1));
+    assertEquals(0, queue.view().pending());
+  }
+
+  @Test
+  void retentionByAgeTakesOpenMessages() {
+    queue.configure("'maxWaitTimeSeconds':10").push("a");
+    queue.pop(1);
+    pass(10);
+
+    assertEquals(0, queue.cursor().open().messages());
+  }
+
+  @Test
+  void aStragglerKeepsNoOtherMessageStoredAndComesAgainFromItsCopy() {
+    var leaseId = leaveStraggler("");
+    long bytes = queue.view().retainedBytes();
+    assertTrue(bytes > 0 && bytes < 40, "the copy alone counts: " + bytes);
+    simulation.kill();
+    assertEquals(bytes, queue.view().retainedBytes());
+
+    var again = queue.pop(1, leaseId, ORDINARY);
+    assertEquals(List.of("stuck"), texts(again));
+    assertTrue(queue.ack(again.getFirst(), DLQ).deadLettered());
+    assertEquals(List.of("stuck"), deadLetters());
+    assertEquals(0, queue.view().retainedBytes());
+  }
+
+  @Test
+  void aPurgeTakesAStraggler() {
+    leaveStraggler("");
+    new QueueCalls(simulation.engine().calls()).purge(queue.tenant(), "q", null);
+
+    assertEquals(0, queue.view().pending());
+  }
+
+  @Test
+  void retentionByAgeTakesAStraggler() {
+    leaveStraggler(",'retentionSeconds':600");
+    simulation.kill();
+    pass(298);
+    assertEquals(1, queue.view().pending());
+    pass(2);
+    assertEquals(0, queue.view().pending());
+  }
+
+  /** Leaves one open message, whose segment and all behind it are gone; returns its lease id. */
+  private UUID leaveStraggler(String moreOptions) {
+    queue.configure(KEEPS_COMPLETED_BRIEFLY + moreOptions).push("stuck", "b");
+    queue.push("c");
+    var stuck = queue.pop(1).getFirst();
+    queue.ack(queue.pop(10), COMPLETED);
+    pass(299);
+    assertEquals(3, queue.view().retained());
+    pass(1);
+    assertEquals(0, queue.view().retained());
+    assertEquals(1, queue.view().pending());
+    return stuck.handle().leaseId();
+  }
+
+  @Test
+  void aWholeBatchOfColdMessagesBecomesDeadLetters() {
+    var all = IntStream.range(0, 1_500).mapToObj(Integer::toString).toList();
+    IntStream.range(0, 150)
+        .forEach(i -> queue.push(all.subList(10 * i, 10 * i + 10).toArray(String[]::new)));
+    var got = queue.pop(all.size());
+    simulation.kill();
+
+    assertTrue(queue.ack(got, DLQ).stream().allMatch(AckOutcome::deadLettered));
+    assertEquals(
+        all, deadLetters().stream().map(Integer::valueOf).sorted().map(String::valueOf).toList());
+  }
+}

@@ -1,0 +1,108 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.OpenLimit;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Json;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
+
+/** One queue of a tenant in a {@link Simulation}, read in queue mode. A payload is its text. */
+record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
+  static final MessageTerms ORDINARY = MessageTerms.ordinary(OpenLimit.NONE);
+
+  /** Sets options, written with apostrophes. */
+  SimulatedQueue configure(String options) {
+    var json = Json.mapper().readTree("{" + options.replace('\'', '"') + "}");
+    simulation.engine().configure(tenant, name, null, null, (ObjectNode) json, false);
+    return this;
+  }
+
+  /** Pushes to the partition "p". */
+  void push(String... texts) {
+    pushTo("p", 0, texts);
+  }
+
+  void pushTo(String partition, int delaySeconds, String... texts) {
+    var items =
+        Stream.of(texts)
+            .map(
+                text ->
+                    new PushItem(
+                        name, partition, null, null, Slice.utf8(text), null, delaySeconds));
+    simulation.engine().push(tenant, items.toList());
+  }
+
+  List<Received> pop(int batch) {
+    return pop(batch, null, ORDINARY);
+  }
+
+  List<Received> pop(int batch, UUID leaseId, MessageTerms terms) {
+    var answer = start(batch, 0, leaseId, terms);
+    assertTrue(answer.isDone(), "a pop without a wait is answered at once");
+    return answer.join();
+  }
+
+  CompletableFuture<List<Received>> start(
+      int batch, long waitMs, UUID leaseId, MessageTerms terms) {
+    var request =
+        PopRequest.ofMessages(tenant, name, batch, waitMs, leaseId, Caller.UNKNOWN, terms);
+    return simulation.engine().pop(request).result().thenApply(SimulatedQueue::messages);
+  }
+
+  static List<Received> messages(PopResult result) {
+    return Received.of(result, stored -> stored);
+  }
+
+  static List<String> texts(List<Received> messages) {
+    return messages.stream().map(message -> message.payload().text()).toList();
+  }
+
+  AckOutcome ack(Received message, AckStatus status) {
+    return ack(List.of(message), status).getFirst();
+  }
+
+  List<AckOutcome> ack(List<Received> messages, AckStatus status) {
+    var items =
+        messages.stream()
+            .map(
+                message ->
+                    new AckItem(
+                        message.frame().transactionId(),
+                        message.handle().partitionId().toString(),
+                        status,
+                        message.handle().leaseId().toString(),
+                        null));
+    return simulation.engine().ack(tenant, PopRequest.QUEUE_MODE, items.toList());
+  }
+
+  QueueView view() {
+    return simulation.engine().queue(tenant, name, null).orElseThrow();
+  }
+
+  /** The cursor of the only partition. */
+  GroupState.Cursor cursor() {
+    var groups = new GroupCalls(simulation.engine().calls()).list(tenant, null);
+    return groups.stream()
+        .filter(group -> group.queue().equals(name))
+        .findFirst()
+        .orElseThrow()
+        .cursors()
+        .getFirst();
+  }
+}
