@@ -66,7 +66,7 @@ final class Deliveries {
   /** The instant of an alarm for a time of the message clock; now for one that is past. */
   long nanosAt(long micros) {
     long now = clock.nanoTime();
-    return now + Math.max(0, messageClock.nanosAt(micros) - now);
+    return micros <= nowMicros() ? now : now + Math.max(0, messageClock.nanosAt(micros) - now);
   }
 
   /** Takes a stored open message into the memory of its cursor. */
