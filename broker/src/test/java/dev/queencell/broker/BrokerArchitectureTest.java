@@ -30,6 +30,8 @@ class BrokerArchitectureTest {
   /** Nested types count too. */
   private static final int WRITER_PUBLIC_TYPES_MAX = 20;
 
+  private static final String WRITER_ENTRANCES = "\\w+Calls|\\w+Config|Term|Terms|TermRunner|Rider|RiderContext";
+
   private static final List<String> ON_ENTRIES =
       List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");
 
@@ -195,13 +197,15 @@ class BrokerArchitectureTest {
   }
 
   @Test
-  void nothingOutsideTheWriterDependsOnItsHiddenTypes() {
-    var users =
+  void otherPackagesUseOnlyTheWritersCommandsTermsAndSettings() {
+    var others =
         CLASSES.stream()
             .filter(type -> !isInWriter(type))
-            .filter(type -> used(type).stream().anyMatch(BrokerArchitectureTest::isHidden))
+            .flatMap(type -> used(type).stream())
+            .filter(BrokerArchitectureTest::isInWriter)
+            .filter(type -> isHidden(type) || !type.getSimpleName().matches(WRITER_ENTRANCES))
             .map(JavaClass::getName);
-    assertEquals(List.of(), users.toList());
+    assertEquals(Set.of(), others.collect(Collectors.toSet()));
   }
 
   private static Stream<JavaClass> writerTypes() {
