@@ -92,12 +92,12 @@ final class Deliveries {
       }
       if (cursor != null) {
         if (cursor.isGathering() && cursor.pending() >= WINDOW_MESSAGES) {
-          endRest(cursor);
+          endSuspension(cursor);
         }
         ready(cursor);
       }
     }
-    discovery.look(partition.queue);
+    discovery.mark(partition.queue);
   }
 
   /** Puts a cursor into its group's ready list, if it has anything to deliver. */
@@ -116,39 +116,39 @@ final class Deliveries {
   /** Marks a group for the next match of ready partitions and parked pops. */
   void touch(Group group) {
     match.touched.add(group);
-    discovery.look(group);
+    discovery.mark(group);
   }
 
   /** Suspends delivery from a partition until a deadline. */
-  void rest(GroupCursor cursor, CursorRest.Why why, long untilNanos) {
+  void suspend(GroupCursor cursor, Suspension.Why why, long untilNanos) {
     reader.drop(cursor);
-    endRest(cursor);
+    endSuspension(cursor);
     var alarm =
         alarms.at(
             untilNanos,
             () -> {
-              cursor.rest = null;
+              cursor.suspension = null;
               ready(cursor);
             });
-    cursor.rest = new CursorRest(why, alarm);
+    cursor.suspension = new Suspension(why, alarm);
   }
 
   /** Ends a suspension early, whatever its reason; the caller makes the cursor ready. */
-  void endRest(GroupCursor cursor) {
-    if (cursor.rest != null) {
-      cursor.rest.alarm().cancel();
-      cursor.rest = null;
+  void endSuspension(GroupCursor cursor) {
+    if (cursor.suspension != null) {
+      cursor.suspension.alarm().cancel();
+      cursor.suspension = null;
     }
   }
 
   /**
-   * Places a cursor anew, as if nothing had been delivered from there on; its leases and its rest
-   * end.
+   * Places a cursor anew, as if nothing had been delivered from there on; its leases and its
+   * suspension end.
    *
    * @param sinceMicros stragglers written since then come again, also when their segments are gone
    */
   void move(GroupCursor cursor, long committed, long sinceMicros) {
-    endRest(cursor);
+    endSuspension(cursor);
     reader.drop(cursor);
     cursor.skipTo = 0;
     cursor.moves++;
@@ -160,7 +160,7 @@ final class Deliveries {
   void suspendAfterFailure(SpanCursor cursor) {
     long millis = cursor.partition.queue.options.retryDelayMs(cursor.attempts);
     if (millis > 0) {
-      rest(cursor, CursorRest.Why.RETRY, clock.nanoTime() + millis * 1_000_000);
+      suspend(cursor, Suspension.Why.RETRY, clock.nanoTime() + millis * 1_000_000);
     }
   }
 

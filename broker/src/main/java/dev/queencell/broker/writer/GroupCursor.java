@@ -34,7 +34,7 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   boolean gone;
 
   /** The suspension of the partition's delivery; null for none. */
-  CursorRest rest;
+  Suspension suspension;
 
   /** Segments that a read brought for the next delivery, whatever the cache has room for. */
   List<Segment> fetched = List.of();
@@ -118,12 +118,16 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
 
   /** Whether pops must skip the cursor, even with messages pending. */
   boolean isHeld() {
-    return fetching || rest != null || gone || group.seeding || group.queue.options.paused().pops();
+    return fetching
+        || suspension != null
+        || gone
+        || group.seeding
+        || group.queue.options.paused().pops();
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */
   boolean isGathering() {
-    return rest != null && rest.why() == CursorRest.Why.WINDOW;
+    return suspension != null && suspension.why() == Suspension.Why.WINDOW;
   }
 
   /** The first message that has never been handed out, or that a span delivers next. */
@@ -197,7 +201,7 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   // Consumers.
 
   /** Offers a pop the next messages, or begins a read or a suspension. The cursor is not held. */
-  abstract void look(PopClaims claims);
+  abstract void offerNext(PopClaims claims);
 
   abstract Acks acks(AckGroup request);
 

@@ -132,7 +132,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leasedCount());
   }
 
-  /** How many deliveries {@code partitionRate} allows now; at 0 the partition begins to rest. */
+  /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
   int rateRoom(Deliveries delivery) {
     int limit = partition.queue.options.partitionRate();
     if (limit == 0) {
@@ -142,7 +142,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     int room = log.room(now, limit, rateWindowMicros());
     if (room == 0) {
       long free = log.nextRoomMicros(limit, rateWindowMicros());
-      delivery.rest(this, CursorRest.Why.RATE, delivery.nanosAt(free));
+      delivery.suspend(this, Suspension.Why.RATE, delivery.nanosAt(free));
     }
     return room;
   }
@@ -160,8 +160,8 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   @Override
-  void look(PopClaims claims) {
-    new MessageOffer(this, claims).look();
+  void offerNext(PopClaims claims) {
+    new MessageOffer(this, claims).offerNext();
   }
 
   @Override
@@ -374,8 +374,8 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
 
   @Override
   Head head(Deliveries delivery) {
-    boolean rests = rest != null && rest.why() == CursorRest.Why.RATE;
-    boolean limited = pending() > processing() && (starved || rests || concurrencyRoom() == 0);
+    boolean suspended = suspension != null && suspension.why() == Suspension.Why.RATE;
+    boolean limited = pending() > processing() && (starved || suspended || concurrencyRoom() == 0);
     var first = open.after(-1);
     if (first == null) {
       return new Head(null, null, 0, 0, 0, 0, 0, limited);

@@ -64,7 +64,7 @@ final class MessageOffer implements PopClaims.Offer {
     this.next = cursor.nextWanted();
   }
 
-  void look() {
+  void offerNext() {
     if (cursor.concurrencyRoom() == 0 || !cursor.hasPending()) {
       return;
     }

@@ -87,7 +87,7 @@ final class PopClaims {
     int before = messages;
     int partitionsMax = partitionsMax(group);
     // Each ready partition is tried once; one that becomes ready meanwhile waits its turn.
-    for (int looks = group.ready.size(); looks > 0 && wantsMore(partitionsMax); looks--) {
+    for (int tries = group.ready.size(); tries > 0 && wantsMore(partitionsMax); tries--) {
       if (waitsForRoom(group.ready.element())) {
         break;
       }
@@ -142,7 +142,7 @@ final class PopClaims {
           Math.max(
               bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ANSWER_BYTES_MAX));
     }
-    look(cursor);
+    offerNext(cursor);
     if (cursor.fetching) {
       reading.add(cursor);
       if (patient) {
@@ -152,7 +152,7 @@ final class PopClaims {
     }
   }
 
-  private void look(GroupCursor cursor) {
+  private void offerNext(GroupCursor cursor) {
     var visible = visibility(cursor);
     if (cursor.isBehindGap()) {
       // The messages that the cursor still wanted are gone for good; its row says so from here on.
@@ -161,7 +161,7 @@ final class PopClaims {
       PopTtl.stepOver(delivery, cursor, visible);
     }
     if (!cursor.fetching && cursor.hasPending()) {
-      cursor.look(this);
+      cursor.offerNext(this);
     }
   }
 

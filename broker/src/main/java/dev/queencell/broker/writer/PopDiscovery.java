@@ -83,7 +83,7 @@ final class PopDiscovery {
   /** Parks a discovery pop. */
   void arrive(PopWork pop) {
     waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
-    look(pop);
+    mark(pop);
   }
 
   boolean isWaiting(UUID tenant) {
@@ -116,21 +116,21 @@ final class PopDiscovery {
     }
   }
 
-  void look(PopWork pop) {
+  void mark(PopWork pop) {
     if (waiting.containsKey(pop.tenant)) {
       dueOf(pop.tenant).pops.add(pop);
     }
   }
 
   /** Marks a queue that is new or got a message, so that matching pops subscribe to it. */
-  void look(Queue queue) {
+  void mark(Queue queue) {
     if (waiting.containsKey(queue.key.tenant())) {
       dueOf(queue.key.tenant()).queues.add(queue);
     }
   }
 
   /** Marks a group that may have a ready partition for the next match. */
-  void look(Group group) {
+  void mark(Group group) {
     if (waiting.containsKey(group.queue.key.tenant())) {
       dueOf(group.queue.key.tenant()).groups.add(group);
     }

@@ -52,7 +52,7 @@ final class PopMatch {
 
   private void matchParked(Group group, long nanoTime) {
     boolean held = false;
-    for (int looks = group.parked.size(); looks > 0 && !held && !group.ready.isEmpty(); looks--) {
+    for (int tries = group.parked.size(); tries > 0 && !held && !group.ready.isEmpty(); tries--) {
       var pop = group.parked.getFirst();
       held = group.fill.holds(delivery.alarms, delivery::touch, group, pop, nanoTime);
       if (!held) {

@@ -30,7 +30,7 @@ final class PopWaits {
     }
     var request = pop.request;
     if (request.groupsMax() != GroupLimit.NONE && !findsGroup(request)) {
-      pop.turnAway(GroupLimit.refusal(request.groupsMax()));
+      pop.reject(GroupLimit.refusal(request.groupsMax()));
       return;
     }
     if (request.queue() == null) {
@@ -39,7 +39,7 @@ final class PopWaits {
       var queue = delivery.directory.popped(pop.tenant, request.queue());
       var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
       if (refusal != null) {
-        pop.turnAway(HttpProblem.badRequest(refusal));
+        pop.reject(HttpProblem.badRequest(refusal));
         return;
       }
       var group = delivery.directory.group(queue, request.group());
@@ -98,7 +98,7 @@ final class PopWaits {
   /** Marks a parked pop for the next match. */
   void markForMatch(PopWork pop) {
     if (pop.group == null) {
-      delivery.discovery.look(pop);
+      delivery.discovery.mark(pop);
     } else {
       pop.group.markPinned(pop.request.partition());
       delivery.touch(pop.group);

@@ -227,7 +227,7 @@ final class PopWork extends Work implements PopTicket {
   }
 
   /** Ends a waiting pop with a refusal for its client. */
-  void turnAway(HttpProblem refusal) {
+  void reject(HttpProblem refusal) {
     if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.completeExceptionally(refusal);
     }

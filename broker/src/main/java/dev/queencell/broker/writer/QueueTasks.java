@@ -38,7 +38,7 @@ final class QueueTasks {
     var newTask = sentOr(task, keeps ? queue.task : "");
     if (queue == null) {
       queue = writer.directory.create(tenant, name, newNamespace, newTask, options);
-      writer.delivery.discovery.look(queue);
+      writer.delivery.discovery.mark(queue);
     } else {
       change(writer, queue, newNamespace, newTask, options);
     }
@@ -54,7 +54,7 @@ final class QueueTasks {
     for (var partition : queue.partitions.values()) {
       writer.retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
-        writer.delivery.endRest(cursor);
+        writer.delivery.endSuspension(cursor);
         cursor.reconsider(writer.delivery);
       }
     }

@@ -50,7 +50,7 @@ final class RoomWaits {
 
   private void refuse(PopWork pop) {
     delivery.pops.leave(pop);
-    pop.turnAway(delivery.answers.noRoom());
+    pop.reject(delivery.answers.noRoom());
   }
 
   private void scheduleCheck() {

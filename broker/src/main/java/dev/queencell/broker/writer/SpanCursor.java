@@ -94,14 +94,14 @@ final class SpanCursor extends GroupCursor {
   @Override
   Head head(Deliveries delivery) {
     long nanoTime = delivery.clock.nanoTime();
-    boolean retrying = rest != null && rest.why() == CursorRest.Why.RETRY;
+    boolean retrying = suspension != null && suspension.why() == Suspension.Why.RETRY;
     return new Head(
         lease == null ? null : lease.id,
         lease == null ? null : lease.holder,
         lease == null ? 0 : lease.deadlineNanos - nanoTime,
         lease != null || attemptBase == nextWanted() ? attempts : 0,
         retries,
-        retrying ? Math.max(0, rest.alarm().at - nanoTime) : 0,
+        retrying ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
         0,
         false);
   }
@@ -114,8 +114,8 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  void look(PopClaims claims) {
-    new SpanOffer(this, claims).look();
+  void offerNext(PopClaims claims) {
+    new SpanOffer(this, claims).offerNext();
   }
 
   @Override

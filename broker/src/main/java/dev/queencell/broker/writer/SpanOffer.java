@@ -12,10 +12,10 @@ import java.util.List;
  */
 final class SpanOffer implements PopClaims.Offer {
   /** Delayed segments that a conflating pop skips in memory before it asks the database. */
-  private static final int NEWEST_LOOKS_MAX = 64;
+  private static final int NEWEST_SKIPS_MAX = 64;
 
   /** The longest suspension of a conflated partition whose newest messages are all delayed. */
-  private static final long NEWEST_REST_MICROS_MAX = 1_000_000;
+  private static final long NEWEST_SUSPENSION_MICROS_MAX = 1_000_000;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
@@ -37,7 +37,7 @@ final class SpanOffer implements PopClaims.Offer {
     this.visible = claims.visibility(cursor);
   }
 
-  void look() {
+  void offerNext() {
     if (cursor.group.conflation) {
       claimNewest();
     } else {
@@ -65,7 +65,7 @@ final class SpanOffer implements PopClaims.Offer {
       }
       seen.add(segment);
       int skip = (int) (offset - segment.base());
-      if (offset == start && rests(segment, skip)) {
+      if (offset == start && suspendsUntilDue(segment, skip)) {
         return;
       }
       int there = Math.min(left, segment.count() - skip);
@@ -88,10 +88,10 @@ final class SpanOffer implements PopClaims.Offer {
   }
 
   /** Suspends the partition until its next message is due; false when that message is due. */
-  private boolean rests(Segment head, int index) {
+  private boolean suspendsUntilDue(Segment head, int index) {
     long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
     if (delay > 0) {
-      rest(CursorRest.Why.DELAY, delay);
+      suspend(Suspension.Why.DELAY, delay);
     }
     return delay > 0 || gathers(head);
   }
@@ -99,15 +99,15 @@ final class SpanOffer implements PopClaims.Offer {
   private boolean gathers(Segment head) {
     long gathering = visible.untilGatheredMicros(head);
     if (gathering > 0 && cursor.pending() < Deliveries.WINDOW_MESSAGES) {
-      rest(CursorRest.Why.WINDOW, gathering);
+      suspend(Suspension.Why.WINDOW, gathering);
       return true;
     }
     return false;
   }
 
-  private void rest(CursorRest.Why why, long micros) {
+  private void suspend(Suspension.Why why, long micros) {
     // One microsecond more, so that the alarm never rings before the message is due.
-    delivery.rest(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
+    delivery.suspend(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
   }
 
   /** Offers the newest due message; its acknowledgement completes all older ones. */
@@ -119,8 +119,8 @@ final class SpanOffer implements PopClaims.Offer {
     }
     long soonest = Long.MAX_VALUE;
     long end = cursor.partition.nextOffset;
-    for (int looks = 0; end > start; looks++) {
-      var segment = looks < NEWEST_LOOKS_MAX ? cursor.partition.cachedAt(end - 1) : null;
+    for (int tries = 0; end > start; tries++) {
+      var segment = tries < NEWEST_SKIPS_MAX ? cursor.partition.cachedAt(end - 1) : null;
       boolean read = segment == null && !cursor.fetched.isEmpty();
       if (read) {
         segment = cursor.fetched.getLast();
@@ -152,7 +152,7 @@ final class SpanOffer implements PopClaims.Offer {
     }
     delivery.reader.drop(cursor);
     if (cursor.hasPending()) {
-      rest(CursorRest.Why.DELAY, Math.min(soonest, NEWEST_REST_MICROS_MAX));
+      suspend(Suspension.Why.DELAY, Math.min(soonest, NEWEST_SUSPENSION_MICROS_MAX));
     }
   }
 

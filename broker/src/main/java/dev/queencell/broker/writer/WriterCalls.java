@@ -228,8 +228,8 @@ public final class WriterCalls {
   }
 
   /** Reads a queue on the writer's thread; empty without such a queue, or for a null value. */
-  <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> look) {
+  <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> view) {
     return onWriter(
-        tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(look));
+        tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(view));
   }
 }

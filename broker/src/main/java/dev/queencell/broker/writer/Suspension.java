@@ -6,7 +6,7 @@ package dev.queencell.broker.writer;
  *
  * @param alarm ends it
  */
-record CursorRest(Why why, Alarms.Alarm<Runnable> alarm) {
+record Suspension(Why why, Alarms.Alarm<Runnable> alarm) {
   /** The reason of the suspension. */
   enum Why {
     /** The partition's next message is not due yet. */
