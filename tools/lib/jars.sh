@@ -30,12 +30,8 @@ cell_jar_path() {
 show_status() { exec "$JAVA" "${CELL_JVM[@]}" -jar "$(cell_jar_path)" status --home "$QUEENCELL_HOME" "${STATUS_OPTIONS[@]}" "$@"; }
 
 # tools_jar SUBCOMMAND…: the jar that came with these scripts; a cell that is up may run an older one.
-tools_jar() {
-  local jar
-  jar=$(jar_path cell)
-  if [[ ! -f $jar ]]; then jar=$(cell_jar_path); fi
-  "$JAVA" "${CELL_JVM[@]}" -jar "$jar" "$@"
-}
+tools_jar() { "$JAVA" "${CELL_JVM[@]}" -jar "$(tools_jar_path)" "$@"; }
+tools_jar_path() { if [[ -f $(jar_path cell) ]]; then jar_path cell; else cell_jar_path; fi; }
 
 # measure_jar SUBCOMMAND…: the part of the kit that measures.
 measure_jar() { "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" "$@"; }

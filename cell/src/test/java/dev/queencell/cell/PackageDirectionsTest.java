@@ -53,6 +53,8 @@ class PackageDirectionsTest {
     uses("postgres", "home", "output", "process");
     uses("sql", "postgres", "output");
     uses("home");
+    uses("api");
+    uses("queue", "api", "home");
   }
 
   @Test

@@ -16,7 +16,11 @@ public final class TextFile {
    * @throws IOException also when the bytes are in neither encoding
    */
   public static String read(Path file) throws IOException {
-    var bytes = Files.readAllBytes(file);
+    return decode(Files.readAllBytes(file));
+  }
+
+  /** The same of a file's bytes. */
+  public static String decode(byte[] bytes) throws IOException {
     boolean isUtf16 = bytes.length >= 2 && (bytes[0] & 0xfe) == 0xfe && (bytes[0] ^ bytes[1]) == 1;
     var charset = isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     return charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString().replace("\uFEFF", "");

@@ -1,0 +1,116 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.cell.queue.QueueMain;
+import dev.queencell.http.Json;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The commands of {@code tools/queue.sh} against the broker's routes. A second tenant has queues of
+ * the same names. {@code tests/scripts/queue.bats} runs the script itself, through a proxy.
+ */
+@Timeout(120)
+class QueueScriptIT {
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+
+  private final WireClient client = new WireClient(api, UUID.randomUUID());
+  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    api.close();
+  }
+
+  @Test
+  void aQueueOfAnyNameIsSearchedPausedResumedAndPurged() throws InterruptedException {
+    var name = "Grüße/a\"b&c? +";
+    client.push(name, "p", "salt & pepper", "sugar");
+    neighbour.push(name, "p", "salt & pepper of another");
+    var found = queue(client, "peek", name, "--contains", "t & p");
+    assertHas("pending \"salt & pepper\"", found);
+    assertFalse(found.contains("sugar") || found.contains("another"), found);
+
+    assertHas(name + " pops,pushes", queue(client, "pause", name, "--pops", "--pushes"));
+    var push = Json.object();
+    var item = push.putArray("items").addObject().put("queue", name).put("partition", "p");
+    item.put("payload", "refused");
+    assertHas("queue is paused", client.post("/api/v1/push", push).body());
+    queue(client, "resume", name, "--pushes");
+    assertHas(name + " 1 2 0 0 pops", queue(client, "list"));
+    assertHas("\"deleted\":2", queue(client, "purge", name, "--yes", "--json"));
+    queue(client, "resume", name);
+    assertHas(name + " 1 0 0 0 -", queue(client, "list"));
+    assertHas(name + " 1 1 0 0 -", queue(neighbour, "list"));
+  }
+
+  @Test
+  void aCauseIsReplayedAsTheTableShowsItAndAJobCanBeStopped() throws InterruptedException {
+    bury(client, "timeout 30\nat Worker\n");
+    bury(client, "timeout 45\nat Worker\n");
+    bury(client, "\u001b[2Jno customer");
+    bury(neighbour, "timeout 60\nat Worker\n");
+    var causes = queue(client, "causes", "orders");
+    assertHas("timeout <n> at Worker", causes);
+    assertFalse(causes.contains("\u001b"), causes);
+    assertHas(
+        "done orders 2 2 0",
+        queue(client, "replay", "orders", "--cause", "timeout <n> at Worker", "--wait"));
+
+    queue(client, "pause", "orders", "--pops", "--pushes");
+    var job = JsonMapper.shared().readTree(queue(client, "replay", "orders", "--json"));
+    queue(client, "stop", job.get("job").stringValue());
+    assertHas("stopped orders 1 0 0", queue(client, "jobs"));
+    var letters = queue(client, "letters", "orders");
+    assertHas("no customer", letters);
+    assertFalse(letters.contains("timeout"), letters);
+    assertHas("0 paused p", queue(client, "groups", "orders"));
+    assertHas("timeout 60", queue(neighbour, "letters", "orders"));
+  }
+
+  private static void bury(WireClient tenant, String error) {
+    tenant.push("orders", "p", UUID.randomUUID().toString());
+    var message = tenant.pop("orders", "batch=1").getFirst();
+    var ack = Json.object().put("status", "dlq").put("error", error);
+    ack.put("transactionId", message.transactionId()).put("partitionId", message.partitionId());
+    assertEquals(200, tenant.post("/api/v1/ack", ack).status());
+  }
+
+  /** What a command that succeeds prints, with one blank between the cells of a row. */
+  private static String queue(WireClient tenant, String... words) throws InterruptedException {
+    var server = List.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + tenant.tenant());
+    var out = new StringWriter();
+    var err = new StringWriter();
+    var args = Stream.concat(server.stream(), Stream.of(words)).toArray(String[]::new);
+    assertEquals(0, QueueMain.run(new PrintWriter(out), new PrintWriter(err), args), err::toString);
+    return out.toString().replaceAll(" +", " ");
+  }
+
+  private static void assertHas(String part, String text) {
+    assertTrue(text.contains(part), text);
+  }
+}

@@ -1,0 +1,152 @@
+package dev.queencell.cell.api;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
+
+/**
+ * One server, and the headers that every call to it carries. A call never throws for the server's
+ * sake: a connection that fails is an answer with status 0. Thread-safe.
+ */
+public final class Api implements AutoCloseable {
+  /** Payloads are the users' JSON, which the broker never parses, so they may be of any shape. */
+  private static final JsonMapper ANSWERS =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder()
+                          .maxNumberLength(Integer.MAX_VALUE)
+                          .maxNameLength(Integer.MAX_VALUE)
+                          .build())
+                  .build())
+          .build();
+
+  private final String url;
+  private final Map<String, String> headers;
+  private final Duration deadline;
+  private final HttpClient client;
+
+  /**
+   * A server's answer.
+   *
+   * @param status 0 when no whole answer came
+   * @param body with status 0, the reason
+   */
+  public record Answer(int status, String body) {
+    public boolean isSuccess() {
+      return status / 100 == 2;
+    }
+
+    /** The body as JSON; a missing node when the body is none. */
+    public JsonNode json() {
+      try {
+        return ANSWERS.readTree(body);
+      } catch (JacksonException e) {
+        return MissingNode.getInstance();
+      }
+    }
+  }
+
+  /**
+   * Opens no connection yet.
+   *
+   * @param headers may name {@code Host} only after {@link #allowHostHeader}
+   * @param deadline for a whole call
+   * @param trusted certificates for https; empty for the JDK's authorities
+   */
+  public Api(
+      String url, Map<String, String> headers, Duration deadline, List<X509Certificate> trusted) {
+    this.url = url;
+    this.headers = Map.copyOf(headers);
+    this.deadline = deadline;
+    var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    client = (trusted.isEmpty() ? builder : builder.sslContext(trusting(trusted))).build();
+  }
+
+  /**
+   * Lets calls name a cluster in {@code Host}. The JDK reads this setting once, so a {@code main}
+   * calls this before the first use of any HTTP client.
+   */
+  public static void allowHostHeader() {
+    System.setProperty("jdk.httpclient.allowRestrictedHeaders", "host");
+  }
+
+  /** A text as one segment of a path, or as the value of a query parameter. */
+  public static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  public String url() {
+    return url;
+  }
+
+  public Answer get(String path) throws InterruptedException {
+    return send("GET", path, "");
+  }
+
+  /** Sends a JSON body, or none when {@code body} is empty. */
+  public Answer send(String method, String path, String body) throws InterruptedException {
+    var request =
+        HttpRequest.newBuilder(URI.create(url + path))
+            .header("Content-Type", "application/json")
+            .method(
+                method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
+    headers.forEach(request::header);
+    var call = client.sendAsync(request.build(), BodyHandlers.ofString());
+    try {
+      var answer = call.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
+      return new Answer(answer.statusCode(), answer.body());
+    } catch (ExecutionException e) {
+      var cause = e.getCause();
+      return new Answer(0, cause.getMessage() == null ? "can't connect" : cause.getMessage());
+    } catch (TimeoutException e) {
+      return new Answer(0, "timed out after %d s".formatted(deadline.toSeconds()));
+    } finally {
+      call.cancel(true);
+    }
+  }
+
+  @Override
+  public void close() {
+    client.shutdownNow();
+  }
+
+  private static SSLContext trusting(List<X509Certificate> trusted) {
+    try {
+      var store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (var certificate : trusted) {
+        store.setCertificateEntry("trusted-" + store.size(), certificate);
+      }
+      var managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      managers.init(store);
+      var context = SSLContext.getInstance("TLS");
+      context.init(null, managers.getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalArgumentException("the certificates can't be used: " + e.getMessage(), e);
+    }
+  }
+}

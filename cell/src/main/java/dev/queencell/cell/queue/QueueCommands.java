@@ -1,0 +1,428 @@
+package dev.queencell.cell.queue;
+
+import static dev.queencell.cell.api.Api.encode;
+import static java.util.stream.Collectors.joining;
+
+import dev.queencell.cell.api.Api;
+import dev.queencell.cell.api.Api.Answer;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The commands of {@code tools/queue.sh}: each calls its routes, and prints the answer as a table
+ * or as JSON. A refusal is an {@link IllegalStateException} with the server's words.
+ */
+record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter err) {
+  private static final String ROWS_DEFAULT = "20";
+  private static final String PAGE_ROWS = "1000";
+  private static final String QUEUE_MODE_GROUP = "__QUEUE_MODE__";
+  private static final String JOB_HEADINGS = "JOB STATE QUEUE TOTAL MOVED SKIPPED CAUSE NOTE";
+  private static final Duration JOB_POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /** A job outlives a restart of the broker, so the wait for the job bears a silence this long. */
+  private static final Duration JOB_SILENCE_MAX = Duration.ofMinutes(2);
+
+  void run() throws InterruptedException {
+    switch (options.command) {
+      case "list" -> list();
+      case "groups" -> groups();
+      case "peek" -> peek();
+      case "dead-letter" -> deadLetter();
+      case "end-lease" -> endLease();
+      case "causes" -> causes();
+      case "letters" -> letters();
+      case "replay" -> replay();
+      case "jobs" -> jobs();
+      case "stop" -> showJob(call("DELETE", "dlq/replay/" + encode(options.name), ""));
+      case "pause" -> setPaused(true, options.pops || !options.pushes, options.pushes);
+      case "resume" ->
+          setPaused(false, options.pops || !options.pushes, options.pushes || !options.pops);
+      case "purge" -> purge();
+      default -> throw new AssertionError(options.command);
+    }
+  }
+
+  private void list() throws InterruptedException {
+    var all = JsonNodeFactory.instance.objectNode();
+    var queues = all.putArray("queues");
+    JsonNode page;
+    do {
+      var offset = Integer.toString(queues.size());
+      page = get("status/queues", "limit", PAGE_ROWS, "offset", offset).json().path("queues");
+      page.forEach(queues::add);
+    } while (!page.isEmpty());
+    show(
+        all.toString(),
+        "QUEUE PARTITIONS BACKLOG LEASED DEAD PAUSED",
+        queues,
+        (table, queue) ->
+            table.row(
+                queue.path("name"),
+                queue.path("partitions"),
+                queue.at("/messages/pending"),
+                queue.at("/messages/processing"),
+                queue.at("/messages/deadLetter"),
+                pauses(queue.path("paused"))));
+  }
+
+  private void groups() throws InterruptedException {
+    var groups = JsonNodeFactory.instance.arrayNode();
+    for (var group : get("consumer-groups").json()) {
+      if (options.name.isEmpty() || text(group, "queueName").equals(options.name)) {
+        groups.add(group);
+      }
+    }
+    show(
+        groups.toString(),
+        "QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL OFFSET BY ERROR",
+        groups,
+        (table, group) ->
+            table.row(
+                group.path("queueName"),
+                group.path("name"),
+                group.path("totalLag"),
+                group.path("maxTimeLag"),
+                group.path("waitingConsumers"),
+                group.path("reason"),
+                group.at("/head/partition"),
+                text(group, "reason").equals("delayed")
+                    ? group.at("/head/dueAt")
+                    : either(group.at("/head/leaseExpiresAt"), group.at("/head/retryAt")),
+                group.at("/head/offset"),
+                client(either(group.path("pauser"), group.at("/head/holder"))),
+                group.at("/lastError/message")));
+  }
+
+  private void peek() throws InterruptedException {
+    requireQueue();
+    var answer =
+        get(
+            "messages?from=1970-01-01",
+            "queue",
+            options.name,
+            "partition",
+            options.partition,
+            "contains",
+            options.contains,
+            "transactionId",
+            options.transactionId,
+            "limit",
+            rows());
+    var found = answer.json();
+    show(
+        answer.body(),
+        "CREATED PARTITION ID STATUS PAYLOAD",
+        found.path("messages"),
+        (table, message) ->
+            table.row(
+                message.path("createdAt"),
+                message.path("partition"),
+                message.path("transactionId"),
+                message.path("status"),
+                Table.excerpt(message.path("payload"))));
+    if (!found.path("complete").asBoolean(true)) {
+      note(
+          "the broker stopped at a bound and left messages out; narrow the search with"
+              + " --partition");
+    }
+  }
+
+  private void deadLetter() throws InterruptedException {
+    var answer = intervene(body().put("offset", Long.parseLong(options.offset)));
+    showCursor(answer, "DEAD-OFFSET", answer.json().path("offset"));
+  }
+
+  private void endLease() throws InterruptedException {
+    showCursor(intervene(body("leaseId", options.leaseId)), "LEASE", "ended");
+  }
+
+  /** Sends the command to the group's cursor in the partition. */
+  private Answer intervene(ObjectNode body) throws InterruptedException {
+    var group = options.group.isEmpty() ? QUEUE_MODE_GROUP : options.group;
+    return post(
+        "consumer-groups/%s/queues/%s/partitions/%s/%s"
+            .formatted(
+                encode(group), encode(options.name), encode(options.partition), options.command),
+        body);
+  }
+
+  private void showCursor(Answer answer, String heading, Object outcome) {
+    var cursor = answer.json();
+    show(
+        answer.body(),
+        new Table("QUEUE GROUP PARTITION " + heading)
+            .row(
+                cursor.path("queueName"),
+                cursor.path("consumerGroup"),
+                cursor.path("partitionName"),
+                outcome));
+  }
+
+  private void causes() throws InterruptedException {
+    var answer = signatures(options.group);
+    show(
+        answer.body(),
+        "LETTERS NEWEST CAUSE",
+        answer.json().path("signatures"),
+        (table, cause) -> table.row(cause.path("n"), cause.path("newest"), cause.path("text")));
+  }
+
+  private Answer signatures(String group) throws InterruptedException {
+    var path = "analytics/dlq-signatures";
+    return get(path, "queue", options.name, "consumerGroup", group, "limit", PAGE_ROWS);
+  }
+
+  /** The cause that {@code --cause} names, also when it was copied from a table. */
+  private String cause() throws InterruptedException {
+    if (options.cause.isEmpty()) {
+      return "";
+    }
+    var alike =
+        signatures("")
+            .json()
+            .path("signatures")
+            .valueStream()
+            .map(signature -> text(signature, "text"))
+            .filter(cause -> asShown(cause).equals(asShown(options.cause)))
+            .toList();
+    return alike.size() == 1 && !alike.getFirst().isEmpty() ? alike.getFirst() : options.cause;
+  }
+
+  private static String asShown(String cause) {
+    return Table.printable(cause).stripTrailing();
+  }
+
+  private void letters() throws InterruptedException {
+    requireQueue();
+    var answer =
+        get(
+            "dlq",
+            "queue",
+            options.name,
+            "consumerGroup",
+            options.group,
+            "signature",
+            cause(),
+            "errorContains",
+            options.contains,
+            "limit",
+            rows());
+    show(
+        answer.body(),
+        "FAILED GROUP PARTITION ERROR PAYLOAD",
+        answer.json().path("messages"),
+        (table, letter) ->
+            table.row(
+                letter.path("failedAt"),
+                letter.path("consumerGroup"),
+                letter.path("partition"),
+                Table.excerpt(letter.path("errorMessage")),
+                Table.excerpt(letter.path("data"))));
+  }
+
+  private void replay() throws InterruptedException {
+    var body = body("queue", options.name, "signature", cause(), "consumerGroup", options.group);
+    body.setAll(body("before", options.before, "toQueue", options.toQueue));
+    if (!options.limit.isEmpty()) {
+      body.put("limit", Integer.parseInt(options.limit));
+    }
+    if (!options.perSecond.isEmpty()) {
+      body.put("perSecond", Integer.parseInt(options.perSecond));
+    }
+    var job = post("dlq/replay", body);
+    if (text(job.json(), "total").equals("0")) {
+      note("no dead letter fits; 'causes' lists the texts that --cause takes");
+    }
+    if (options.waits) {
+      job = follow(job);
+    }
+    showJob(job);
+    if (!text(job.json(), "state").matches("running|done")) {
+      throw new IllegalStateException("the job ended before its last letter");
+    }
+  }
+
+  /** Reports a job's progress until the job ends, and returns its last state. */
+  private Answer follow(Answer started) throws InterruptedException {
+    var answer = started;
+    var reported = "";
+    for (var job = answer.json(); text(job, "state").equals("running"); job = answer.json()) {
+      var waitsFor = text(job, "waitsFor");
+      var progress =
+          "job %s: %s of %s moved%s"
+              .formatted(
+                  text(job, "job"),
+                  text(job, "moved"),
+                  text(job, "total"),
+                  waitsFor.isEmpty() ? "" : "; " + waitsFor);
+      if (!progress.equals(reported)) {
+        note(progress);
+      }
+      reported = progress;
+      answer = poll("/api/v1/dlq/replay/" + encode(text(job, "job")));
+    }
+    return answer;
+  }
+
+  private Answer poll(String path) throws InterruptedException {
+    long deadline = System.nanoTime() + JOB_SILENCE_MAX.multipliedBy(options.patience).toNanos();
+    while (true) {
+      Thread.sleep(JOB_POLL_INTERVAL);
+      var answer = api.get(path);
+      boolean isTransient =
+          answer.status() == 0 || answer.status() == 429 || answer.status() >= 500;
+      if (!isTransient || System.nanoTime() - deadline >= 0) {
+        return requireSuccess(answer);
+      }
+    }
+  }
+
+  private void jobs() throws InterruptedException {
+    var answer = get("dlq/replay", "queue", options.name);
+    show(answer.body(), JOB_HEADINGS, answer.json().path("jobs"), QueueCommands::addJob);
+  }
+
+  private void showJob(Answer job) {
+    var table = new Table(JOB_HEADINGS);
+    addJob(table, job.json());
+    show(job.body(), table);
+  }
+
+  private static void addJob(Table table, JsonNode job) {
+    table.row(
+        job.path("job"),
+        job.path("state"),
+        job.path("queue"),
+        job.path("total"),
+        job.path("moved"),
+        job.path("skipped"),
+        job.path("signature"),
+        either(job.path("error"), job.path("waitsFor")));
+  }
+
+  private void setPaused(boolean isPaused, boolean pops, boolean pushes)
+      throws InterruptedException {
+    requireQueue();
+    var body = body("queue", options.name);
+    var paused = body.putObject("options").putObject("paused");
+    if (pops) {
+      paused.put("pops", isPaused);
+    }
+    if (pushes) {
+      paused.put("pushes", isPaused);
+    }
+    var answer = post("configure", body);
+    var queue = answer.json();
+    show(
+        answer.body(),
+        new Table("QUEUE PAUSED").row(queue.path("queue"), pauses(queue.at("/options/paused"))));
+  }
+
+  private void purge() throws InterruptedException {
+    var answer = post("purge", body("queue", options.name, "partition", options.partition));
+    var purged = answer.json();
+    show(
+        answer.body(),
+        new Table("QUEUE PARTITION DELETED")
+            .row(purged.path("queue"), purged.path("partition"), purged.path("deleted")));
+  }
+
+  /** A mistyped name must neither look like an empty queue nor create one. */
+  private void requireQueue() throws InterruptedException {
+    get("resources/queues/" + encode(options.name) + "/depth");
+  }
+
+  private String rows() {
+    return options.limit.isEmpty() ? ROWS_DEFAULT : options.limit;
+  }
+
+  /** Calls a route with a query of those names and values whose value is not empty. */
+  private Answer get(String route, String... namesAndValues) throws InterruptedException {
+    var query = new StringJoiner("&", route.contains("?") ? "&" : "?", "").setEmptyValue("");
+    body(namesAndValues)
+        .forEachEntry((name, value) -> query.add(name + "=" + encode(value.stringValue())));
+    return call("GET", route + query, "");
+  }
+
+  private Answer post(String route, ObjectNode body) throws InterruptedException {
+    return call("POST", route, body.toString());
+  }
+
+  private Answer call(String method, String route, String body) throws InterruptedException {
+    return requireSuccess(api.send(method, "/api/v1/" + route, body));
+  }
+
+  private Answer requireSuccess(Answer answer) {
+    if (answer.status() == 0) {
+      throw new IllegalStateException("no answer from %s: %s".formatted(api.url(), answer.body()));
+    }
+    var json = answer.json();
+    if (answer.isSuccess() && !json.isMissingNode()) {
+      return answer;
+    }
+    var reason = json.path("error").asString("no JSON from " + api.url());
+    throw new IllegalStateException("%s (HTTP %d)".formatted(reason, answer.status()));
+  }
+
+  /** An object of those names and values whose value is not empty. */
+  private static ObjectNode body(String... namesAndValues) {
+    var body = JsonNodeFactory.instance.objectNode();
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      if (!namesAndValues[i + 1].isEmpty()) {
+        body.put(namesAndValues[i], namesAndValues[i + 1]);
+      }
+    }
+    return body;
+  }
+
+  private void show(
+      String json, String headings, JsonNode rows, BiConsumer<Table, JsonNode> addRow) {
+    var table = new Table(headings);
+    rows.forEach(row -> addRow.accept(table, row));
+    show(json, table);
+  }
+
+  private void show(String json, Table table) {
+    out.append(options.json ? json + "\n" : table.render()).flush();
+  }
+
+  private void note(String text) {
+    err.printf("queue.sh: %s%n", Table.printable(text));
+  }
+
+  /** What is paused, such as {@code pops,pushes}; null when nothing is. */
+  private static String pauses(JsonNode paused) {
+    var names =
+        paused
+            .propertyStream()
+            .filter(pause -> pause.getValue().asBoolean(true) && !pause.getValue().isNull())
+            .map(Map.Entry::getKey)
+            .collect(joining(","));
+    return names.isEmpty() ? null : names;
+  }
+
+  /** Who a client is; null when there is none. */
+  private static String client(JsonNode client) {
+    return Table.isAbsent(client)
+        ? null
+        : Stream.of("name", "address", "userAgent")
+            .filter(client::hasNonNull)
+            .map(field -> text(client, field))
+            .collect(joining(" "));
+  }
+
+  private static JsonNode either(JsonNode first, JsonNode second) {
+    return Table.isAbsent(first) ? second : first;
+  }
+
+  private static String text(JsonNode object, String field) {
+    return object.path(field).asString("");
+  }
+}

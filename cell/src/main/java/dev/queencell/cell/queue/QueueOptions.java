@@ -1,0 +1,202 @@
+package dev.queencell.cell.queue;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command line of {@code tools/queue.sh}, whose {@code -h} explains it. Empty is not given. */
+final class QueueOptions {
+  private static final Set<String> OF_ALL =
+      Set.of(
+          "--home",
+          "--cluster",
+          "--key-file",
+          "--tenant",
+          "--url",
+          "--ca-file",
+          "--json",
+          "--broker-url",
+          "--proxy-url",
+          "--patience",
+          "--check");
+
+  /** Each command with the options that are its own. */
+  private static final Map<String, Set<String>> OF_COMMAND =
+      Map.ofEntries(
+          Map.entry("list", Set.of()),
+          Map.entry("groups", Set.of()),
+          Map.entry("peek", Set.of("--partition", "--contains", "--id", "--limit")),
+          Map.entry("dead-letter", Set.of("--partition", "--offset", "--group", "--yes")),
+          Map.entry("end-lease", Set.of("--partition", "--lease", "--group", "--yes")),
+          Map.entry("causes", Set.of("--group")),
+          Map.entry("letters", Set.of("--cause", "--contains", "--group", "--limit")),
+          Map.entry(
+              "replay",
+              Set.of(
+                  "--cause", "--group", "--before", "--limit", "--to", "--per-second", "--wait")),
+          Map.entry("jobs", Set.of()),
+          Map.entry("stop", Set.of()),
+          Map.entry("pause", Set.of("--pops", "--pushes")),
+          Map.entry("resume", Set.of("--pops", "--pushes")),
+          Map.entry("purge", Set.of("--partition", "--yes")));
+
+  private static final int LIMIT_MAX = 999_999_999;
+  private static final int PER_SECOND_MAX = 10_000;
+
+  @Parameters(index = "0", paramLabel = "COMMAND")
+  String command = "";
+
+  /** A queue; for {@code stop} a job. */
+  @Parameters(index = "1", arity = "0..1", paramLabel = "NAME")
+  String name = "";
+
+  @Option(names = "--partition")
+  String partition = "";
+
+  @Option(names = "--group")
+  String group = "";
+
+  @Option(names = "--contains")
+  String contains = "";
+
+  @Option(names = "--id")
+  String transactionId = "";
+
+  @Option(names = "--limit")
+  String limit = "";
+
+  @Option(names = "--offset")
+  String offset = "";
+
+  @Option(names = "--lease")
+  String leaseId = "";
+
+  @Option(names = "--cause")
+  String cause = "";
+
+  @Option(names = "--before")
+  String before = "";
+
+  @Option(names = "--to")
+  String toQueue = "";
+
+  @Option(names = "--per-second")
+  String perSecond = "";
+
+  @Option(names = "--wait")
+  boolean waits;
+
+  @Option(names = "--pops")
+  boolean pops;
+
+  @Option(names = "--pushes")
+  boolean pushes;
+
+  @Option(names = "--yes")
+  boolean yes;
+
+  @Option(names = "--json")
+  boolean json;
+
+  @Option(names = "--cluster")
+  String cluster = "";
+
+  @Option(names = "--tenant")
+  String tenant = "";
+
+  @Option(names = "--url")
+  String url = "";
+
+  @Option(names = "--key-file")
+  Path keyFile;
+
+  @Option(names = "--ca-file")
+  Path caFile;
+
+  @Option(names = "--home", description = "The script reads it, and passes the two URLs.")
+  String home = "";
+
+  @Option(names = "--broker-url")
+  String brokerUrl = "";
+
+  @Option(names = "--proxy-url")
+  String proxyUrl = "";
+
+  @Option(names = "--patience", description = "The factor of every deadline.")
+  int patience = 1;
+
+  @Option(names = "--check", description = "Checks the command line, and calls no server.")
+  boolean checksOnly;
+
+  /** A command line that is wrong. */
+  static final class WrongUse extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    WrongUse(String message) {
+      super(message);
+    }
+  }
+
+  /**
+   * Checks the words against each other.
+   *
+   * @param given the names of the options that were given
+   */
+  void check(List<String> given) {
+    var own = OF_COMMAND.get(command);
+    refuseIf(own == null, "no command '" + command + "'");
+    for (var option : given) {
+      refuseIf(
+          !OF_ALL.contains(option) && !own.contains(option),
+          "no option '%s' of %s".formatted(option, command));
+    }
+    switch (command) {
+      case "list" -> refuseIf(!name.isEmpty(), "'" + name + "' is one word too many");
+      case "groups", "jobs" -> {}
+      case "stop" -> refuseIf(name.isEmpty(), "stop needs a job");
+      default -> refuseIf(name.isEmpty(), command + " needs a queue");
+    }
+    checkWhole("--limit", limit, LIMIT_MAX);
+    checkWhole("--per-second", perSecond, PER_SECOND_MAX);
+    refuseIf(
+        command.equals("purge") && !yes,
+        "purge deletes the messages of '" + name + "' for good; add --yes");
+    if (command.equals("dead-letter") || command.equals("end-lease")) {
+      checkIntervention();
+    }
+    refuseIf(!cluster.isEmpty() && keyFile == null, "--cluster needs --key-file");
+    refuseIf(
+        !cluster.isEmpty() && !tenant.isEmpty(),
+        "--cluster is for the proxy and --tenant for the broker; give one of them");
+    refuseIf(
+        !url.isEmpty() && !url.matches("https?://[^@\\s]+"),
+        "--url is '%s'; it takes http://HOST:PORT or https://HOST:PORT"
+            .formatted(url.replaceFirst("(://[^:]*:).*@", "$1…@")));
+  }
+
+  private void checkIntervention() {
+    refuseIf(partition.isEmpty(), command + " needs --partition; 'groups' shows it");
+    refuseIf(
+        command.equals("dead-letter") && !offset.matches("[0-9]{1,18}"),
+        "dead-letter needs --offset with a whole number; 'groups' shows it");
+    refuseIf(
+        !yes,
+        command + " takes the partition from a consumer that may still work on it; add --yes");
+  }
+
+  private static void checkWhole(String option, String value, int max) {
+    int number = value.matches("[0-9]{1,9}") ? Integer.parseInt(value) : 0;
+    refuseIf(
+        !value.isEmpty() && (number < 1 || number > max),
+        "%s is '%s'; it takes a whole number from 1 to %d".formatted(option, value, max));
+  }
+
+  static void refuseIf(boolean isWrong, String message) {
+    if (isWrong) {
+      throw new WrongUse(message);
+    }
+  }
+}
