@@ -127,12 +127,10 @@ kill_leader() {
   await followed 2
 }
 
-say_verdict() { say "$1: $2"; }
-
 clean_up() {
   local name
   trap - EXIT
-  stop_witnesses
+  send_signal TERM "$WITNESS_PID"
   if [[ -n $LOAD_PID ]]; then signal_tree KILL "$LOAD_PID"; fi
   cp -r -- "$CELL/log" "$OUT" 2>/dev/null || true
   "$QUEENCELL_ROOT/vm-cell.sh" down --purge --force --home "$CELL" >>"$OUT/up.txt" 2>&1 || true
@@ -152,7 +150,7 @@ make_out "${OPT_OUT:-patroni-$EPOCHSECONDS}"
 find_account
 ETCD=127.0.0.1:$((OPT_PORT_BASE + 6)) PG_PORT=$((OPT_PORT_BASE + 8)) REST_PORT=$((OPT_PORT_BASE + 11))
 HOSTS=127.0.0.1:$PG_PORT,127.0.0.1:$((PG_PORT + 1)),127.0.0.1:$((PG_PORT + 2))
-WORK=$(mktemp -d) PASSWORD=$(random_secret) BEGAN_MS=$(now_ms) LOAD_PID='' STATUS=0
+WORK=$(mktemp -d) PASSWORD=$(random_secret) LOAD_PID='' WITNESS_PID='' STATUS=0
 CELL=$WORK/cell
 declare -A SERVERS=()
 trap clean_up EXIT
@@ -164,7 +162,9 @@ LOAD_END=$((SECONDS + OPT_SECONDS))
 "$QUEENCELL_ROOT/loader.sh" --home "$CELL" -mode cloud -tenants 3 -rate "$OPT_RATE" -duration "$OPT_SECONDS" -drain 120 \
   -lease-time 10 -report 1 -out "$OUT" -run-id patroni </dev/null >"$OUT/load.txt" 2>&1 &
 LOAD_PID=$!
-start_witnesses broker proxy
+"$QUEENCELL_JDK/bin/java" "${CELL_JVM[@]}" -jar "$(jar_path measure)" witness --home "$CELL" --out "$OUT" --until-pid "$LOAD_PID" \
+  --recovery-ms "$DEADLINE_MS" >"$OUT/witnesses.txt" &
+WITNESS_PID=$!
 await grep -q 'delivered [1-9]' "$OUT/load.txt"
 sleep "$SETTLE_S"
 step 'switch in order, until the cell writes again' switch_in_order
@@ -175,5 +175,7 @@ if ((SECONDS > LOAD_END)); then die 'the load ended before the failovers did; gi
 wait "$LOAD_PID" || STATUS=$?
 LOAD_PID=''
 grep -E '^(tenant [0-9]+ |errors|offered|VERDICT)' "$OUT/load.txt" || true
-judge_witnesses "$DEADLINE_MS" say_verdict || STATUS=3
+wait "$WITNESS_PID" || STATUS=$?
+WITNESS_PID=''
+cat -- "$OUT/witnesses.txt"
 exit "$STATUS"

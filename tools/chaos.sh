@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Verified load while faults are brought on, one after the other; ends with the loader's verdict.
-# shellcheck disable=SC2153,SC2317 # parts set variables; traps and wait_until call functions by name
+# `measure.jar chaos` conducts the run; this script starts and signals the processes that it asks for.
+# shellcheck disable=SC2153,SC2317 # parts set variables; traps and serve_requests call functions by name
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -8,9 +9,6 @@ SLOT_S_DEFAULT=30
 HOLD_S_DEFAULT=5
 LONG_S_DEFAULT=70
 RECOVERY_S_DEFAULT=120
-SETTLE_S=3
-LOAD_BEGIN_MS=300000
-TAIL_S=15
 DISK_MIB=3072
 # The relay, or the two servers of --standby.
 RELAY_PORT_OFFSET=6
@@ -57,6 +55,7 @@ MESSAGE
 
 parse_options() {
   local one name
+  local -a modes
   take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= long= standby= recovery= cell-cpus= cell-mem= cap= port-base= no-build list' 0 "$@"
   if [[ -n $OPT_LIST ]]; then
     printf '%s\n' "${FAULTS[@]}"
@@ -73,8 +72,8 @@ parse_options() {
   if [[ -n $OPT_SEED ]]; then check_whole --seed "$OPT_SEED" 0 99999; fi
   if [[ -n $OPT_SEED && -z $OPT_MINUTES ]]; then wrong_use "--seed goes with --minutes; the fixed order has nothing random"; fi
   if [[ -n $OPT_PORT_BASE && ! $OPT_PORT_BASE =~ ^[1-9][0-9]{3,4}$ ]]; then wrong_use "--port-base is '$OPT_PORT_BASE'; it takes a port"; fi
-  IFS=, read -r -a MODES <<<"$OPT_MODES"
-  for one in "${MODES[@]}"; do
+  IFS=, read -r -a modes <<<"$OPT_MODES"
+  for one in "${modes[@]}"; do
     case $one in cloud | order | app) ;; *) wrong_use "--modes has '$one'; it takes cloud, order and app, by commas" ;; esac
   done
   case $OPT_STANDBY in
@@ -91,17 +90,9 @@ parse_options() {
 prepare_out() {
   make_out "${OPT_OUT:-chaos-$EPOCHSECONDS}"
   if compgen -G "$OUT/${RUN_ID}[.-]*" >/dev/null || [[ -e $OUT/events.csv ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already; take another --out"; fi
-  EVENTS=$OUT/events.csv
-  printf 'epochMs,fault,event,ms,note\n' >"$EVENTS"
-}
-
-# event FAULT EVENT MS NOTE: one line for the reader, one for the record. Notes are our own words.
-event() {
-  local at
-  at=$(now_ms)
-  printf '%8s  %-14s %-12s %s\n' "$(seconds_text $((at - BEGAN_MS)))" "$1" "$2" "$4"
-  printf '%s,%s,%s,%s,"%s"\n' "$at" "$1" "$2" "$3" "$4" >>"$EVENTS"
-  EVENTS_JSON+=("{\"epochMs\":$at,\"fault\":\"$1\",\"event\":\"$2\",\"ms\":${3:-null},\"note\":\"$4\"}")
+  # A set-up that fails leaves a record without events.
+  printf 'epochMs,fault,event,ms,note\n' >"$OUT/events.csv"
+  printf '[]\n' >"$OUT/events.json"
 }
 
 # bring_up_own_cell: with a relay on the way to PostgreSQL or on two servers, and its home on a disk of its own.
@@ -166,175 +157,92 @@ start_relay() {
   if [[ $answer != 'ok pass' ]]; then die_with_log "the relay does not come up" "$OUT/relay.log" cat; fi
 }
 
-# choose_faults: of the wanted ones those that can happen here; the others are named with the reason.
-choose_faults() {
-  local one why
-  CHOSEN=() SKIPPED=()
-  for one in "${WANTED[@]}"; do
-    why=$(fault_missing "$one")
-    if [[ -n $why ]]; then
-      SKIPPED+=("$one")
-      event "$one" skipped '' "$why"
-    else
-      CHOSEN+=("$one")
-    fi
+# serve_requests: starts the conductor, and calls on_WORD for each of its requests (ScriptStage.java).
+serve_requests() {
+  local request requests
+  local -a options=(--home "$QUEENCELL_HOME" --out "$OUT" --began-ms "$BEGAN_MS" --patience "$PATIENCE")
+  options+=(--faults "$(IFS=, && printf '%s' "${WANTED[*]}")")
+  add_given options modes rate minutes seed slot hold long recovery
+  WORK=$(mktemp -d)
+  mkfifo -- "$WORK/replies"
+  exec {REPLIES}<>"$WORK/replies"
+  exec {requests}< <(exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" chaos "${options[@]}" <"$WORK/replies")
+  CONDUCTOR_PID=$!
+  while IFS= read -r -u "$requests" request; do
+    # Java may say something on its own.
+    if declare -F "on_${request%% *}" >/dev/null; then "on_${request%% *}" "${request#* }"; else say "$request"; fi
   done
-  if ((${#CHOSEN[@]} == 0)); then die 'none of these faults can be brought on here'; fi
+  KEEP_LOGS=1
+  die 'measure.jar ended before the run did'
 }
 
-# load_options MODE: sets LOAD, the loader's options. Leases end soon, so that what a dead consumer
-# or a lost answer held comes again within the drain, into which a random schedule's last fault may reach.
-load_options() {
-  LOAD=(-mode "$1" -duration "$DURATION_S" -drain "$(((OPT_RECOVERY > 60 ? OPT_RECOVERY : 60) + (OPT_MINUTES > 0 ? 2 * OPT_LONG : 0)))" -report 1 -lease-time 10 -timeout 15000 -partitions 8)
-  case $1 in
-    cloud) LOAD+=(-rate "$OPT_RATE" -tenants 3) ;;
-    app) LOAD+=(-rate "$OPT_RATE") ;;
-    order) LOAD+=(-messages 0) ;;
-  esac
+reply() { printf '%s\n' "$*" >&"$REPLIES"; }
+
+on_say() { say "$1"; }
+on_missing() { reply "$(fault_missing "$1")"; }
+on_die() { die "$1"; }
+on_die_of() { die_with_log "${1#* }" "$OUT/${1%% *}-run.txt" cat; }
+
+on_begin() {
+  FAULT=$1
+  fault_begin "$1"
+  reply "${FAULT_HELD:+held} $FAULT_NOTE"
 }
 
-# start_loads: the first under runpt.sh, which samples the cell; the others beside it.
-start_loads() {
-  local mode id
-  LOADS=() LOAD_PIDS=()
-  set -m
-  for mode in "${MODES[@]}"; do
-    load_options "$mode"
-    if ((${#LOADS[@]} == 0)); then
-      id=$RUN_ID
-      "$QUEENCELL_ROOT/runpt.sh" --home "$QUEENCELL_HOME" --force "$OUT" "$id" -- "${LOAD[@]}" </dev/null >"$OUT/$id-run.txt" 2>&1 &
-    else
-      id=$RUN_ID-$mode
-      "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" "${LOAD[@]}" -out "$OUT" -run-id "$id" </dev/null >"$OUT/$id-run.txt" 2>&1 &
-    fi
-    LOADS+=("$id") LOAD_PIDS+=("$!")
-  done
-  set +m
-  declare -gA LINES_BEFORE=()
-  wait_until "$LOAD_BEGIN_MS" delivered_or_over || true
-  for id in "${LOADS[@]}"; do
-    delivers "$id" || die_with_log "the load $id did not begin" "$OUT/$id-run.txt" cat
-  done
+on_end() {
+  fault_end "$1"
+  reply
 }
 
-load_runs() { all is_alive "${LOAD_PIDS[@]}"; }
-
-lines_of() { if [[ -e $OUT/$1-interval.csv ]]; then wc -l <"$OUT/$1-interval.csv"; else printf 0; fi; }
-
-# delivers ID: whether its consumers got messages in a second after the LINES_BEFORE of its intervals.
-delivers() { [[ -e $OUT/$1-interval.csv ]] && awk -F, -v after="${LINES_BEFORE[$1]:-0}" 'NR > after + 1 && $6 > 0 {found = 1} END {exit !found}' "$OUT/$1-interval.csv"; }
-
-# hold_of FAULT USUAL-S: how long it lasts.
-hold_of() {
-  case $1 in
-    long-* | freeze-primary) printf '%s' "$OPT_LONG" ;;
-    standby-away) printf '%s' $((2 * OPT_LONG)) ;;
-    *) printf '%s' "$2" ;;
-  esac
-}
-
-# bring_on FAULT HOLD-S: the fault, its end, and the wait until nothing is left of it.
-bring_on() {
-  local fault=$1 hold_s from well id
-  hold_s=$(hold_of "$1" "$2")
-  FAULT=$fault
-  fault_begin "$fault"
-  from=$(now_ms)
-  event "$fault" began '' "$FAULT_NOTE"
-  if [[ -n $FAULT_HELD ]]; then
-    sleep "$hold_s"
-    fault_end "$fault"
-    event "$fault" ended "$(($(now_ms) - from))" "held for $hold_s s"
-    from=$(now_ms)
-  fi
-  for id in "${LOADS[@]}"; do LINES_BEFORE[$id]=$(lines_of "$id"); done
-  if [[ $fault == stop-pg ]]; then start_what_was_stopped; fi
-  if ! wait_until $((OPT_RECOVERY * 1000)) fault_over; then
-    NOT_RECOVERED+=("$fault")
-    event "$fault" not-well "$(($(now_ms) - from))" "$(unwell)"
-    return 0
-  fi
-  well=$(($(now_ms) - from))
-  event "$fault" well "$well" "all processes are well $(seconds_text "$well") later"
-  # The load may be over by now; then the verdict tells.
-  if load_runs && ! wait_until $((OPT_RECOVERY * 1000)) delivered_or_over; then
-    NOT_RECOVERED+=("$fault")
-    event "$fault" not-delivering "$(($(now_ms) - from))" 'no message comes through'
-  elif load_runs; then
-    event "$fault" delivering "$(($(now_ms) - from))" "messages come through $(seconds_text $(($(now_ms) - from))) later"
-  fi
-}
-
-delivered_or_over() { all delivers "${LOADS[@]}" || ! load_runs; }
-
-unwell() {
-  local name list=''
-  for name in $(cell_units); do
-    if ! unit_healthy "$name"; then list+=" $name"; fi
-  done
-  printf 'not well within %s s:%s' "$OPT_RECOVERY" "${list:- well again just after}"
-}
-
-# A server that was told to stop, however rudely, is not started again by itself: somebody does it.
-start_what_was_stopped() {
-  wait_until "$FAULT_GONE_MS" is_gone "$FAULT_PID" || true
-  if unit_stopped pg; then
+# on_restart FAULT: a server that was told to stop, however rudely, is not started again by its supervisor.
+on_restart() {
+  if [[ -n $FAULT_PID ]]; then wait_until $((OPT_RECOVERY * 1000)) is_gone "$FAULT_PID" || true; fi
+  if [[ $1 == stop-pg ]] && unit_stopped pg; then
     "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --no-build --force </dev/null >>"$OUT/up.txt" 2>&1 || true
-    event stop-pg started '' 'it stays down after a stop; vm-cell.sh up started it'
+    reply started
+  else
+    reply
   fi
 }
 
-fixed_schedule() {
-  local one
-  LEFT_OUT=()
-  for one in "${CHOSEN[@]}"; do
-    if (($(now_ms) > LOAD_END_MS)) || ! load_runs; then
-      LEFT_OUT+=("$one")
-      event "$one" left-out '' 'the load is over'
-      continue
-    fi
-    bring_on "$one" "$OPT_HOLD"
-    sleep "$SETTLE_S"
-  done
+on_provision() {
+  "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants "$1" </dev/null >"$OUT/tenants.txt" 2>&1 ||
+    die_with_log 'no tenants' "$OUT/tenants.txt" cat
+  reply
 }
 
-# random_schedule: every kind comes once before any comes again.
-random_schedule() {
-  local one i
-  LEFT_OUT=("${CHOSEN[@]}")
-  while (($(now_ms) < LOAD_END_MS)) && load_runs; do
-    one=${CHOSEN[RANDOM % ${#CHOSEN[@]}]}
-    if ((${#LEFT_OUT[@]} > 0)); then
-      i=$((RANDOM % ${#LEFT_OUT[@]}))
-      one=${LEFT_OUT[i]} LEFT_OUT=("${LEFT_OUT[@]:0:i}" "${LEFT_OUT[@]:i+1}")
-    fi
-    bring_on "$one" "$((1 + RANDOM % (2 * OPT_HOLD)))"
-    sleep "$((1 + RANDOM % (2 * SETTLE_S)))"
-  done
-  for one in "${LEFT_OUT[@]}"; do event "$one" left-out '' 'the time is over'; done
+# on_load 'RUN-ID LOADER-OPTION…': the first load runs under runpt.sh, which samples the cell; the others beside it.
+on_load() {
+  local id=${1%% *}
+  local -a load
+  read -r -a load <<<"${1#* }"
+  set -m
+  if [[ $id == "$RUN_ID" ]]; then
+    "$QUEENCELL_ROOT/runpt.sh" --home "$QUEENCELL_HOME" --force "$OUT" "$id" -- "${load[@]}" </dev/null >"$OUT/$id-run.txt" 2>&1 &
+  else
+    "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" "${load[@]}" -out "$OUT" -run-id "$id" </dev/null >"$OUT/$id-run.txt" 2>&1 &
+  fi
+  set +m
+  LOAD_PIDS[$id]=$!
+  reply "$!"
 }
 
-witness_event() { event "$1" verdict '' "$2"; }
+on_await() {
+  local status=0
+  wait "${LOAD_PIDS[$1]}" || status=$?
+  reply "$status"
+}
 
-# finish_loads: waits for their ends; sets WORST to the worst of their statuses, by what they mean.
-finish_loads() {
-  local i status
-  WORST=0
-  for i in "${!LOADS[@]}"; do
-    status=0
-    wait "${LOAD_PIDS[i]}" || status=$?
-    if ((status == 3)) || ((status != 0 && WORST != 3)); then WORST=$status; fi
-    event "${LOADS[i]}" verdict '' "$(grep -h '^VERDICT' "$OUT/${LOADS[i]}-run.txt" | tail -n 1 || true) (status $status)"
-    grep -hE '^tenant [0-9]+ accepted' "$OUT/${LOADS[i]}-run.txt" | sed 's/^/          /' || true
-  done
-  LOAD_PIDS=()
+on_exit() {
+  if (($1 != 0)); then KEEP_LOGS=1; fi
+  exit "$1"
 }
 
 clean_up() {
   local pid
   trap - EXIT
+  if is_alive "$CONDUCTOR_PID"; then send_signal TERM "$CONDUCTOR_PID"; fi
   if [[ -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
-  stop_witnesses
   for pid in "${LOAD_PIDS[@]}"; do
     if is_alive "$pid"; then send_signal TERM "-$pid"; fi
   done
@@ -342,8 +250,7 @@ clean_up() {
   if [[ -n $MADE_CELL ]]; then remove_own_cell; fi
   pair_down
   send_signal TERM "$RELAY_PID"
-  # The same events for programs that read JSON.
-  (IFS=, && printf '[%s]\n' "${EVENTS_JSON[*]}" >"$OUT/events.json")
+  rm -rf -- "$WORK"
 }
 
 remove_own_cell() {
@@ -358,7 +265,8 @@ remove_own_cell() {
   rmdir -- "$QUEENCELL_HOME" ${MADE_HOME:+"$MADE_HOME"} 2>/dev/null || true
 }
 
-RELAY_PID='' DISK_MOUNTED='' MADE_CELL='' MADE_HOME='' FAULT='' LOAD_PIDS=() NOT_RECOVERED=() KEEP_LOGS='' EVENTS_JSON=()
+RELAY_PID='' CONDUCTOR_PID='' DISK_MOUNTED='' MADE_CELL='' MADE_HOME='' FAULT='' KEEP_LOGS='' WORK=''
+declare -A LOAD_PIDS=()
 parse_options "$@"
 if [[ -z $OWN_CELL ]]; then
   need_running_cell "$OPT_HOME"
@@ -370,43 +278,5 @@ BEGAN_MS=$(now_ms)
 if [[ -n $OWN_CELL ]]; then bring_up_own_cell; fi
 need_running_cell "$QUEENCELL_HOME"
 adopt_cell
-choose_faults
-if [[ -n $OPT_MINUTES ]]; then
-  OPT_SEED=${OPT_SEED:-$((RANDOM % 32768))}
-  DURATION_S=$((OPT_MINUTES * 60 + TAIL_S))
-  say "random faults for $OPT_MINUTES min, seed $OPT_SEED: ${CHOSEN[*]}"
-else
-  DURATION_S=$((${#CHOSEN[@]} * OPT_SLOT + TAIL_S))
-  for one in "${CHOSEN[@]}"; do DURATION_S=$((DURATION_S + $(hold_of "$one" 0))); done
-  say "${#CHOSEN[@]} faults in $DURATION_S s: ${CHOSEN[*]}"
-fi
-WAYS=(broker)
-if [[ " ${MODES[*]} " == *' cloud '* ]]; then
-  # Bash speaks no TLS.
-  if [[ -z ${QUEENCELL_TLS_CERT:-} ]]; then WAYS+=(proxy); fi
-  "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants 3 </dev/null >"$OUT/tenants.txt" 2>&1 ||
-    die_with_log 'no tenants' "$OUT/tenants.txt" cat
-fi
-say "starting the loads ${MODES[*]}, and waiting until messages come through"
-start_loads
-start_witnesses "${WAYS[@]}"
-LOAD_END_MS=$(($(now_ms) + (DURATION_S - TAIL_S) * 1000))
-if [[ -n $OPT_MINUTES ]]; then
-  RANDOM=$OPT_SEED
-  random_schedule
-else
-  fixed_schedule
-fi
-say 'the faults are over; waiting for the end of the load'
-finish_loads
-judge_witnesses $((OPT_RECOVERY * 1000)) witness_event || WORST=3
-STATUS=$WORST
-if ! fault_over; then
-  NOT_RECOVERED+=(end)
-  event end not-well '' "$(unwell)"
-fi
-if ((STATUS == 0)) && [[ -n ${NOT_RECOVERED[*]} || (-z $OPT_MINUTES && -n ${LEFT_OUT[*]}) ]]; then STATUS=1; fi
-if ((STATUS != 0)); then KEEP_LOGS=1; fi
-say "$((${#CHOSEN[@]} - ${#LEFT_OUT[@]})) of ${#WANTED[@]} kinds of fault were brought on; not possible here: ${SKIPPED[*]:-none}"
-say "not recovered from: ${NOT_RECOVERED[*]:-none}; left out: ${LEFT_OUT[*]:-none}; verdict status $WORST"
-exit "$STATUS"
+need_built measure
+serve_requests

@@ -76,11 +76,11 @@ hold_relay() {
   FAULT_HELD=1 FAULT_NOTE=$2
 }
 
-# fault_begin FAULT: brings it on; sets FAULT_NOTE, and FAULT_UNIT and FAULT_PID where a process is to be
+# fault_begin FAULT: brings it on; sets FAULT_NOTE, and FAULT_PID where a process is to be
 # replaced, and FAULT_HELD for what lasts until fault_end.
 fault_begin() {
   local pid signal
-  FAULT_NOTE='' FAULT_UNIT='' FAULT_PID='' FAULT_HELD=''
+  FAULT_NOTE='' FAULT_PID='' FAULT_HELD=''
   if is_failover "$1"; then
     failover_begin "$1"
     return
@@ -96,7 +96,7 @@ fault_begin() {
         signal_tree STOP "$pid"
         FAULT_HELD=$pid FAULT_NOTE="process $pid and its children stand still"
       else
-        FAULT_UNIT=${1#*-} FAULT_PID=$pid FAULT_NOTE="kill -9 of process $pid" signal=KILL
+        FAULT_PID=$pid FAULT_NOTE="kill -9 of process $pid" signal=KILL
         if [[ $1 == stop-pg ]]; then FAULT_NOTE="immediate stop of process $pid" signal=QUIT; fi
         kill -s "$signal" "$pid"
       fi
@@ -145,10 +145,4 @@ fill_disk() {
     if ! fallocate -o "$(stat -c %s -- "$ballast")" -l "$((free * 1024))" -- "$ballast" 2>/dev/null; then break; fi
   done
   FAULT_HELD=1 FAULT_NOTE="$(free_space_mb "$QUEENCELL_HOME") MiB are free on the disk of the cell's home"
-}
-
-# fault_over: whether the cell is well again, in a new process where one was to be replaced.
-fault_over() {
-  if [[ -n $FAULT_PID && $(unit_pid "$FAULT_UNIT") == "$FAULT_PID" ]] && ! is_gone "$FAULT_PID"; then return 1; fi
-  of_units all unit_healthy
 }

@@ -1,6 +1,9 @@
 package dev.queencell.measure;
 
+import dev.queencell.cell.api.Api;
 import dev.queencell.cell.output.Program;
+import dev.queencell.measure.chaos.ChaosCommand;
+import dev.queencell.measure.chaos.WitnessCommand;
 import dev.queencell.measure.relay.RelayCommand;
 import dev.queencell.measure.sample.QuietCommand;
 import dev.queencell.measure.sample.SampleCommand;
@@ -30,9 +33,12 @@ public final class MeasureMain extends Program {
           CompareCommand.class,
           BenchCommand.class,
           SoakCommand.class,
-          RelayCommand.class);
+          RelayCommand.class,
+          ChaosCommand.class,
+          WitnessCommand.class);
 
   public static void main(String[] args) {
+    Api.allowHostHeader();
     run(commandLine(args), args);
   }
 

@@ -1,0 +1,72 @@
+package dev.queencell.measure.chaos;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The options of {@code tools/chaos.sh}, and the times that follow from them.
+ *
+ * @param ratePerSec of each paced load
+ * @param minutes of faults at random; 0 brings each fault on once, in order
+ * @param slotS seconds of load for each fault of the fixed order
+ * @param holdS how long a usual fault lasts
+ * @param longS how long a fault lasts that is to outlast the time-outs of requests
+ * @param recoveryS the longest wait until the cell is well
+ */
+record ChaosPlan(
+    List<String> faults,
+    List<String> modes,
+    int ratePerSec,
+    int minutes,
+    int seed,
+    int slotS,
+    int holdS,
+    int longS,
+    int recoveryS) {
+  static final int TENANTS = 3;
+
+  /** The load goes on for so long after the last moment at which a fault may begin. */
+  static final int TAIL_S = 15;
+
+  private static final int DRAIN_MIN_S = 60;
+
+  boolean isRandom() {
+    return minutes > 0;
+  }
+
+  boolean hasTenants() {
+    return modes.contains("cloud");
+  }
+
+  /** How long a fault is held, where a usual one is held for {@code usualS}. */
+  int holdS(String fault, int usualS) {
+    if (fault.startsWith("long-") || fault.equals("freeze-primary")) {
+      return longS;
+    }
+    return fault.equals("standby-away") ? 2 * longS : usualS;
+  }
+
+  /** The length of the load under these faults. */
+  int durationS(List<String> possible) {
+    int ofFixedOrder = possible.stream().mapToInt(fault -> slotS + holdS(fault, 0)).sum();
+    return TAIL_S + (isRandom() ? minutes * 60 : ofFixedOrder);
+  }
+
+  /**
+   * The loader's options. Leases are short, so that what a dead consumer or a lost answer held
+   * comes again within the drain. The last fault of a random schedule may reach into the drain.
+   */
+  List<String> loaderOptions(String mode, int durationS) {
+    int drainS = Math.max(recoveryS, DRAIN_MIN_S) + (isRandom() ? 2 * longS : 0);
+    var ofAll =
+        "-mode %s -duration %d -drain %d -report 1 -lease-time 10 -timeout 15000 -partitions 8"
+            .formatted(mode, durationS, drainS);
+    var options = new ArrayList<>(List.of(ofAll.split(" ", -1)));
+    options.addAll(
+        mode.equals("order") ? List.of("-messages", "0") : List.of("-rate", "" + ratePerSec));
+    if (mode.equals("cloud")) {
+      options.addAll(List.of("-tenants", "" + TENANTS));
+    }
+    return options;
+  }
+}

@@ -1,0 +1,55 @@
+package dev.queencell.measure.chaos;
+
+import dev.queencell.measure.file.JsonFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The record of a run: every event is a line for the reader, a row of {@code events.csv} and an
+ * entry of {@code events.json}. Both files are whole after each event, so a run may end at any
+ * time.
+ */
+final class Events {
+  private final Path out;
+  private final long beganEpochMs;
+  private final Stage stage;
+  private final List<Event> events = new ArrayList<>();
+
+  /** A row of docs/measurement-files.md; {@code ms} is null where no time belongs to the event. */
+  record Event(long epochMs, String fault, String event, Long ms, String note) {}
+
+  /** Prints times as seconds since {@code beganEpochMs}. */
+  Events(Path out, long beganEpochMs, Stage stage) throws IOException {
+    this.out = out;
+    this.beganEpochMs = beganEpochMs;
+    this.stage = stage;
+    Files.writeString(out.resolve("events.csv"), "epochMs,fault,event,ms,note\n");
+  }
+
+  void add(String fault, String event, String note) throws IOException {
+    add(fault, event, null, note);
+  }
+
+  void add(String fault, String event, Long ms, String note) throws IOException {
+    long now = stage.nowEpochMs();
+    stage.say("%8s  %-14s %-12s %s".formatted(seconds(now - beganEpochMs), fault, event, note));
+    var row =
+        "%d,%s,%s,%s,\"%s\"\n"
+            .formatted(now, fault, event, Objects.toString(ms, ""), note.replace("\"", "\"\""));
+    Files.writeString(out.resolve("events.csv"), row, StandardOpenOption.APPEND);
+    events.add(new Event(now, fault, event, ms, note));
+    var json = JsonMapper.shared().writeValueAsString(events);
+    JsonFile.replace(out.resolve("events.json"), json + "\n");
+  }
+
+  /** Such as {@code 1.5 s}. */
+  static String seconds(long ms) {
+    return "%d.%d s".formatted(ms / 1000, ms % 1000 / 100);
+  }
+}

@@ -1,0 +1,198 @@
+package dev.queencell.measure.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.queencell.cell.api.Api;
+import dev.queencell.cell.home.CellHome;
+import dev.queencell.measure.file.CsvFile;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A real cell. Whatever starts or signals a process is a request to {@code tools/chaos.sh}: one
+ * line of words on standard output, answered by one line on standard input. The script has a
+ * function {@code on_WORD} for the first word of each request.
+ */
+final class ScriptStage implements Stage, AutoCloseable {
+  private static final Duration HEALTH_DEADLINE = Duration.ofSeconds(10);
+
+  /** The postmaster keeps its state in this line of its pid file; pg_ctl reads it the same way. */
+  private static final int POSTMASTER_STATE_LINE = 7;
+
+  private final CellHome home;
+  private final Path out;
+  private final long beganEpochMs;
+  private final PrintWriter requests;
+  private final BufferedReader replies;
+  private final Api anyService;
+  private final Map<String, Optional<ProcessHandle>> loads = new HashMap<>();
+  private Witnesses witnesses;
+
+  ScriptStage(
+      CellHome home,
+      Path out,
+      long beganEpochMs,
+      int patience,
+      PrintWriter requests,
+      BufferedReader replies) {
+    this.home = home;
+    this.out = out;
+    this.beganEpochMs = beganEpochMs;
+    this.requests = requests;
+    this.replies = replies;
+    anyService = new Api("", Map.of(), HEALTH_DEADLINE.multipliedBy(patience), List.of());
+  }
+
+  /** Sends a request that has no reply. */
+  void tell(String request) {
+    requests.append(request.replace('\n', ' ')).append('\n').flush();
+  }
+
+  private String ask(String request) throws IOException {
+    tell(request);
+    var reply = replies.readLine();
+    if (reply == null) {
+      throw new IOException("the script did not answer '" + request + "'");
+    }
+    return reply;
+  }
+
+  @Override
+  public long nowEpochMs() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public void sleep(long ms) throws InterruptedException {
+    Thread.sleep(ms);
+  }
+
+  @Override
+  public void say(String line) {
+    tell("say " + line);
+  }
+
+  @Override
+  public Optional<String> whyImpossible(String fault) throws IOException {
+    return Optional.of(ask("missing " + fault)).filter(why -> !why.isEmpty());
+  }
+
+  @Override
+  public Begun begin(String fault) throws IOException {
+    var reply = ask("begin " + fault).split(" ", 2);
+    return new Begun(reply[1], reply[0].equals("held"));
+  }
+
+  @Override
+  public void end(String fault) throws IOException {
+    ask("end " + fault);
+  }
+
+  @Override
+  public boolean restartAfter(String fault) throws IOException {
+    return ask("restart " + fault).equals("started");
+  }
+
+  @Override
+  public List<String> unwellUnits() throws InterruptedException {
+    var unwell = new ArrayList<String>();
+    for (var unit : home.units()) {
+      if (!isWell(unit)) {
+        unwell.add(unit);
+      }
+    }
+    return unwell;
+  }
+
+  private boolean isWell(String unit) throws InterruptedException {
+    if (unit.endsWith("pg")) {
+      return isReady(home.folder().resolve(unit, "postmaster.pid"));
+    }
+    // With TLS the proxy's admin port answers: the certificate need not name this machine.
+    var ofProxy =
+        home.get("TLS_CERT").isEmpty()
+            ? home.get("PROXY_URL")
+            : "http://127.0.0.1:" + home.port("proxy_admin");
+    var url =
+        switch (unit) {
+          case "state" -> home.get("STATE_URL") + "/healthz";
+          case "broker" -> home.get("BROKER_URL") + "/health";
+          default -> ofProxy + "/healthz";
+        };
+    return anyService.get(url).status() == 200;
+  }
+
+  private static boolean isReady(Path pidFile) {
+    try {
+      var lines = lines(pidFile);
+      return lines.size() > POSTMASTER_STATE_LINE
+          && lines.get(POSTMASTER_STATE_LINE).startsWith("ready")
+          && Files.isDirectory(Path.of("/proc", lines.getFirst()));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public void provision(int tenants) throws IOException {
+    ask("provision " + tenants);
+  }
+
+  @Override
+  public void startLoad(String runId, List<String> options) throws IOException {
+    var pid = ask("load " + runId + " " + String.join(" ", options));
+    loads.put(runId, ProcessHandle.of(Long.parseLong(pid)));
+  }
+
+  @Override
+  public boolean isRunning(String runId) {
+    return loads.get(runId).filter(ProcessHandle::isAlive).isPresent();
+  }
+
+  @Override
+  public List<Double> deliveredBySecond(String runId) throws IOException {
+    var delivered = new ArrayList<Double>();
+    CsvFile.each(
+        out.resolve(runId + "-interval.csv"), row -> delivered.add(row.decimal("delivered")));
+    return delivered;
+  }
+
+  @Override
+  public Ended awaitLoad(String runId) throws IOException {
+    int status = Integer.parseInt(ask("await " + runId));
+    return new Ended(status, lines(out.resolve(runId + "-run.txt")));
+  }
+
+  @Override
+  public void startWitnesses(boolean hasTenants) throws IOException, InterruptedException {
+    witnesses = new Witnesses(home, out, hasTenants && home.get("TLS_CERT").isEmpty());
+    witnesses.start();
+  }
+
+  @Override
+  public List<Verdict> judgeWitnesses(long deadlineMs) throws IOException, InterruptedException {
+    return witnesses.judge(Duration.ofMillis(deadlineMs), beganEpochMs);
+  }
+
+  @Override
+  public void close() {
+    anyService.close();
+    if (witnesses != null) {
+      witnesses.close();
+    }
+  }
+
+  /** Bytes that are no UTF-8 are replaced, not refused. */
+  private static List<String> lines(Path file) throws IOException {
+    return new String(Files.readAllBytes(file), UTF_8).lines().toList();
+  }
+}

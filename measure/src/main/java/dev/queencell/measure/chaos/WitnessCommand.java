@@ -1,0 +1,48 @@
+package dev.queencell.measure.chaos;
+
+import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.output.Subcommand;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code measure.jar witness}: the {@link Witnesses} beside a load whose faults others bring on.
+ */
+@Command(
+    name = "witness",
+    description = {
+      "Runs the witnesses until a process ends, and prints their verdicts; exits 3 if one fails.",
+      "The cell needs the tenants of the loader."
+    })
+public final class WitnessCommand extends Subcommand implements Callable<Integer> {
+  private static final int VERDICT_FAILS = 3;
+
+  @Option(names = "--home", required = true, description = "The cell's home.")
+  private Path home;
+
+  @Option(names = "--out", required = true, description = "Folder of the witnesses' files.")
+  private Path out;
+
+  @Option(names = "--until-pid", required = true, description = "The process of the load.")
+  private long loadPid;
+
+  @Option(names = "--recovery-ms", required = true, description = "The wait for each verdict.")
+  private long recoveryMs;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    ChaosCommand.endWithParent();
+    long beganEpochMs = System.currentTimeMillis();
+    try (var witnesses = new Witnesses(CellHome.read(home), out, true)) {
+      witnesses.start();
+      ProcessHandle.of(loadPid).ifPresent(load -> load.onExit().join());
+      var verdicts = witnesses.judge(Duration.ofMillis(recoveryMs), beganEpochMs);
+      verdicts.forEach(verdict -> print(verdict.witness() + ": " + verdict.text() + "\n"));
+      return verdicts.stream().allMatch(Verdict::passes) ? 0 : VERDICT_FAILS;
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package dev.queencell.measure.chaos;
+
+import dev.queencell.cell.api.Api;
+import dev.queencell.cell.api.Api.Answer;
+import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.output.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/**
+ * Small clients beside the loader, for two things that the loader's verdict can't tell.
+ *
+ * <p>The loader's consumers go on after every failure. These consumers end at the first refusal
+ * that is no time-out, as the consumers of the published client libraries do.
+ *
+ * <p>The loader's consumers also keep up, so a commit that a failover loses was mostly delivered
+ * before. This producer fills a queue that nobody reads until the end.
+ */
+final class Witnesses implements AutoCloseable {
+  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration CALL_DEADLINE = Duration.ofSeconds(35);
+  private static final String API = "/api/v1/";
+  private static final List<String> KEPT = List.of("queued", "buffered", "duplicate");
+
+  private final String queue = "witness-" + System.currentTimeMillis() / 1000;
+  private final String unreadQueue = queue + "-unread";
+  private final Path out;
+  private final Api broker;
+  private final Map<String, Consumer> consumers = new LinkedHashMap<>();
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+  /** The send times of the pushes to the unread queue that were answered as kept. */
+  private final List<Long> answered = new ArrayList<>();
+
+  private volatile boolean isEnding;
+  private Future<?> producer;
+
+  /** The consumer through the proxy acts as the loader's first tenant. */
+  Witnesses(CellHome home, Path out, boolean alsoThroughProxy) throws IOException {
+    this.out = out;
+    broker = new Api(home.get("BROKER_URL"), Map.of(), CALL_DEADLINE, List.of());
+    consumers.put("broker", new Consumer(broker, out.resolve("consumer-broker.txt")));
+    if (alsoThroughProxy) {
+      var tenants = Json.mapper().readTree(Files.readString(home.folder().resolve("tenants.json")));
+      var headers =
+          Map.of(
+              "Host", tenants.findPath("cluster").asString("") + ".localhost",
+              "Authorization", "Bearer " + tenants.findPath("apiKey").asString(""));
+      var proxy = new Api(home.get("PROXY_URL"), headers, CALL_DEADLINE, List.of());
+      consumers.put("proxy", new Consumer(proxy, out.resolve("consumer-proxy.txt")));
+    }
+  }
+
+  void start() throws IOException, InterruptedException {
+    var settings = JsonNodeFactory.instance.objectNode().put("queue", queue);
+    settings.putObject("options").put("leaseTime", 10);
+    for (var way : consumers.entrySet()) {
+      var consumer = way.getValue();
+      var answer = consumer.api.send("POST", API + "configure", settings.toString());
+      if (answer.status() != 200) {
+        throw new IOException(
+            "the %s makes no queue: %d %s".formatted(way.getKey(), answer.status(), answer.body()));
+      }
+      Files.writeString(consumer.file, "");
+      consumer.running = threads.submit(consumer::consume);
+    }
+    Files.writeString(out.resolve("unread-answered.txt"), "");
+    producer = threads.submit(this::produceUnread);
+  }
+
+  /**
+   * Ends the witnesses, and removes their queues.
+   *
+   * @param deadline for each consumer's next message, and for reading the unread queue
+   * @param beganEpochMs the times of lost pushes are told as seconds since then
+   */
+  List<Verdict> judge(Duration deadline, long beganEpochMs)
+      throws IOException, InterruptedException {
+    var verdicts = new ArrayList<Verdict>();
+    for (var way : consumers.entrySet()) {
+      verdicts.add(way.getValue().judge("consumer-" + way.getKey(), deadline));
+    }
+    isEnding = true;
+    for (var consumer : consumers.values()) {
+      join(consumer.running);
+    }
+    join(producer);
+    verdicts.add(unreadVerdict(answered, readUnread(deadline), beganEpochMs));
+    for (var consumer : consumers.values()) {
+      consumer.api.send("DELETE", API + "resources/queues/" + queue, "");
+    }
+    broker.send("DELETE", API + "resources/queues/" + unreadQueue, "");
+    return verdicts;
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+    consumers.values().forEach(consumer -> consumer.api.close());
+  }
+
+  /** Pops, acknowledges and pushes, one message at a time, and never repeats a request. */
+  private final class Consumer {
+    private final Api api;
+    private final Path file;
+
+    /** Gets a permit for each acknowledged message, and one at the refusal. */
+    private final Semaphore moved = new Semaphore(0);
+
+    private volatile String refusal = "";
+    private Future<?> running;
+
+    Consumer(Api api, Path file) {
+      this.api = api;
+      this.file = file;
+    }
+
+    Void consume() throws IOException, InterruptedException {
+      while (!isEnding) {
+        Thread.sleep(PAUSE);
+        var answer = api.get(API + "pop/queue/" + queue + "?batch=1&wait=true&timeout=2000");
+        if (answer.status() == 200) {
+          answer = acknowledge(answer);
+        }
+        if (answer.status() >= 300 && !answer.body().contains("timeout")) {
+          refusal = answer.status() + " " + answer.body().replaceAll("[^\\p{Alnum} :,_]", "");
+          append(file, refusal);
+          moved.release();
+          break;
+        }
+        push(api, queue, System.currentTimeMillis());
+      }
+      return null;
+    }
+
+    private Answer acknowledge(Answer popped) throws IOException, InterruptedException {
+      var message = popped.json().at("/messages/0");
+      var ack = JsonNodeFactory.instance.objectNode().put("status", "completed");
+      for (var field : List.of("transactionId", "partitionId", "leaseId")) {
+        ack.put(field, message.path(field).asString(""));
+      }
+      // The work on the message: a fault meets an acknowledgement as often as a pop.
+      Thread.sleep(PAUSE);
+      var answer = api.send("POST", API + "ack", ack.toString());
+      if (answer.json().findPath("success").asBoolean(false)) {
+        append(file, System.currentTimeMillis());
+        moved.release();
+      }
+      return answer;
+    }
+
+    Verdict judge(String name, Duration deadline) throws InterruptedException {
+      moved.drainPermits();
+      if (refusal.isEmpty() && !moved.tryAcquire(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
+        return new Verdict(name, false, "it gets no message any more");
+      }
+      return refusal.isEmpty()
+          ? new Verdict(name, true, "it went on by itself")
+          : new Verdict(name, false, "it ended at " + refusal);
+    }
+  }
+
+  private Void produceUnread() throws IOException, InterruptedException {
+    while (!isEnding) {
+      Thread.sleep(PAUSE);
+      long sentEpochMs = System.currentTimeMillis();
+      if (push(broker, unreadQueue, sentEpochMs)) {
+        answered.add(sentEpochMs);
+        append(out.resolve("unread-answered.txt"), sentEpochMs);
+      }
+    }
+    return null;
+  }
+
+  /** Whether the push was answered as kept. Its transaction id is its send time. */
+  private static boolean push(Api api, String queue, long sentEpochMs) throws InterruptedException {
+    var body = JsonNodeFactory.instance.objectNode();
+    var item = body.putArray("items").addObject().put("queue", queue).put("payload", 1);
+    item.put("transactionId", Long.toString(sentEpochMs));
+    var answer = api.send("POST", API + "push", body.toString());
+    return KEPT.contains(answer.json().findPath("status").asString(""));
+  }
+
+  /** Takes the unread queue's messages until the broker's spool and the queue are empty. */
+  private List<Long> readUnread(Duration deadline) throws IOException, InterruptedException {
+    var found = new ArrayList<Long>();
+    long deadlineNanos = System.nanoTime() + deadline.toNanos();
+    while (System.nanoTime() - deadlineNanos < 0) {
+      long spooled = broker.get(API + "status/buffers").json().findPath("pending").asLong(-1);
+      var answer = broker.get(API + "pop/queue/" + unreadQueue + "?batch=100&autoAck=true");
+      if (spooled == 0 && answer.status() == 204) {
+        break;
+      }
+      for (var message : answer.json().path("messages")) {
+        found.add(message.path("transactionId").asLong(0));
+      }
+      if (answer.status() != 200) {
+        Thread.sleep(PAUSE);
+      }
+    }
+    Files.write(out.resolve("unread-found.txt"), found.stream().map(String::valueOf).toList());
+    return found;
+  }
+
+  /** Compares send times, and names each run of lost pushes by its size and its time. */
+  static Verdict unreadVerdict(List<Long> answered, List<Long> found, long beganEpochMs) {
+    var distinct = new HashSet<>(found);
+    int doubled = found.size() - distinct.size();
+    int missing = 0;
+    var runs = new StringBuilder();
+    for (int from = 0, to; from < answered.size(); from = to + 1) {
+      to = from;
+      while (to < answered.size() && !distinct.contains(answered.get(to))) {
+        to++;
+      }
+      if (to > from) {
+        missing += to - from;
+        runs.append(
+            "; lost %d sent from %s to %s"
+                .formatted(
+                    to - from,
+                    Events.seconds(answered.get(from) - beganEpochMs),
+                    Events.seconds(answered.get(to - 1) - beganEpochMs)));
+      }
+    }
+    return new Verdict(
+        "unread",
+        missing + doubled == 0 && !answered.isEmpty(),
+        "%d answered, %d missing, %d double%s".formatted(answered.size(), missing, doubled, runs));
+  }
+
+  private static void append(Path file, Object line) throws IOException {
+    Files.writeString(file, line + "\n", StandardOpenOption.APPEND);
+  }
+
+  private static void join(Future<?> witness) throws IOException, InterruptedException {
+    try {
+      witness.get();
+    } catch (ExecutionException e) {
+      throw new IOException("a witness failed: " + e.getCause(), e);
+    }
+  }
+}
