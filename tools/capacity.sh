@@ -50,11 +50,9 @@ begin() {
 provision_all() { step "read the plan $OPT_PLAN" read_setting; }
 
 read_setting() {
-  local -a bounds=()
+  local -a bounds=(--proxy-admin-url "http://127.0.0.1:$QUEENCELL_PORT_PROXY_ADMIN")
   "$QUEENCELL_ROOT/tools/tenant.sh" --home "$POINT_HOME" --json plans >"$WORK/plans.json" || die "the cell's plans can't be read"
   if [[ $QUEENCELL_PG_MODE != external ]]; then bounds+=(--disk-of "$POINT_HOME/pg"); fi
-  http GET "$QUEENCELL_PORT_PROXY_ADMIN" /metrics/prometheus
-  if [[ $HTTP_BODY =~ queencell_proxy_connections_max\ ([0-9]+) ]]; then bounds+=(--connections-max "${BASH_REMATCH[1]}"); fi
   STEP_NOTE=$(measure_jar capacity setting --out "$OUT" --plans "$WORK/plans.json" "${bounds[@]}" 2>"$WORK/error") ||
     die "$(head -n 1 -- "$WORK/error")"
 }

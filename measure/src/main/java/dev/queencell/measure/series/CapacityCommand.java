@@ -1,5 +1,6 @@
 package dev.queencell.measure.series;
 
+import dev.queencell.cell.api.Api;
 import dev.queencell.cell.output.Csv;
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
@@ -8,6 +9,7 @@ import dev.queencell.measure.point.Point;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +35,9 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
   private static final String ALONE = "cost-alone";
   private static final String IDLE = "cost-idle";
   private static final double TENANTS_MAX = 100_000;
+  private static final Duration METRICS_DEADLINE = Duration.ofSeconds(30);
+  private static final Pattern CONNECTIONS_MAX =
+      Pattern.compile("queencell_proxy_connections_max ([0-9]+)");
 
   public CapacityCommand() {
     super(SeriesFolder.Kind.CAPACITY, CapacityPlan.class);
@@ -97,8 +102,11 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--plans", required = true) Path plans,
       @Option(names = "--disk-of", description = "A folder on the database's disk.") Path disk,
-      @Option(names = "--connections-max") Long connectionsMax)
-      throws IOException {
+      @Option(names = "--connections-max") Long given,
+      @Option(names = "--proxy-admin-url", description = "Tells --connections-max.")
+          String proxyAdminUrl)
+      throws IOException, InterruptedException {
+    var connectionsMax = proxyAdminUrl == null ? given : connectionsMax(proxyAdminUrl);
     var plan = folder(out).plan(CapacityPlan.class);
     var freeBytes = disk == null ? null : Long.valueOf(Files.getFileStore(disk).getUsableSpace());
     try {
@@ -109,6 +117,14 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
               .formatted(Rates.plain(setting.activePerSec()), Rates.plain(setting.limitPerSec())));
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+
+  /** The most connections that the proxy takes; null when its metrics don't tell. */
+  private static Long connectionsMax(String proxyAdminUrl) throws InterruptedException {
+    try (var proxy = new Api(proxyAdminUrl, Map.of(), METRICS_DEADLINE, List.of())) {
+      var gauge = CONNECTIONS_MAX.matcher(proxy.get("/metrics/prometheus").body());
+      return gauge.find() ? Long.valueOf(gauge.group(1)) : null;
     }
   }
 
