@@ -45,10 +45,16 @@ public final class PointTable {
             number("steadySeconds", 1));
   }
 
+  /** Whether others used more during the run than a quiet machine allows before one. */
+  private boolean wasBusy() {
+    return point.number("othersCores") > point.number("neighbours.limitCpus");
+  }
+
   private void load() {
     var target = point.text("target");
     var id = point.summary().path("runId").asString(UNKNOWN);
-    row("point", id, verdict() + (target.isEmpty() ? "" : "  through " + target));
+    var way = target.isEmpty() ? "" : "  through " + target;
+    row("point", id, verdict() + way + (wasBusy() ? "  ON A BUSY MACHINE" : ""));
     row("rate", rate());
     row(
         "delivery",
@@ -74,6 +80,13 @@ public final class PointTable {
         Stream.of("p50", "p90", "p99", "p999", "max")
             .map(key -> key + " " + number("latencyMs." + key, 1))
             .toArray(String[]::new));
+    if (wasBusy()) {
+      row(
+          "",
+          "other programs used %s cores during the run, which adds to these latencies;"
+                  .formatted(number("othersCores", 2))
+              + " the verdict is about delivery only");
+    }
     row("waits", waits());
     var sync = number("walFsyncMicrosMean", 0);
     row("WAL syncs", sync + " µs each", number("walFsyncsPerMessage", 3) + "/msg");

@@ -339,6 +339,16 @@ class SummaryTest {
   }
 
   @Test
+  void aMachineThatBecameBusyDuringTheRunIsToldBesideVerdictAndLatencies() {
+    var summary = (ObjectNode) summary(record(), usage(), database());
+    summary.putObject("neighbours").put("quiet", true).put("limitCpus", 0.2);
+    assertFalse(PointTable.render(Point.of("r1", summary)).contains("BUSY"));
+    var table = PointTable.render(Point.of("r1", summary.put("othersCores", 1.5)));
+    assertTrue(table.contains("PASS  through proxy  ON A BUSY MACHINE"), table);
+    assertTrue(table.contains("other programs used 1.50 cores during the run"), table);
+  }
+
+  @Test
   void theTableSaysWhatAPersonMustKnow() {
     var table = PointTable.render(Point.of("r1", summary(record(), usage(), database())));
     assertTrue(table.contains("r1  PASS  through proxy"), table);
