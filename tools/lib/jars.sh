@@ -111,7 +111,11 @@ build_jars() {
       if [[ ! -f $(jar_path "$modules") ]]; then die "the build made no $(jar_path "$modules")"; fi
       touch -c -- "$(jar_path "$modules")"
     done
-    STEP_NOTE=${1:-asked for}
+    case ${1:-} in
+      '') STEP_NOTE='built, as asked for' ;;
+      *'is not built') STEP_NOTE='built for the first time' ;;
+      *) STEP_NOTE="built again, since $1" ;;
+    esac
   fi
   exec 8<&-
 }
