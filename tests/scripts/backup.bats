@@ -4,6 +4,7 @@
 
 load kit
 load cells
+load quick-java
 
 setup_file() {
   load kit
@@ -112,6 +113,15 @@ restores() {
   run kit status
   has 'certificate valid until 2'
   grep -q 'is valid until 2' "$CELL_HOME/log/proxy.log"
+}
+
+@test "queue.sh trusts the certificate that it is given, and no unknown one" {
+  run "$ROOT/tools/queue.sh" --home "$CELL_HOME" --cluster acme --key-file <(echo "$KEY") --ca-file "$FOLDER/cert.pem" list
+  exits 0
+  has BACKLOG
+  run "$ROOT/tools/queue.sh" --url "$(setting QUEENCELL_PROXY_URL)" --cluster acme --key-file <(echo "$KEY") list
+  exits 1
+  has 'no answer from https://127.0.0.2:'
 }
 
 @test "a restore never replaces a cell, and a running cell keeps its addresses" {

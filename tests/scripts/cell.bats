@@ -5,6 +5,7 @@
 
 load kit
 load cells
+load quick-java
 
 # One cell for all tests here that only look at one or change one and back.
 setup_file() {

@@ -35,7 +35,7 @@ free_port_base() {
   local base port
   while :; do
     base=$((22000 + RANDOM % 500 * 20))
-    if ! mkdir -- "${TAKEN_PORTS:-$BATS_RUN_TMPDIR}/$base" 2>/dev/null; then continue; fi
+    if ! mkdir -- "${TEST_RUN_FOLDER:-$BATS_RUN_TMPDIR}/ports-$base" 2>/dev/null; then continue; fi
     for ((port = base; port < base + 12; port++)); do
       if (exec 4<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then continue 2; fi
     done
@@ -46,7 +46,15 @@ free_port_base() {
 
 pid_of() { head -n 1 "${2:-$CELL_HOME}/run/$1.pid"; }
 pid_changed() { local pid && pid=$(pid_of "$1" 2>/dev/null) && [[ -n $pid && $pid != "$2" ]]; }
-all_well() { "$ROOT/vm-cell.sh" status --home "${1:-$CELL_HOME}" >/dev/null 2>&1; }
+
+# all_well [HOME]: as status tells it. Status starts a JVM, so a loop asks it only once the services answer.
+all_well() {
+  local CELL_HOME=${1:-$CELL_HOME}
+  curl -fs --noproxy '*' --fail-early --max-time 30 "$(setting QUEENCELL_BROKER_URL)/health" "$(setting QUEENCELL_STATE_URL)/healthz" \
+    "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/healthz" >/dev/null &&
+    "$ROOT/vm-cell.sh" status --home "$CELL_HOME" >/dev/null 2>&1
+}
+
 # shellcheck disable=SC1091 # written by up
 setting() { (. "$CELL_HOME/cell.env" && printf '%s' "${!1}"); }
 capped() { [[ $(setting QUEENCELL_CAPPED) == true ]]; }
@@ -54,14 +62,13 @@ capped() { [[ $(setting QUEENCELL_CAPPED) == true ]]; }
 # nothing_runs HOME: no process mentions the home, and no group of its slice is left.
 nothing_runs() {
   local file
-  for file in /proc/[0-9]*/cmdline; do
-    if { tr '\0' ' ' <"$file"; } 2>/dev/null | grep -qF -- "$1/"; then
-      if [[ $file != "/proc/$$/cmdline" && $file != "/proc/$BASHPID/cmdline" ]]; then
-        printf 'still runs: %s\n' "$(tr '\0' ' ' <"$file")" >&2
-        return 1
-      fi
+  # shellcheck disable=SC2062 # the pattern comes on standard input, so that grep does not find itself
+  while IFS= read -r file; do
+    if [[ $file != "/proc/$$/cmdline" && $file != "/proc/$BASHPID/cmdline" ]]; then
+      printf 'still runs: %s\n' "$(tr '\0' ' ' <"$file")" >&2
+      return 1
     fi
-  done
+  done < <(grep -slaF -f - /proc/[0-9]*/cmdline <<<"$1/")
 }
 
 http_get() {

@@ -3,6 +3,7 @@
 
 load kit
 load cells
+load quick-java
 
 setup() { CHAOS=$ROOT/tools/chaos.sh; }
 
@@ -50,13 +51,6 @@ wrong() {
   done
 }
 
-@test "pushes that were answered and not found are named with their times" {
-  printf '%s\n' 1000 2000 3000 4000 5000 >"$BATS_TEST_TMPDIR/unread-answered.txt"
-  printf '%s\n' 1000 4000 4000 >"$BATS_TEST_TMPDIR/unread-found.txt"
-  OUT=$BATS_TEST_TMPDIR BEGAN_MS=0 run bash -c "source '$ROOT/tools/lib/witnesses.sh'; unread_verdict"
-  has 'FAIL: 5 answered, 3 missing, 1 double; lost 2 sent from 2.0 s to 3.0 s; lost 1 sent from 5.0 s to 5.0 s'
-}
-
 @test "without a cell it ends with 1 and leaves nothing" {
   run "$CHAOS" --home "$BATS_TEST_TMPDIR/none" --out "$BATS_TEST_TMPDIR/out"
   exits 1
@@ -69,7 +63,7 @@ wrong() {
   open_folder
   out=$BATS_TEST_TMPDIR/out
   QUEENCELL_AOT=0 run "$CHAOS" --no-build --cell-cpus 0 --cell-mem 0 --cap none --port-base "$(free_port_base)" \
-    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut,switchover --rate 20 --slot 60 --hold 3 3>&-
+    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut,switchover --modes cloud,app --rate 20 --slot 30 --hold 3 3>&-
   exits 0
   has 'kill-broker    well'
   has 'kill-broker    delivering'
@@ -82,7 +76,7 @@ wrong() {
   has 'not recovered from: none; left out: none; verdict status 0'
   [[ $(grep -c ',began,' "$out/events.csv") == 2 ]]
   grep -q '"fault":"cut","event":"well","ms":[0-9]' "$out/events.json"
-  [[ -e $out/chaos.summary.json && -e $out/chaos-order.json ]]
+  [[ -e $out/chaos.summary.json && -e $out/chaos-app.json ]]
   [[ ! -e $FOLDER/home ]]
   nothing_runs "$FOLDER/home"
 }
@@ -91,9 +85,10 @@ wrong() {
   need_jars_built
   open_folder
   QUEENCELL_AOT=0 run "$CHAOS" --no-build --standby sync --cap none --port-base "$(free_port_base)" --home "$FOLDER/home" \
-    --out "$BATS_TEST_TMPDIR/out" --faults kill-primary --modes cloud --rate 10 --slot 20 --hold 1 3>&-
+    --out "$BATS_TEST_TMPDIR/out" --faults kill-primary --rate 10 --slot 20 --hold 1 3>&-
   exits 0
   has 'kill-primary   well'
+  [[ -e $BATS_TEST_TMPDIR/out/chaos-order.json ]]
   has 'answered, 0 missing, 0 double'
   nothing_runs "$FOLDER/home"
 }

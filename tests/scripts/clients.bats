@@ -5,6 +5,7 @@
 
 load kit
 load cells
+load quick-java
 
 CLIENT_VERSIONS=(1.3.0 2.6.0)
 # How long PostgreSQL is away: longer than the libraries' own tries.
@@ -15,11 +16,11 @@ setup_file() {
   load cells
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
-  export CELL_HOME=$FOLDER/home
+  export CELL_HOME=$FOLDER/home QUEENCELL_AOT=0
   local version
   for version in "${CLIENT_VERSIONS[@]}"; do
     "${QUEENCELL_PYTHON:-python3}" -m venv "$BATS_FILE_TMPDIR/queen-$version"
-    "$BATS_FILE_TMPDIR/queen-$version/bin/pip" --disable-pip-version-check -q install "queen-mq==$version"
+    "$BATS_FILE_TMPDIR/queen-$version/bin/pip" --disable-pip-version-check -q install --no-compile "queen-mq==$version"
   done
   # The library's streams send no Host header of their own: at this address the key selects the cluster.
   mkdir -p -- "$CELL_HOME/conf"

@@ -23,14 +23,14 @@ open_folder() {
 
 # eventually SECONDS COMMAND…: waits until it is true; fails the test when it never is.
 eventually() {
-  local deadline=$((SECONDS + $1 * ${QUEENCELL_PATIENCE:-1}))
+  local deadline=$((SECONDS + $1 * ${QUEENCELL_PATIENCE:-1})) tries=0
   shift
   until "$@"; do
     if ((SECONDS >= deadline)); then
       printf 'never true: %s\n' "$*" >&2
       return 1
     fi
-    sleep 0.05
+    if ((++tries < 10)); then sleep 0.05; else sleep 0.2; fi
   done
 }
 

@@ -3,6 +3,7 @@
 
 load kit
 load cells
+load quick-java
 
 setup() {
   open_folder

@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
 # tools/queue.sh and the files of docs/monitoring on a whole cell. Needs the jars
-# (`mvn -DskipTests package`); never builds them.
+# (`mvn -DskipTests package`); never builds them. QueueScriptIT has the commands that need only a broker.
 
 load kit
 load cells
+load quick-java
 
 setup_file() {
   load kit
@@ -16,6 +17,8 @@ setup_file() {
   kit up --port-base "$(free_port_base)" --cap none --enforce 1 >&2
   tenant create acme --plan bench | sed -n 's/^key   *//p' >"$KEY_FILE"
   tenant override acme monthly_msgs_quota=1000 max_partitions_per_queue=1
+  # The first call leaves the class archive, so it is one that reaches the broker.
+  queue list
 }
 
 teardown_file() {
@@ -50,12 +53,16 @@ metrics() {
 }
 
 @test "a bad command line, a missing queue and a missing key each say what is wrong" {
-  for words in '' nonsense peek 'list orders' 'purge orders' 'purge orders --yes --cause x' 'replay orders --per-second 0' \
-    'list --cluster acme' "list --key-file $KEY_FILE"; do
-    # shellcheck disable=SC2086 # several words
-    run queue $words
-    exits 2
-  done
+  run queue
+  exits 2
+  run queue list --key-file "$KEY_FILE"
+  exits 2
+  run "$ROOT/tools/queue.sh" --home "$FOLDER/none" purge orders
+  exits 2
+  has 'add --yes'
+  run "$ROOT/tools/queue.sh" --home "$FOLDER/none" list
+  exits 1
+  has 'no cell in'
   run queue pause mistyped
   exits 1
   has 'Queue not found (HTTP 404)'
@@ -87,49 +94,10 @@ metrics() {
   proxy resources/queues/stuck -X DELETE
 }
 
-@test "a queue of any name is searched, paused, resumed and purged" {
-  name='Grüße/a"b&c?'
-  push broker "$name" 'salt & pepper'
-  push broker "$name" sugar
-  run queue peek "$name" --contains 't & p'
-  row 'pending "salt & pepper"'
-  lacks sugar
-  queue pause "$name" --pops --pushes
-  run push broker "$name" refused
-  has 'queue is paused'
-  queue resume "$name" --pushes
-  run queue list
-  row "$name 1 2 0 0 pops"
-  run queue purge "$name" --yes --json
-  has '"deleted":2'
-  queue resume "$name"
-  run queue list
-  row "$name 1 0 0 0 -"
-}
-
-@test "a cause is replayed as the table shows it, and a job can be stopped" {
-  bury broker orders $'timeout 30\nat Worker\n'
-  bury broker orders $'timeout 45\nat Worker\n'
-  bury broker orders $'\e[2Jno customer'
-  run queue causes orders
-  has 'timeout <n> at Worker'
-  lacks $'\e'
-  run queue replay orders --cause 'timeout <n> at Worker' --wait
-  exits 0
-  row 'done orders 2 2 0'
-  queue pause orders --pops --pushes
-  queue stop "$(queue replay orders --json | jq -r .job)"
-  run queue jobs
-  row 'stopped orders 1 0 0'
-  run queue letters orders
-  has 'no customer'
-  lacks timeout
-  run queue groups orders
-  row '0 paused p'
-}
-
 @test "a key acts on its cluster's queues, within the plan" {
-  push broker unkeyed text
+  push broker Grüße text
+  run queue peek Grüße
+  row 'pending "text"'
   bury proxy own failed
   push proxy narrow text other
   run acme replay own --to narrow
@@ -141,7 +109,7 @@ metrics() {
   run acme list
   row 'elsewhere 1 1 0 0 -'
   row 'own 1 0 0 0 pops'
-  lacks unkeyed
+  lacks Grüße
 }
 
 has_series() { grep -qE "^$1" <<<"$(metrics)"; }

@@ -3,6 +3,7 @@
 # builds it.
 
 load kit
+load quick-java
 
 setup() {
   POINTS=$ROOT/measure/src/test/resources/points

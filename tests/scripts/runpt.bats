@@ -3,6 +3,7 @@
 # in a copy of the repository's scripts beside which the loader's place can be taken.
 
 load kit
+load quick-java
 
 setup() {
   RUNPT_ROOT=$BATS_TEST_TMPDIR/root

@@ -3,6 +3,7 @@
 # scripts and the jar that decides and computes are the real ones.
 
 load kit
+load quick-java
 
 setup() {
   TREE=$BATS_TEST_TMPDIR/root

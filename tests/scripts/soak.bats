@@ -1,15 +1,14 @@
 #!/usr/bin/env bats
-# tools/soak.sh with a load generator that the test writes, in a copy of the repository's scripts; the
-# last test soaks a whole cell.
+# tools/soak.sh with a load generator that the test writes, in a copy of the repository's scripts.
+# capacity.bats soaks a whole cell.
 
 load kit
-load cells
+load quick-java
 
 setup() {
   SOAK_ROOT=$BATS_TEST_TMPDIR/root
   CELL=$BATS_TEST_TMPDIR/home
   RECORD=$BATS_TEST_TMPDIR/out
-  OWN_HOME=''
   mkdir -p -- "$SOAK_ROOT/tools" "$CELL/run" "$CELL/lib"
   cp -r -- "$ROOT/tools/lib" "$SOAK_ROOT/tools/lib"
   cp -- "$ROOT/runpt.sh" "$SOAK_ROOT/runpt.sh"
@@ -34,7 +33,6 @@ END
 
 teardown() {
   if [[ -n ${SOAK:-} ]]; then kill -TERM "$SOAK" 2>/dev/null || true; fi
-  if [[ -n $OWN_HOME ]]; then "$ROOT/vm-cell.sh" down --purge --home "$OWN_HOME" >/dev/null 2>&1 || true; fi
 }
 
 # loader: what loader.sh does: a line every second until $BATS_TEST_TMPDIR/end is there or a signal
@@ -186,20 +184,4 @@ END
   [[ $(<"$RECORD/s1.json") == *'"partial":true'* ]]
   [[ $(<"$RECORD/s1.summary.json") == *'"partial" : true'* ]]
   [[ ! -e $CELL/run/point.lock ]]
-}
-
-@test "a minute of a real cell" {
-  if [[ ! -f $ROOT/loader/target/loader.jar ]]; then skip 'loader/target/loader.jar is not built'; fi
-  need_jars_built
-  open_folder
-  OWN_HOME=$FOLDER/cell
-  own up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 1
-  "$ROOT/loader.sh" --home "$OWN_HOME" -mode provision -tenants 2
-  run "$ROOT/tools/soak.sh" --home "$OWN_HOME" --force --every 10 --warm-up 2 "$RECORD" s1 -- \
-    -mode cloud -rate 50 -duration 60 -drain 30 -report 2
-  exits 0
-  has 'VERDICT: PASS'
-  # How many checks fit into the load depends on the machine. Of one, nothing is unknown.
-  grep -qE '^[0-9]+(,[^,]+)+$' "$RECORD/s1.soak.csv"
-  [[ $(document) == *'"trends":[]'* ]]
 }

@@ -5,6 +5,7 @@
 
 load kit
 load cells
+load quick-java
 
 setup_file() {
   load kit

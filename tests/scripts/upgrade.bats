@@ -3,6 +3,7 @@
 
 load kit
 load cells
+load quick-java
 
 # later SQL: makes that release in LATER.
 later() {

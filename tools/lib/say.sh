@@ -79,12 +79,13 @@ step() {
 # wait_until DEADLINE-MS FUNCTION [ARGUMENTS…]: asks again and again until it is true.
 # Returns 1 when the deadline passes first.
 wait_until() {
-  local deadline=$(($(now_ms) + $1)) pause_s=0.02
+  local deadline=$(($(now_ms) + $1)) pause_s=0.02 tries=0
   shift
   until "$@"; do
     if (($(now_ms) >= deadline)); then return 1; fi
     sleep "$pause_s"
-    pause_s=0.1
+    # On a slow machine the asking takes CPU from what it waits for.
+    if ((++tries < 10 || PATIENCE == 1)); then pause_s=0.1; else pause_s=0.3; fi
   done
 }
 

@@ -1,0 +1,26 @@
+# shellcheck shell=bash disable=SC2016,SC2154
+# Loading this file points JAVA_HOME at a JDK whose bin/java is quick-java.sh, which halves the processor time of
+# a JVM's start. All files of a test run share that JDK. package.bats runs the JVMs as users do.
+
+make_quick_jdk() {
+  local draft real module
+  real=$(kit_shell 'find_jdk && printf %s "$QUEENCELL_JDK"')
+  draft=$(mktemp -d "$1.XXXXXX")
+  mkdir -- "$draft"/{bin,jars}
+  mkdir -m 1777 -- "$draft/archives"
+  ln -s -- "$real" "$draft/real"
+  ln -s -- "$real"/{lib,release} "$draft/"
+  install -m 0755 -- "$ROOT/tests/scripts/quick-java.sh" "$draft/bin/java"
+  for module in cell state-db broker proxy loader measure; do
+    if [[ -f $ROOT/$module/target/$module.jar ]]; then install -m 0644 -- "$ROOT/$module/target/$module.jar" "$draft/jars/"; fi
+  done
+  # The services' user runs it too.
+  chmod a+rx -- "$draft" "$draft"/{bin,jars}
+  chmod a+x -- "${1%/*}"
+  # Another file of the run may have been first.
+  mv -T -- "$draft" "$1" 2>/dev/null || rm -rf -- "$draft"
+}
+
+QUICK_JDK=${TEST_RUN_FOLDER:-$BATS_RUN_TMPDIR}/jdk
+if [[ ! -d $QUICK_JDK ]]; then make_quick_jdk "$QUICK_JDK"; fi
+export JAVA_HOME=$QUICK_JDK

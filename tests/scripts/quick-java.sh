@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# The bin/java of the JDK that quick-java.bash makes: the real JVM, started for a short life. It runs without
+# the optimising compiler, and takes its classes from an archive that an earlier JVM of the test run has left.
+jdk=${0%/bin/java}
+flags=(-XX:TieredStopAtLevel=1)
+
+# An archive fits one jar in one place, so a jar with the bytes of a built one runs from the JDK's copy of that
+# one. Each command of a jar has an archive. A cache of the product's own excludes an archive.
+if [[ $* != *-XX:AOTCache* && " $* " =~ \ -(jar|cp)\ (.*/([a-z-]+\.jar))\ (([a-zA-Z.]+)\ )? ]]; then
+  jar=${BASH_REMATCH[2]} copy=$jdk/jars/${BASH_REMATCH[3]} archive=$jdk/archives/$EUID-${BASH_REMATCH[3]}-${BASH_REMATCH[5]}
+  if [[ " $* " =~ \ -mode\ ([a-z]+)\  ]]; then archive+=${BASH_REMATCH[1]}; fi
+  if cmp -s -- "$jar" "$copy" 2>/dev/null; then
+    set -- "${@/#"$jar"/"$copy"}"
+    # The JVM that holds the lock writes the archive at its exit, unless there is a whole one.
+    if { exec {lock}>"$archive.lock" && flock -n "$lock"; } 2>/dev/null; then
+      flags+=(-XX:+AutoCreateSharedArchive "-XX:SharedArchiveFile=$archive.jsa")
+    elif [[ -s $archive.jsa ]]; then
+      flags+=("-XX:SharedArchiveFile=$archive.jsa")
+    fi
+    flags+=('-Xlog:cds*=off,aot*=off')
+  fi
+fi
+exec "$jdk/real/bin/java" "${flags[@]}" "$@"
