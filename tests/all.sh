@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Runs every test: builds once, then runs the Java tests of each module, the tests of the scripts and
 # the check of the formatting side by side. Installs nothing. QUEENCELL_TEST_JOBS=N runs N jobs at once.
+# QUEENCELL_TEST_SETUP names a program that runs beside the build; .ci/run installs tools with it.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
 
-# The modules whose tests take longest start first, and the others after the scripts' tests.
-SLOW_MODULES=(broker tests/end-to-end loader proxy state-db http)
+# The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
+SLOW_MODULES=(tests/end-to-end broker proxy loader)
+declare -A JOBS_OF_MODULE=([broker]=2)
 
 # This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
 ALONE='CellCrashIT#aRestart*'
@@ -15,41 +17,46 @@ ALONE='CellCrashIT#aRestart*'
 # which must write nothing while other jobs read them.
 start_java_job() {
   start_job "$1" mvn -B -pl "$2" -am compile surefire:test -Dtest="$3" -Dsurefire.failIfNoSpecifiedTests=false \
-    -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip
+    -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip \
+    -Dtest.tmpdir="$TMPDIR" -DtempDir="surefire-$1" -Djqwik.database="$TMPDIR/jqwik-$1"
 }
 
-# start_module_job MODULE: its unit and integration tests.
-start_module_job() {
-  local classes
+# start_module_jobs MODULE: its unit and integration tests.
+start_module_jobs() {
+  local classes job name=${1##*/} jobs=${JOBS_OF_MODULE[$1]:-1}
   if [[ ! -d $1/src/test/java ]]; then return 0; fi
-  classes=$(find "$1/src/test/java" \( -name '*Test.java' -o -name '*IT.java' \) -printf '%P,')
-  if [[ -z $classes ]]; then return 0; fi
-  start_java_job "${1##*/}" "$1" "$classes!$ALONE"
+  for ((job = 1; job <= jobs; job++)); do
+    classes=$(find "$1/src/test/java" \( -name '*Test.java' -o -name '*IT.java' \) -printf '%P\n' | sort |
+      awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs {printf "%s,", $0}')
+    if ((jobs > 1)); then name=${1##*/}-$job; fi
+    if [[ -n $classes ]]; then start_java_job "$name" "$1" "$classes!$ALONE"; fi
+  done
 }
 
 if (($# > 0)); then
   printf '%s takes no arguments; CONTRIBUTING.md says how to run a part of the tests\n' "$0" >&2
   exit 2
 fi
-need_programs mvn npx bats shellcheck shfmt
-# shellcheck source=/dev/null # checked on its own
-JAVA_HOME=$(source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
-export JAVA_HOME
+need_programs mvn
+if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs npx bats shellcheck shfmt; fi
+use_jdk
 
-printf 'Building, then %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOB_LOGS"
+printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
 # The one test makes Maven fetch its test runner before several jobs ask for it at once.
 start_job build mvn -B --fail-at-end -T2 package -Dmaven.compiler.fork=false -Dtest=AwaitTest -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
+if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
 finish_jobs
 
 start_java_job alone tests/end-to-end "$ALONE"
-await_jobs 0
-for module in "${SLOW_MODULES[@]}"; do start_module_job "$module"; done
-# shellcheck disable=SC2119 # no file means all files
-start_script_jobs
+await_jobs
+for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
+start_script_jobs "${SLOW_SCRIPT_TESTS[@]}"
 while read -r module; do
-  if [[ " ${SLOW_MODULES[*]} " != *" $module "* ]]; then start_module_job "$module"; fi
+  if [[ " ${SLOW_MODULES[*]} " != *" $module "* ]]; then start_module_jobs "$module"; fi
 done < <(sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml)
+start_job lint tests/lint.sh
 start_job languages tests/lint/languages.sh
 start_job spotless mvn -B -q spotless:check
+start_script_jobs "${QUICK_SCRIPT_TESTS[@]}"
 finish_jobs
 printf 'all passed in %d s\n' "$SECONDS"

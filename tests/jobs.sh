@@ -1,9 +1,14 @@
 # shellcheck shell=bash
-# Runs test jobs side by side, for all.sh and run.sh. Each job writes to its own log. A job that fails
+# Runs test jobs side by side, for all.sh, quick.sh and run.sh. Each job writes to its own log. A job that fails
 # stops no other, and the output ends with every failure. Sourced in the repository's top folder.
 
-# Tests wait about a third of their time. A job takes up to 2 GiB.
+# Tests wait for much of their time. While the CPUs idle, further jobs start, up to JOBS_MAX. A job takes up to 2 GiB.
 JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
+JOBS_MAX=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 3 ? 2 * $(nproc) + 1 : 6))}
+IDLE_WINDOW_S=4
+IDLE_PERCENT_MIN=25
+# What the temporary files of all running jobs may take.
+TEMPORARY_GIB=6
 JOB_DEADLINE=60m
 JOB_LOGS=target/test-logs
 FAILURE_LINES_MAX=150
@@ -17,17 +22,28 @@ fi
 RUNNING=() BEGAN=()
 FAILED=()
 
+# memory_has_room: whether /dev/shm can hold the temporary files beside the jobs, and runs programs.
+memory_has_room() {
+  local free_kib available_kib
+  [[ -d /dev/shm && -w /dev/shm && -z ${TMPDIR:-} ]] && ! grep -q ' /dev/shm .*noexec' /proc/mounts || return 1
+  free_kib=$(df -Pk /dev/shm | awk 'NR == 2 {print $4}')
+  available_kib=$(awk '$1 == "MemAvailable:" {print $2}' /proc/meminfo)
+  ((free_kib >> 20 >= TEMPORARY_GIB && available_kib >> 20 >= TEMPORARY_GIB + 2 * JOBS_MAX))
+}
+
 export QUEENCELL_PATIENCE=${QUEENCELL_PATIENCE:-3}
-# free_port_base in scripts/cells.bash notes here which ports it has given out.
-TAKEN_PORTS=$(mktemp -d)
-export TAKEN_PORTS
+# The jobs' temporary files, and what the bats files share: their JDK, and the ports that are given out.
+if memory_has_room; then TMPDIR=/dev/shm; fi
+TEST_RUN_FOLDER=$(mktemp -d -p "${TMPDIR:-/tmp}" tests.XXXXXX)
+chmod 1777 -- "$TEST_RUN_FOLDER"
+export TEST_RUN_FOLDER TMPDIR=$TEST_RUN_FOLDER
 mkdir -p -- "$JOB_LOGS"
 
 # Jobs get the signal of Ctrl-C, after which bats still takes its cells down.
 stop_jobs() {
   if ((${#RUNNING[@]} > 0)); then kill -INT "${!RUNNING[@]}" 2>/dev/null || true; fi
   wait
-  rm -rf -- "$TAKEN_PORTS"
+  rm -rf -- "$TEST_RUN_FOLDER"
 }
 trap stop_jobs EXIT
 trap 'exit 130' INT TERM HUP
@@ -38,29 +54,45 @@ source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
 # start_job NAME COMMAND…: waits for a free place first. Linux shares the CPUs out by session, so a
 # session for each job keeps a test with many threads from starving the others.
 start_job() {
-  await_jobs $((JOBS_AT_ONCE - 1))
+  await_place
   setsid env --default-signal=INT,QUIT timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null &
   RUNNING[$!]=$1 BEGAN[$!]=$SECONDS
 }
 
-# await_jobs COUNT: waits until at most so many jobs run, and prints a line for each that has ended.
-await_jobs() {
+# await_place: returns when fewer than JOBS_AT_ONCE jobs run, or fewer than JOBS_MAX on CPUs that idle.
+await_place() {
+  local idle total idle_before total_before since=$SECONDS
+  read -r idle_before total_before < <(cpu_ticks)
+  while ((${#RUNNING[@]} >= JOBS_AT_ONCE)); do
+    collect_jobs
+    if ((SECONDS - since < IDLE_WINDOW_S)); then continue; fi
+    read -r idle total < <(cpu_ticks)
+    if ((${#RUNNING[@]} < JOBS_MAX && 100 * (idle - idle_before) >= IDLE_PERCENT_MIN * (total - total_before))); then return 0; fi
+    idle_before=$idle total_before=$total since=$SECONDS
+  done
+}
+
+# cpu_ticks: the idle time and the whole time of all CPUs so far.
+cpu_ticks() { awk '$1 == "cpu" {printf "%.0f %.0f\n", $5 + $6, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9}' /proc/stat; }
+
+await_jobs() { while ((${#RUNNING[@]} > 0)); do collect_jobs; done; }
+
+# collect_jobs: waits a moment, and prints a line for each job that has ended.
+collect_jobs() {
   local pid name result
-  while ((${#RUNNING[@]} > $1)); do
-    sleep 0.3
-    for pid in "${!RUNNING[@]}"; do
-      if kill -0 "$pid" 2>/dev/null; then continue; fi
-      name=${RUNNING[pid]} result=passed
-      if ! wait "$pid"; then result=FAILED FAILED+=("$name"); fi
-      printf '%s %5d s  %-26s%s\n' "$result" $((SECONDS - BEGAN[pid])) "$name" "$(counts "$JOB_LOGS/$name.log")"
-      unset 'RUNNING[pid]'
-    done
+  sleep 0.3
+  for pid in "${!RUNNING[@]}"; do
+    if kill -0 "$pid" 2>/dev/null; then continue; fi
+    name=${RUNNING[pid]} result=passed
+    if ! wait "$pid"; then result=FAILED FAILED+=("$name"); fi
+    printf '%s %5d s  %-26s%s\n' "$result" $((SECONDS - BEGAN[pid])) "$name" "$(counts "$JOB_LOGS/$name.log")"
+    unset 'RUNNING[pid]'
   done
 }
 
 # counts LOG: how many tests Maven or bats ran.
 counts() {
-  awk '/Tests run: .*Skipped: [0-9]+$/ {tests = $4 + 0; skipped = $NF}
+  awk '/Tests run: .*Skipped: [0-9]+$/ {tests += $4; skipped += $NF}
     /^(not )?ok [0-9]+ / {tests++; skipped += / # skip/}
     END {if (tests) printf "%4d tests%s", tests, skipped ? ", " skipped " skipped" : ""}' "$1"
 }
@@ -78,7 +110,7 @@ failures() {
 # finish_jobs: waits for all jobs; after a failure, ends the script with status 1.
 finish_jobs() {
   local name
-  await_jobs 0
+  await_jobs
   if ((${#FAILED[@]} == 0)); then return 0; fi
   for name in "${FAILED[@]}"; do
     printf '\n=== %s failed; the whole log is %s\n' "$name" "$JOB_LOGS/$name.log"
@@ -100,14 +132,20 @@ abridge() {
     END {flush()}'
 }
 
-# start_script_jobs [FILE…]: a job for each .bats file, and the lint. Without FILE all files run, first
-# those that bring up cells, which take longest.
+# The .bats files that start JVMs take long, and start before the others.
+STARTS_JVMS='load (cells|quick-java)'
+mapfile -t SLOW_SCRIPT_TESTS < <(grep -rlxE --include='*.bats' "$STARTS_JVMS" tests | sort)
+mapfile -t QUICK_SCRIPT_TESTS < <(grep -rLxE --include='*.bats' "$STARTS_JVMS" tests | sort)
+
+# start_script_jobs FILE…: a job for each .bats file.
 start_script_jobs() {
   local file
-  local -a files=("$@")
-  if (($# == 0)); then
-    mapfile -t files < <(grep -rlx --include='*.bats' 'load cells' tests | sort && grep -rLx --include='*.bats' 'load cells' tests | sort)
-  fi
-  for file in "${files[@]}"; do start_job "${file##*/}" bats --tap --timing "$file"; done
-  start_job lint tests/lint.sh
+  for file in "$@"; do start_job "${file##*/}" bats --tap --timing "$file"; done
+}
+
+# use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
+use_jdk() {
+  # shellcheck source=/dev/null # checked on its own
+  JAVA_HOME=$(source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
+  export JAVA_HOME
 }

@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# Installs what the tests need and this machine lacks: Debian packages (as root, with apt-get), and the release of
+# PostgreSQL's programs that POSTGRES_TO_INSTALL names, into QUEENCELL_PG_PROGRAMS.
+set -euo pipefail
+cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
+
+# shellcheck source=/dev/null # checked on its own
+SAY_AS=.ci/run && source tools/lib/say.sh
+
+# need_tools: the Debian package of a tool has the tool's name unless said otherwise.
+need_tools() {
+  local tool
+  local -A packages=([mvn]=maven [setpriv]=util-linux [flock]=util-linux [git]=git [jq]=jq [zip]=zip [chromium]=chromium [npx]=npm [curl]=curl [nginx]=nginx-light [promtool]=prometheus [openssl]=openssl [bats]=bats [shellcheck]=shellcheck [shfmt]=shfmt)
+  local -a missing=()
+  for tool in "${!packages[@]}"; do
+    if ! PATH=$PATH:/usr/sbin command -v "$tool" >/dev/null; then missing+=("${packages[$tool]}"); fi
+  done
+  # For the published client libraries; Debian packs the module that makes their folders by itself.
+  if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3-venv); fi
+  if ((${#missing[@]} == 0)); then return 0; fi
+  if ((EUID != 0)) || ! command -v apt-get >/dev/null; then die "missing: ${missing[*]}; install with: $(install_command "${missing[@]}")"; fi
+  say "installing ${missing[*]}"
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+}
+
+need_tools
+if [[ -n ${POSTGRES_TO_INSTALL:-} ]]; then
+  say "installing the programs of PostgreSQL $POSTGRES_TO_INSTALL"
+  micromamba create -q -y -p "${QUEENCELL_PG_PROGRAMS%/bin}" -c conda-forge "postgresql=$POSTGRES_TO_INSTALL"
+fi
