@@ -64,13 +64,7 @@ measure_next() {
     PROVISIONED=$1
     stop_if_interrupted
   fi
-  step "${!#}" climb "${!#}" "${@:2:$#-2}"
-}
-
-# climb RUN-ID LOADER-OPTION…
-climb() {
-  point "$1" 1 "${TENANT_LOAD[@]}" -tenants-file "$POINT_HOME/$TENANTS_FILE" "${AFTER[@]}" "${@:2}"
-  STEP_NOTE=$(measure_jar capacity add --out "$OUT" --run-id "$1") || die "the point $1 is no step of the ladder" "$(quoted less "$POINT_LOG")"
+  step "${!#}" measure_point "${!#}" 1 "${TENANT_LOAD[@]}" -tenants-file "$POINT_HOME/$TENANTS_FILE" "${AFTER[@]}" "${@:2:$#-2}"
 }
 
 series_options ladder 'plan= p99-ms= price= target= mix= tenant-rate= tenants= from= to= factor= step= refine= --' "$@"

@@ -66,12 +66,7 @@ begin() {
 provision_all() { provision_tenants "$(tenants_wanted "${OPTIONS[@]}")"; }
 
 # measure_next RATE RUN-ID
-measure_next() { step "$1/s" climb "$1" "$2"; }
-
-climb() {
-  point "$2" "$1" "${OPTIONS[@]}"
-  STEP_NOTE=$(measure_jar ladder add --out "$OUT" --rate "$1") || die "the point $2 is no step of the ladder" "$(quoted less "$POINT_LOG")"
-}
+measure_next() { step "$1/s" measure_point "$2" "$1" "${OPTIONS[@]}"; }
 
 series_options ladder 'target= shape= rates= from= to= factor= step= p99-limit-ms= refine= --' "$@"
 if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi

@@ -159,24 +159,17 @@ start_relay() {
 
 # serve_requests: starts the conductor, and calls on_WORD for each of its requests (ScriptStage.java).
 serve_requests() {
-  local request requests
   local -a options=(--home "$QUEENCELL_HOME" --out "$OUT" --began-ms "$BEGAN_MS" --patience "$PATIENCE")
   options+=(--faults "$(IFS=, && printf '%s' "${WANTED[*]}")")
   add_given options modes rate minutes seed slot hold long recovery
-  WORK=$(mktemp -d)
-  mkfifo -- "$WORK/replies"
-  exec {REPLIES}<>"$WORK/replies"
-  exec {requests}< <(exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" chaos "${options[@]}" <"$WORK/replies")
-  CONDUCTOR_PID=$!
-  while IFS= read -r -u "$requests" request; do
+  start_conductor chaos "${options[@]}"
+  while next_request; do
     # Java may say something on its own.
-    if declare -F "on_${request%% *}" >/dev/null; then "on_${request%% *}" "${request#* }"; else say "$request"; fi
+    if declare -F "on_${REQUEST%% *}" >/dev/null; then "on_${REQUEST%% *}" "${REQUEST#* }"; else say "$REQUEST"; fi
   done
   KEEP_LOGS=1
   die 'measure.jar ended before the run did'
 }
-
-reply() { printf '%s\n' "$*" >&"$REPLIES"; }
 
 on_say() { say "$1"; }
 on_missing() { reply "$(fault_missing "$1")"; }
@@ -241,7 +234,7 @@ on_exit() {
 clean_up() {
   local pid
   trap - EXIT
-  if is_alive "$CONDUCTOR_PID"; then send_signal TERM "$CONDUCTOR_PID"; fi
+  stop_conductor
   if [[ -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
   for pid in "${LOAD_PIDS[@]}"; do
     if is_alive "$pid"; then send_signal TERM "-$pid"; fi
@@ -250,7 +243,6 @@ clean_up() {
   if [[ -n $MADE_CELL ]]; then remove_own_cell; fi
   pair_down
   send_signal TERM "$RELAY_PID"
-  rm -rf -- "$WORK"
 }
 
 remove_own_cell() {
@@ -265,7 +257,7 @@ remove_own_cell() {
   rmdir -- "$QUEENCELL_HOME" ${MADE_HOME:+"$MADE_HOME"} 2>/dev/null || true
 }
 
-RELAY_PID='' CONDUCTOR_PID='' DISK_MOUNTED='' MADE_CELL='' MADE_HOME='' FAULT='' KEEP_LOGS='' WORK=''
+RELAY_PID='' DISK_MOUNTED='' MADE_CELL='' MADE_HOME='' FAULT='' KEEP_LOGS=''
 declare -A LOAD_PIDS=()
 parse_options "$@"
 if [[ -z $OWN_CELL ]]; then

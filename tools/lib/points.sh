@@ -116,9 +116,8 @@ provide_cell() {
 
 # run_series KIND NAME: a whole series, from the command line that was read to its table. The script has
 # a function for each thing that is its own: `begin` writes the plan, `provision_all` makes the tenants,
-# and `measure_next` takes the words with which the jar names a point. Points run on POINT_HOME.
+# and `measure_next` takes the words with which the conductor names a point. Points run on POINT_HOME.
 run_series() {
-  local line
   local -a next
   SERIES_KIND=$1
   begin_points "$2"
@@ -126,9 +125,10 @@ run_series() {
   trap finish_series EXIT
   provide_cell
   provision_all
-  while line=$(measure_jar "$SERIES_KIND" next --out "$OUT") && ! $INTERRUPTED; do
-    if [[ -z $line ]]; then return 0; fi
-    read -r -a next <<<"$line"
+  start_conductor "$SERIES_KIND" conduct --out "$OUT"
+  while next_request && ! $INTERRUPTED; do
+    if [[ -z $REQUEST ]]; then return 0; fi
+    read -r -a next <<<"$REQUEST"
     measure_next "${next[@]}"
   done
   # Ctrl-C reaches the jar, too.
@@ -139,7 +139,12 @@ run_series() {
 # measure_point RUN-ID RATE LOADER-OPTION…: a step of its own, with what came out.
 measure_point() {
   point "$@"
-  STEP_NOTE=$(measure_jar "$SERIES_KIND" point --out "$OUT" --run-id "$1")
+  reply measured
+  if ! next_request; then
+    stop_if_interrupted
+    die "the point $1 is no step of the series" "$(quoted less "$POINT_LOG")"
+  fi
+  STEP_NOTE=$REQUEST
 }
 
 # child COMMAND…: runs it with its output in the log, and sets STATUS.

@@ -172,6 +172,11 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     return plan.tenantCounts().getFirst() - 1;
   }
 
+  @Override
+  void takeIn(Path out, Planned planned, String runId) throws IOException {
+    add(out, runId);
+  }
+
   @Command(name = "add", description = "Takes a point in and prints how it went.")
   void add(
       @Option(names = "--out", required = true) Path out,

@@ -109,6 +109,11 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
     return read(folder, plan).next().map(rate -> new Planned(Rates.plain(rate), name(rate)));
   }
 
+  @Override
+  void takeIn(Path out, Planned planned, String runId) throws IOException {
+    add(out, Double.parseDouble(planned.what()));
+  }
+
   @Command(name = "add", description = "Takes the point of a rate in and prints how it went.")
   void add(
       @Option(names = "--out", required = true) Path out,

@@ -3,7 +3,10 @@ package dev.queencell.measure.series;
 import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.summary.PointTable;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -13,9 +16,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The commands for a script that measures a series: {@code begin} writes the plan, then {@code
- * next} says which point is to be measured until there is none, and {@code show} prints what they
- * say together. Points that are there count, so that a series that was interrupted goes on where it
+ * The commands for a script that measures a series: {@code begin} writes the plan, {@code conduct}
+ * asks for point after point until none is missing, and {@code show} prints what the points say
+ * together. Points that are there count, so that a series that was interrupted goes on where it
  * ended.
  */
 public abstract class SeriesCommand<P extends Record> extends Subcommand implements Runnable {
@@ -37,6 +40,31 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
   public void run() {
     var subcommands = String.join(", ", spec.subcommands().keySet());
     throw new ParameterException(spec.commandLine(), "it takes one of " + subcommands);
+  }
+
+  /**
+   * The loop of a series. Prints what {@link #next(Path)} prints, waits for the script's line that
+   * the point is measured, and prints how the point went. An empty line ends the series.
+   */
+  @Command(name = "conduct", description = "Asks for point after point; see tools/lib/points.sh.")
+  public void conduct(@Option(names = "--out", required = true) Path out) throws IOException {
+    var replies = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    var folder = folder(out);
+    var plan = folder.plan(planType);
+    for (var next = next(folder, plan); next.isPresent(); next = next(folder, plan)) {
+      var runId = folder.freeRunId(next.get().name());
+      print("%s %s%n".formatted(next.get().what(), runId));
+      if (replies.readLine() == null) {
+        return;
+      }
+      takeIn(out, next.get(), runId);
+    }
+    print("\n");
+  }
+
+  /** Takes a measured point into the series, and prints on one line how the point went. */
+  void takeIn(Path out, Planned planned, String runId) throws IOException {
+    point(out, runId);
   }
 
   @Command(name = "next", description = "Prints what comes next and a RUN-ID for it, if any.")

@@ -1,0 +1,25 @@
+# A conductor is a command of measure.jar that decides what comes next and starts no process itself. It prints
+# a request on one line, and reads the script's reply from one line.
+
+CONDUCTOR_PID=''
+
+# start_conductor SUBCOMMAND…: the script keeps both ends of the pipe for replies open, so that a reply to a
+# conductor that has ended is lost without a signal.
+start_conductor() {
+  local folder input
+  folder=$(mktemp -d)
+  mkfifo -- "$folder/replies"
+  # shellcheck disable=SC2094 # the two ends of one pipe
+  exec {REPLIES}<>"$folder/replies" {input}<"$folder/replies"
+  rm -r -- "$folder"
+  exec {REQUESTS}< <(exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" "$@" <&"$input" {REPLIES}>&-)
+  CONDUCTOR_PID=$!
+  exec {input}<&-
+}
+
+# next_request: sets REQUEST; fails when the conductor has ended.
+next_request() { IFS= read -r -u "$REQUESTS" REQUEST; }
+
+reply() { printf '%s\n' "$*" >&"$REPLIES"; }
+
+stop_conductor() { if is_alive "$CONDUCTOR_PID"; then send_signal TERM "$CONDUCTOR_PID"; fi; }
