@@ -95,6 +95,7 @@ final class Receives implements AutoCloseable {
     private final Share share;
 
     private volatile PopTicket ticket;
+    private boolean isPopping;
     private Runnable endWait;
     private ClientWatch firstWatch;
 
@@ -138,7 +139,7 @@ final class Receives implements AutoCloseable {
       return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
-    /** Answers without messages after a time since the start, unless a pop has begun by then. */
+    /** Answers without messages after a time since the start, unless a pop is under way then. */
     private void holdFor(long waitMs) {
       waits.add(
           _ -> {
@@ -147,7 +148,7 @@ final class Receives implements AutoCloseable {
             }
             call.exchange.execute(
                 () -> {
-                  if (ticket == null && claim()) {
+                  if (!isPopping && claim()) {
                     answerNothing();
                   }
                 });
@@ -199,6 +200,7 @@ final class Receives implements AutoCloseable {
           engine.pop(
               PopRequest.ofMessages(call.tenant, queueName, batch, leftMs, leaseId, caller, terms));
       ticket = started;
+      isPopping = true;
       // On the engine's thread, which gives up its own share right afterwards.
       var _ = started.result().thenAccept(result -> share.resize(result.sharedBytes()));
       if (leftMs > 0) {
@@ -311,7 +313,7 @@ final class Receives implements AutoCloseable {
 
     private void fail(RuntimeException failure) {
       if (Call.isTemporary(failure) && !call.isRetriedForClient()) {
-        ticket = null;
+        isPopping = false;
         holdFor(0);
       } else if (claim()) {
         giveBack();

@@ -319,6 +319,13 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
+  void aReceiveEndsEmptyWhileNoTermServes() {
+    try (var api = new ApiFixture(new FixtureEngine(), true)) {
+      assertEquals(NONE, new SqsClient(api, protocol).bodies(Q, ""));
+    }
+  }
+
+  @Test
   void aStandbyHasTheOwnerAnswerInItsName() {
     var engine = new FixtureEngine();
     engine.role = Engine.Role.STANDBY;
