@@ -2,11 +2,13 @@ package dev.queencell.broker;
 
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Json;
@@ -28,6 +30,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import tools.jackson.databind.JsonNode;
 
 /** An API on an engine, and a client that speaks to it in few words. */
@@ -143,13 +146,24 @@ public final class ApiFixture implements AutoCloseable {
 
   /** The real engine, once it owns the database. */
   public static OwnerEngine engineOn(TestDatabase database) {
+    return engineOn(database, UnaryOperator.identity());
+  }
+
+  /** The same on a host of the test's, with a retention that looks ten times a second. */
+  public static OwnerEngine engineOn(TestDatabase database, SkippingHost host) {
+    return engineOn(
+        database, config -> config.with(host).with(new RetentionConfig(100, 1_000, 30, 30)));
+  }
+
+  private static OwnerEngine engineOn(TestDatabase database, UnaryOperator<EngineConfig> settings) {
     var engine =
         OwnerEngine.open(
-            new EngineConfig(
-                new Database(database.jdbcUrl(), database.user(), database.password()),
-                OWN_URL,
-                8 << 20,
-                8 << 20));
+            settings.apply(
+                new EngineConfig(
+                    new Database(database.jdbcUrl(), database.user(), database.password()),
+                    OWN_URL,
+                    8 << 20,
+                    8 << 20)));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     return engine;
   }

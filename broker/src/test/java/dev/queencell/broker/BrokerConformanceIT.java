@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -17,6 +18,7 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -39,6 +41,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class BrokerConformanceIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
+  private static final SkippingHost HOST = new SkippingHost();
+
   private static OwnerEngine engine;
   private static ApiFixture api;
 
@@ -50,7 +54,7 @@ class BrokerConformanceIT {
 
   @BeforeAll
   static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
+    engine = ApiFixture.engineOn(DATABASE, HOST);
     api = new ApiFixture(engine, true);
   }
 
@@ -394,13 +398,18 @@ class BrokerConformanceIT {
 
   /** Pops again and again until something comes: a lease has to run out first. */
   private List<Message> popWhenItComes(String query) {
-    return Await.value("a redelivery", () -> client.pop(queue, query), got -> !got.isEmpty());
+    return Await.value("a redelivery", () -> popASecondLater(query), got -> !got.isEmpty());
+  }
+
+  private List<Message> popASecondLater(String query) {
+    HOST.skip(engine, Duration.ofSeconds(1));
+    return client.pop(queue, query);
   }
 
   private List<Message> popUntilAll(String... texts) {
     return Await.value(
         "all of " + List.of(texts),
-        () -> client.pop(queue, "batch=10&leaseSeconds=1"),
+        () -> popASecondLater("batch=10&leaseSeconds=1"),
         got -> texts(got).equals(List.of(texts)));
   }
 

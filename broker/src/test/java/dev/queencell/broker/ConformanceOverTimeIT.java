@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -38,6 +40,8 @@ class ConformanceOverTimeIT {
   private static final String READERS = "consumerGroup=g&subscriptionMode=all";
   private static final String ALL = "subscriptionMode=all&batch=10";
 
+  private static final SkippingHost HOST = new SkippingHost();
+
   @TempDir static Path spool;
 
   private static OwnerEngine engine;
@@ -49,7 +53,7 @@ class ConformanceOverTimeIT {
 
   @BeforeAll
   static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
+    engine = ApiFixture.engineOn(DATABASE, HOST);
     api = new ApiFixture(engine, new GatesFixture(engine, spool));
   }
 
@@ -76,6 +80,7 @@ class ConformanceOverTimeIT {
     var pop = "consumerGroup=g&autoAck=true&";
     assertEquals(List.of("1"), texts(client.pop(queue, pop + "subscriptionMode=all&batch=1")));
     client.configure(queue, "{\"retentionEnabled\":true,\"retentionSeconds\":1}");
+    HOST.skip(engine, Duration.ofSeconds(1));
     Await.until("retention has emptied the partition", () -> total() == 0);
     assertEquals(List.of(), client.pop(queue, pop + ALL));
     assertEquals(3, place("g").get("totalConsumed").intValue());
@@ -188,9 +193,10 @@ class ConformanceOverTimeIT {
     pushDelayed("late", 3600);
     assertEquals(List.of(), client.pop(queue, READERS));
     var lagging = "/api/v1/consumer-groups/lagging?minLagSeconds=2";
-    Await.until(
-        "what is not delayed lags", () -> client.get(lagging).body().contains(queue + "-clock"));
+    HOST.skip(engine, Duration.ofSeconds(3));
+    assertTrue(client.get(lagging).body().contains(queue + "-clock"));
     assertFalse(client.get(lagging).body().contains(queue + "-delay"));
+    HOST.skip(engine, Duration.ofSeconds(4));
     var got = client.pop(queue, READERS + "&wait=true&timeout=60000");
     assertEquals(List.of("soon"), texts(got));
     client.configure(queue, "{\"retentionEnabled\":true,\"retentionSeconds\":60}");

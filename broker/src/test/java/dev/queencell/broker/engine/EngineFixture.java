@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.Simulation;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -37,9 +38,9 @@ final class EngineFixture implements AutoCloseable {
   private final long tailCacheBytes;
   private final long dedupBytes;
   private final RetentionConfig retention;
+  private final SkippingHost host = new SkippingHost();
   Neighbour neighbour = new Neighbour(() -> this.engine);
   OwnerEngine engine;
-  PaceConfig pace = PaceConfig.DEFAULT;
 
   EngineFixture(TestDatabase database, long tailCacheBytes) {
     this(database, tailCacheBytes, RetentionConfig.DEFAULTS);
@@ -81,9 +82,18 @@ final class EngineFixture implements AutoCloseable {
     return new EngineFixture(simulation);
   }
 
-  /** Lets a simulated engine's time pass. */
+  /** Lets the engine's time pass at once. On PostgreSQL, retention follows in its own time. */
   void pass(long millis) {
-    simulation.pass(Duration.ofMillis(millis));
+    if (simulation == null) {
+      host.skip(engine, Duration.ofMillis(millis));
+    } else {
+      simulation.pass(Duration.ofMillis(millis));
+    }
+  }
+
+  /** The engine's wall time. */
+  Instant now() {
+    return simulation == null ? host.instant() : simulation.clock().instant();
   }
 
   void start() {
@@ -95,7 +105,7 @@ final class EngineFixture implements AutoCloseable {
                     tailCacheBytes,
                     dedupBytes)
                 .with(retention)
-                .with(pace));
+                .with(host));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
   }
 

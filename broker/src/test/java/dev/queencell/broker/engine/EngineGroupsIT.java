@@ -13,7 +13,8 @@ import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,18 +25,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class EngineGroupsIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
-  private EngineFixture cell;
+  private static EngineFixture cell;
   private String queue;
 
-  @BeforeEach
-  void open(org.junit.jupiter.api.TestInfo test) {
-    queue = test.getTestMethod().orElseThrow().getName();
+  @BeforeAll
+  static void open() {
     // So small that what is old is read back from PostgreSQL.
     cell = new EngineFixture(DATABASE, 100);
   }
 
-  @AfterEach
-  void close() {
+  @BeforeEach
+  void name(org.junit.jupiter.api.TestInfo test) {
+    queue = test.getTestMethod().orElseThrow().getName();
+  }
+
+  @AfterAll
+  static void close() {
     cell.close();
   }
 

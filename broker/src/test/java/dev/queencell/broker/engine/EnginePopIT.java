@@ -17,7 +17,8 @@ import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
@@ -33,17 +34,21 @@ import tools.jackson.databind.node.ObjectNode;
 class EnginePopIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
-  private EngineFixture cell;
+  private static EngineFixture cell;
   private String queue;
 
-  @BeforeEach
-  void open(TestInfo test) {
-    queue = test.getTestMethod().orElseThrow().getName();
+  @BeforeAll
+  static void open() {
     cell = new EngineFixture(DATABASE, 100);
   }
 
-  @AfterEach
-  void close() {
+  @BeforeEach
+  void name(TestInfo test) {
+    queue = test.getTestMethod().orElseThrow().getName();
+  }
+
+  @AfterAll
+  static void close() {
     cell.close();
   }
 
@@ -147,6 +152,7 @@ class EnginePopIT {
     }
     assertEquals(List.of(), cell.pop(conflating(queue, 0)));
     configure("{\"delayedProcessing\":1}");
+    cell.pass(1_001);
     var got = cell.pop(conflating(queue, 60_000));
     assertEquals(1, got.size());
     assertTrue(got.getFirst().text().startsWith("m"), got.toString());
@@ -225,6 +231,7 @@ class EnginePopIT {
     assertEquals(1, fewest, "the acknowledgement alone");
     cell.push(queue, "p", "kept");
     assertEquals(List.of("kept"), texts(cell.pop(queue, 1)));
+    cell.pass(500);
     Await.until("the lease has been written", () -> leases() == 1);
     cell.restart();
     assertEquals(List.of(), cell.pop(queue, 1));

@@ -23,7 +23,6 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -174,6 +173,8 @@ class EngineRestartIT {
 
   private static List<Got> popWhenItComes(String queue, int batch, int leaseSeconds)
       throws Exception {
+    // Ends a lease of a second.
+    cell.pass(1_000);
     var group = PopRequest.QUEUE_MODE;
     return cell.pop(
         PopRequests.plain(
@@ -277,7 +278,7 @@ class EngineRestartIT {
     cell.restart();
     var renewed = cell.engine.extend(TENANT, got.leaseId(), 1);
     assertEquals(1, renewed.renewed());
-    var latest = Instant.now().plusSeconds(Limits.LEASE_SECONDS_MAX);
+    var latest = cell.now().plusSeconds(Limits.LEASE_SECONDS_MAX);
     assertTrue(renewed.expiresAt().isBefore(latest), renewed.toString());
   }
 

@@ -38,17 +38,20 @@ class IdleCellIT {
 
   @Test
   void anIdleCellOfTenThousandQueuesWritesNothing() throws Exception {
+    var host = new SkippingHost();
     try (var postgres = PostgresServer.disposable();
         var engine =
             OwnerEngine.open(
                 new EngineConfig(
-                    new Database(
-                        postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
-                    "http://127.0.0.1:1",
-                    1 << 20,
-                    1 << 20))) {
+                        new Database(
+                            postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
+                        "http://127.0.0.1:1",
+                        1 << 20,
+                        1 << 20)
+                    .with(host))) {
       Await.until("the engine owns", () -> engine.role() == Engine.Role.OWNER);
       fill(engine);
+      host.skip(engine, Duration.ofMinutes(1));
       try (var connection = postgres.dataSource("postgres").getConnection()) {
         Await.until(
             "the checkpoint and the minute are written", SETTLED_MAX, () -> isSettled(connection));

@@ -330,9 +330,7 @@ final class ModelHistory implements Simulation.Listener {
     held.clear();
     var options = Json.object().put("retentionEnabled", true).put("retentionSeconds", 1);
     cell.engine.configure(TENANT, queue, null, null, options, false);
-    if (simulation != null) {
-      pass(1_001);
-    }
+    pass(1_001);
     Await.until(
         "everything is gone",
         () -> cell.engine.queue(TENANT, queue, null).orElseThrow().retained() == 0);

@@ -51,6 +51,8 @@ class RetentionIT {
       }
     }
     cell.engine.configure(TENANT, queue, null, null, node, false);
+    // The shortest age that an option can name.
+    cell.pass(1_001);
   }
 
   private static QueueView view(String queue) {

@@ -59,10 +59,9 @@ class PopWaitingIT extends PopsOverHttp {
 
   @Test
   void aDelayedMessageComesToAParkedPopByItself() {
-    client.configure(queue, "{\"delayedProcessing\":1}");
-    long before = System.nanoTime();
+    client.configure(queue, "{\"delayedProcessing\":600}");
     client.push(queue, "p", "1");
-    assertEquals(List.of("1"), popDelayed(before, 1000));
+    assertEquals(List.of("1"), popAfterTenMinutes());
   }
 
   @Test
@@ -101,14 +100,13 @@ class PopWaitingIT extends PopsOverHttp {
     var body = Json.object();
     var items = body.putArray("items");
     items.addObject().put("queue", queue).put("payload", "now");
-    items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 5);
+    items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 600);
     items.addObject().put("queue", queue).put("payload", "behind");
-    long before = System.nanoTime();
     assertEquals(201, client.post("/api/v1/push", body).status());
     var now = popAnswer(GROUP + "&batch=10");
     assertEquals(List.of("now"), data(now));
     ackAs(now.get("messages").get(0), "completed");
-    assertEquals(List.of("later", "behind"), popDelayed(before, 5000));
+    assertEquals(List.of("later", "behind"), popAfterTenMinutes());
     items.addObject().put("queue", queue).put("payload", 1).put("delaySeconds", -1);
     assertEquals(400, client.post("/api/v1/push", body).status());
   }

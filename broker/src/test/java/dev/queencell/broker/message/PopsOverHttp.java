@@ -2,12 +2,13 @@ package dev.queencell.broker.message;
 
 import static dev.queencell.broker.WireClient.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,10 +35,9 @@ import tools.jackson.databind.JsonNode;
 abstract class PopsOverHttp {
   static final String GROUP = "consumerGroup=g&subscriptionMode=all";
 
-  /** The broker counts delays on the clock of its commits. */
-  private static final long CLOCK_SLACK_MS = 100;
-
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  private static final SkippingHost HOST = new SkippingHost();
 
   static OwnerEngine engine;
   static ApiFixture api;
@@ -47,7 +48,7 @@ abstract class PopsOverHttp {
 
   @BeforeAll
   static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
+    engine = ApiFixture.engineOn(DATABASE, HOST);
     api = new ApiFixture(engine, true);
   }
 
@@ -100,15 +101,22 @@ abstract class PopsOverHttp {
         .getFirst();
   }
 
-  private static Duration since(long nanoTime) {
-    return Duration.ofNanos(System.nanoTime() - nanoTime);
+  /** Lets the broker's time pass at once. */
+  static void skip(long seconds) {
+    HOST.skip(engine, Duration.ofSeconds(seconds));
   }
 
-  /** What a waiting pop gets, which a delay that began after an instant has to hold back. */
-  List<String> popDelayed(long beforeNanos, long delayMs) {
-    var got = texts(client.pop(queue, GROUP + "&wait=true&timeout=60000"));
-    long waitedMs = since(beforeNanos).toMillis();
-    assertTrue(waitedMs >= delayMs - CLOCK_SLACK_MS, () -> got + " after " + waitedMs + " ms");
-    return got;
+  /** What a waiting pop gets at the end of a delay of ten minutes, and not a minute before. */
+  List<String> popAfterTenMinutes() {
+    skip(540);
+    var pop =
+        CompletableFuture.supplyAsync(
+            () -> client.pop(queue, GROUP + "&wait=true&timeout=120000"),
+            Thread::startVirtualThread);
+    Await.until("the pop is parked", () -> engine.stats().parkedConsumers() > 0);
+    skip(0);
+    assertFalse(pop.isDone());
+    skip(60);
+    return texts(pop.join());
   }
 }

@@ -23,15 +23,7 @@ class QueueEffectsIT extends PopsOverHttp {
     assertEquals("[\"ttl\"]", configured.get("enforced").toString());
     client.push(queue, "p", "old");
     client.push(queue, "p", "older");
-    client.push(queue + "-clock", "p", "1");
-    client.pop(queue + "-clock", GROUP);
-    Await.until(
-        "the messages are too old",
-        () ->
-            client
-                .get("/api/v1/consumer-groups/lagging?minLagSeconds=2")
-                .body()
-                .contains(queue + "-clock"));
+    skip(2);
     assertEquals(List.of(), client.pop(queue, GROUP));
     // Stepped over for good.
     client.configure(queue, "{\"ttl\":3000}");
@@ -48,11 +40,11 @@ class QueueEffectsIT extends PopsOverHttp {
     client.push(queue, "p", "1");
     ackAs(popAnswer(GROUP).get("messages").get(0), "failed");
     assertEquals(List.of("1"), data(popAnswer(GROUP + "&leaseSeconds=1")));
-    client.configure(queue, "{\"retryDelay\":1500}");
+    client.configure(queue, "{\"retryDelay\":600000}");
+    skip(1);
     var got = awaitOne(GROUP);
-    long before = System.nanoTime();
     ackAs(got.json(), "retry");
-    assertEquals(List.of("1"), popDelayed(before, 1500));
+    assertEquals(List.of("1"), popAfterTenMinutes());
   }
 
   @Test
@@ -113,6 +105,7 @@ class QueueEffectsIT extends PopsOverHttp {
     client.get("/api/v1/pop/queue/" + queue + "?" + GROUP);
     var other = "consumerGroup=h&subscriptionMode=all&batch=2&leaseSeconds=1";
     assertEquals(1, popAnswer(other).get("messages").get(0).get("deliveryAttempt").intValue());
+    skip(1);
     var again = awaitOne(other);
     assertEquals(2, again.attempt());
     var automatic = popAnswer("consumerGroup=i&subscriptionMode=all&autoAck=true");

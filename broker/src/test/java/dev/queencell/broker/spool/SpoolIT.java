@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
@@ -18,6 +20,7 @@ import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,10 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,18 +53,36 @@ class SpoolIT {
 
   private static final int PRODUCERS = 8;
 
+  private static PostgresServer postgres;
+  private static int databases;
+
+  private final SkippingHost host = new SkippingHost();
   @TempDir Path directory;
-  private PostgresServer postgres;
   private OwnerEngine engine;
   private ApiFixture api;
   private WireClient ann;
   private WireClient bob;
   private WireNeighbour neighbour;
 
-  @BeforeEach
-  void start() {
+  @BeforeAll
+  static void startPostgres() throws SQLException {
     postgres = PostgresServer.durable();
-    engine = open(postgres);
+    BrokerDatabase.migrate(postgres.dataSource("template1"));
+  }
+
+  @AfterAll
+  static void stopPostgres() {
+    postgres.close();
+  }
+
+  @BeforeEach
+  void start() throws SQLException {
+    var database = "spool" + databases++;
+    try (var connection = postgres.dataSource("postgres").getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute("CREATE DATABASE " + database);
+    }
+    engine = open(database);
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api = new ApiFixture(engine, new GatesFixture(engine, directory));
     ann = new WireClient(api, ANN);
@@ -71,16 +95,16 @@ class SpoolIT {
     neighbour.check(api);
     engine.close();
     api.close();
-    postgres.close();
   }
 
-  private static OwnerEngine open(PostgresServer postgres) {
+  private OwnerEngine open(String database) {
     return OwnerEngine.open(
         new EngineConfig(
-            new Database(postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
-            ApiFixture.OWN_URL,
-            1 << 20,
-            1 << 20));
+                new Database(postgres.jdbcUrl(database), PostgresServer.USER, postgres.password()),
+                ApiFixture.OWN_URL,
+                1 << 20,
+                1 << 20)
+            .with(host));
   }
 
   private void crash() {
@@ -110,7 +134,16 @@ class SpoolIT {
       assertEquals("buffered", status(bob.push("q", "p", "b" + i)));
     }
     assertEquals(40, pending());
-    var pop = ann.get("/api/v1/pop/queue/q");
+    var waiting =
+        CompletableFuture.supplyAsync(
+            () -> ann.get("/api/v1/pop/queue/q"), Thread::startVirtualThread);
+    Await.until(
+        "the pop has waited for long enough",
+        () -> {
+          host.skip(engine, Duration.ofSeconds(1));
+          return waiting.isDone();
+        });
+    var pop = waiting.join();
     assertEquals(503, pop.status());
     assertNotNull(pop.header("Retry-After"));
 
@@ -203,7 +236,8 @@ class SpoolIT {
                   }));
     }
     Await.until("some are stored", () -> answered.size() > 500);
-    postgres.kill9();
+    crash();
+    host.skip(engine, Duration.ofSeconds(26));
     // Each had a push under way at the crash: the one that is answered as buffered first.
     Await.until("everybody was told", DOUBT_DEADLINE, () -> bufferedBy.size() == PRODUCERS);
     producing.set(false);

@@ -68,6 +68,7 @@ public final class Simulation implements AutoCloseable {
 
   private long databaseBackNanos;
   private boolean held;
+  private boolean readsHeld;
   private boolean stepping;
 
   public Simulation(
@@ -129,6 +130,12 @@ public final class Simulation implements AutoCloseable {
     settle();
   }
 
+  /** Keeps cold reads from running, as a slow database would, or lets them run again. */
+  public synchronized void holdReads(boolean holds) {
+    readsHeld = holds;
+    workArrived();
+  }
+
   private synchronized void workArrived() {
     if (!held && !stepping) {
       settle();
@@ -155,7 +162,7 @@ public final class Simulation implements AutoCloseable {
         return beginTerm();
       }
       boolean writerHasWork = term.writer.idleNanos() == 0;
-      if (!host.reads.isEmpty() && (!writerHasWork || host.random.nextBoolean())) {
+      if (!readsHeld && !host.reads.isEmpty() && (!writerHasWork || host.random.nextBoolean())) {
         host.reads.remove().run();
         assertFalse(term.isOver(), "a cold read has failed; the log has the cause");
       } else if (writerHasWork) {

@@ -1,36 +1,35 @@
 package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.broker.writer.Simulation;
+import dev.queencell.http.Json;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Pops without a wait in a group that is polled far more often than messages come. */
+/**
+ * Pops that the writer holds: polls that come far more often than messages, and unfilled batches.
+ */
 @Timeout(120)
-class HeldPollsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
+class HeldPopsTest {
   @Test
   void theFirstHeldPollWhoseClientStaysGetsTheNextMessage() throws Exception {
     var polls = new ArrayList<PopTicket>();
-    try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
-      fixture.pace = new PaceConfig(1, 0, 600_000);
-      fixture.restart();
+    var pace = new PaceConfig(1, 0, 600_000);
+    var simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config.with(pace));
+    try (var fixture = EngineFixture.on(simulation)) {
       fixture.push("q", "a", "first");
       assertEquals(1, fixture.pop("q", 1).size());
       while (polls.size() < 3) {
+        simulation.hold();
         for (int i = 0; i < 1_000; i++) {
           polls.add(fixture.engine.pop(EngineFixture.request("q", null, PopRequest.QUEUE_MODE, 1)));
           polls.getLast().allowHold(true);
         }
-        // The second call is decided in a pass after that of the last poll.
-        fixture.engine.queues(EngineFixture.TENANT);
-        fixture.engine.queues(EngineFixture.TENANT);
+        simulation.release();
         polls.removeIf(poll -> poll.result().isDone());
       }
 
@@ -50,7 +49,7 @@ class HeldPollsIT {
 
   @Test
   void aPopWhoseWaitIsOverOnArrivalStillGetsTheBacklog() throws Exception {
-    try (var fixture = new EngineFixture(DATABASE, 1 << 20)) {
+    try (var fixture = EngineFixture.simulated(1 << 20)) {
       fixture.push("brief", "a", "there");
       var request =
           PopRequests.plain(
@@ -69,6 +68,38 @@ class HeldPollsIT {
               null);
 
       assertEquals(List.of("there"), EngineFixture.texts(fixture.pop(request)));
+    }
+  }
+
+  @Test
+  void aHoldThatASlowCommitOutlastsEndsWithWhatIsThere() throws Exception {
+    try (var cell = EngineFixture.simulated(1 << 20)) {
+      var options = Json.object().put("minPopWaitTime", 60_000);
+      cell.engine.configure(EngineFixture.TENANT, "held", "", "", options, false);
+      cell.push("held", "p", "1");
+      var request =
+          PopRequests.plain(
+              EngineFixture.TENANT,
+              "held",
+              null,
+              null,
+              null,
+              "g",
+              3,
+              1,
+              false,
+              1_000,
+              0,
+              false,
+              null);
+      var pop = cell.engine.pop(request).result();
+      assertFalse(pop.isDone());
+
+      // The writer sees neither the end of the hold nor that of the wait in time.
+      cell.simulation.clock().advance(2_000_000_000L);
+      cell.pass(10);
+
+      assertEquals(List.of("1"), EngineFixture.texts(EngineFixture.got(pop.get())));
     }
   }
 }

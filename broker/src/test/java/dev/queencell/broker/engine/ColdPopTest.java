@@ -3,11 +3,9 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
-import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -18,16 +16,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Pops over partitions whose messages all have to be read back are as full as if they were in
  * memory. A second tenant has the same partitions, of which nothing may come.
  */
 @Timeout(120)
-class ColdPopIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
+class ColdPopTest {
   private static final int PARTITIONS = 30;
   private static final int EACH = 3;
 
@@ -36,7 +31,7 @@ class ColdPopIT {
 
   @BeforeAll
   static void open() {
-    cell = new EngineFixture(DATABASE, 100);
+    cell = EngineFixture.simulated(100);
   }
 
   @AfterAll

@@ -5,10 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.Json;
-import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,13 +14,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Consumers that wait for whichever queue of a namespace gets something first. */
 @Timeout(120)
-class DiscoveryPopsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
+class DiscoveryPopsTest {
   private static final int WAIT_MS = 60_000;
   private static final int CACHE_BYTES = 1 << 20;
 
@@ -31,7 +25,7 @@ class DiscoveryPopsIT {
 
   @BeforeAll
   static void open() {
-    cell = new EngineFixture(DATABASE, CACHE_BYTES);
+    cell = EngineFixture.simulated(CACHE_BYTES);
   }
 
   @AfterAll
@@ -80,17 +74,13 @@ class DiscoveryPopsIT {
   void aPopIsAnsweredThoughTheQueueThatIsReadForItIsMovedAway() throws Exception {
     cell.push("leaves.x", "p", "x".repeat(50));
     cell.push("fills", "p", "y".repeat(CACHE_BYTES));
-    PopTicket pop;
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      connection.setAutoCommit(false);
-      statement.execute("LOCK TABLE queen.segments IN ACCESS EXCLUSIVE MODE");
-      long before = cell.engine.stats().coldReads();
-      pop = cell.engine.pop(request("leaves", "g", 0));
-      Await.until("a read", () -> cell.engine.stats().coldReads() > before);
-      cell.engine.configure(TENANT, "leaves.x", "elsewhere", "", Json.object(), false);
-      connection.rollback();
-    }
+    long before = cell.engine.stats().coldReads();
+    cell.simulation.holdReads(true);
+    var pop = cell.engine.pop(request("leaves", "g", 0));
+    cell.engine.configure(TENANT, "leaves.x", "elsewhere", "", Json.object(), false);
+    assertEquals(before, cell.engine.stats().coldReads());
+    cell.simulation.holdReads(false);
+    assertTrue(cell.engine.stats().coldReads() > before);
     assertEquals(List.of(), texts(pop.result()));
   }
 
@@ -114,34 +104,6 @@ class DiscoveryPopsIT {
     assertEquals(List.of("third"), texts(waiting.get(3)));
   }
 
-  @Test
-  void whatAMessageCostsDoesNotGrowWithThoseWhoWaitForOthers() throws Exception {
-    int queues = 500;
-    int consumers = 500;
-    for (int i = 0; i < queues; i++) {
-      cell.push("many.q" + i, "p", "before");
-    }
-    var waiting = new ArrayList<PopTicket>();
-    for (int i = 0; i < consumers; i++) {
-      waiting.add(park("many", "g" + i % 2));
-    }
-    // Every queue gives its message to a consumer of each group; what is left waits.
-    for (int i = 0; i < 2 * queues; i++) {
-      assertEquals(List.of("before"), texts(waiting.get(i).result()));
-      waiting.add(park("many", "g" + i % 2));
-    }
-    // Twice, since a first time loads classes.
-    for (int round = 0; round < 2; round++) {
-      long before = WriterThreads.allocatedBytes();
-      cell.push("many.new" + round, "p", "now");
-      cell.push("many.q7", "round" + round, "now");
-      long allocated = WriterThreads.allocatedBytes() - before;
-      System.out.printf("%,d bytes beside %,d consumers%n", allocated, consumers);
-      assertTrue(round == 0 || allocated < 800L * consumers, "bytes: " + allocated);
-    }
-    waiting.forEach(PopTicket::cancel);
-  }
-
   /** Queues 1 and 3 have the higher priority. */
   @Test
   void popsThatComeTogetherAreServedByPriority() throws Exception {
@@ -150,12 +112,12 @@ class DiscoveryPopsIT {
       cell.engine.configure(TENANT, "ranked.q" + i, "ranked", "", options, false);
       cell.push("ranked.q" + i, "p", i % 2 == 1 ? "high" : "low");
     }
-    var burst = cell.engine.burst();
+    cell.simulation.hold();
     var pops = new ArrayList<PopTicket>();
     for (int i = 0; i < 6; i++) {
       pops.add(cell.engine.pop(request("ranked", "g", 0)));
     }
-    burst.run();
+    cell.simulation.release();
     var served = new ArrayList<String>();
     for (var pop : pops) {
       served.add(String.join(",", texts(pop.result())));

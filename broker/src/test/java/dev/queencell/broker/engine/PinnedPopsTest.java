@@ -3,12 +3,8 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.Json;
-import dev.queencell.testsupport.TestDatabase;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -18,15 +14,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Consumers that wait for one partition each: whatever gives it something to deliver wakes them.
  */
 @Timeout(120)
-class PinnedPopsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
+class PinnedPopsTest {
   private static final String PARTITION = "mine";
   private static final int WAIT_MS = 60_000;
   private static final int LEASE_SECONDS = 300;
@@ -37,7 +30,7 @@ class PinnedPopsIT {
   @BeforeAll
   static void open() {
     // Room for next to nothing: what is delivered twice is read back.
-    cell = new EngineFixture(DATABASE, 100);
+    cell = EngineFixture.simulated(100);
   }
 
   @AfterAll
@@ -78,6 +71,14 @@ class PinnedPopsIT {
     assertEquals(List.of(text), EngineFixture.texts(got(pop)));
   }
 
+  private static void assertBringsAfterASecond(String text, CompletableFuture<PopResult> pop)
+      throws Exception {
+    cell.pass(999);
+    assertFalse(pop.isDone());
+    cell.pass(2);
+    assertBrings(text, pop);
+  }
+
   @Test
   void aPushToAPartitionThatIsNewOrNot() throws Exception {
     var first = park(PARTITION, LEASE_SECONDS);
@@ -116,16 +117,7 @@ class PinnedPopsIT {
   void aLeaseThatExpires() throws Exception {
     cell.push(queue, PARTITION, "a");
     assertBrings("a", park(PARTITION, 1));
-    assertBrings("a", park(PARTITION, LEASE_SECONDS));
-  }
-
-  @Test
-  void aCursorThatIsMovedBack() throws Exception {
-    cell.push(queue, PARTITION, "a");
-    cell.ackAll(got(park(PARTITION, LEASE_SECONDS)));
-    var waiting = park(PARTITION, LEASE_SECONDS);
-    cell.groups().seek(TENANT, PopRequest.QUEUE_MODE, queue, PARTITION, Instant.EPOCH);
-    assertBrings("a", waiting);
+    assertBringsAfterASecond("a", park(PARTITION, LEASE_SECONDS));
   }
 
   @Test
@@ -133,24 +125,6 @@ class PinnedPopsIT {
     cell.engine.configure(
         TENANT, queue, null, null, Json.object().put("delayedProcessing", 1), false);
     cell.push(queue, PARTITION, "a");
-    assertBrings("a", park(PARTITION, LEASE_SECONDS));
-  }
-
-  @Test
-  void onlyTheConsumersOfAPartitionAreLookedAtWhenItGetsAMessage() throws Exception {
-    int others = 10_000;
-    for (int i = 0; i < others; i++) {
-      var _ = park("other" + i, LEASE_SECONDS);
-    }
-    // Twice, since a first time loads classes.
-    for (int round = 0; round < 2; round++) {
-      long before = WriterThreads.allocatedBytes();
-      var waiting = park(PARTITION, LEASE_SECONDS);
-      cell.push(queue, PARTITION, "a");
-      cell.ackAll(got(waiting));
-      long allocated = WriterThreads.allocatedBytes() - before;
-      System.out.printf("%,d bytes beside %,d waiting consumers%n", allocated, others);
-      assertTrue(round == 0 || allocated < 20L * others, "bytes: " + allocated);
-    }
+    assertBringsAfterASecond("a", park(PARTITION, LEASE_SECONDS));
   }
 }

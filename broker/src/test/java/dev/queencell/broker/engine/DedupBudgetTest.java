@@ -4,13 +4,11 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.Simulation;
 import dev.queencell.http.Json;
-import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,13 +20,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Deduplication with memory for a handful of keys, and for ids that the broker minted itself. */
 @Timeout(120)
-class DedupBudgetIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
+class DedupBudgetTest {
   private static final int KEYS_IN_MEMORY = 8;
   private static final int KEYS = 60;
   private static final int PARTITIONS = 3;
@@ -38,7 +33,9 @@ class DedupBudgetIT {
 
   @BeforeAll
   static void open() {
-    cell = new EngineFixture(DATABASE, 1 << 20, KEYS_IN_MEMORY * DedupWindow.ENTRY_BYTES);
+    cell =
+        EngineFixture.on(
+            new Simulation(1, 1 << 20, KEYS_IN_MEMORY * DedupWindow.ENTRY_BYTES, config -> config));
   }
 
   @AfterAll
@@ -49,7 +46,7 @@ class DedupBudgetIT {
   @Test
   void windowsLargerThanTheBudgetGiveTheVerdictsOfAMap() {
     long seed = System.nanoTime();
-    System.out.println("DedupBudgetIT seed " + seed);
+    System.out.println("DedupBudgetTest seed " + seed);
     var random = new Random(seed);
     Map<String, UUID> stored = new HashMap<>();
     for (int push = 0; push < PUSHES; push++) {
@@ -120,17 +117,13 @@ class DedupBudgetIT {
     var options = Json.object().put("dedupWindowSeconds", 1);
     cell.engine.configure(TENANT, "skips", null, null, options, false);
     var old = cell.pushWithId("skips", "p", "old", "a");
-    var clock = cell.engine.calls().term();
-    long pushedMicros = clock.nowMicros();
-    Await.until("the key has left the window", () -> clock.nowMicros() > pushedMicros + 1_100_000);
+    cell.pass(1_100);
     var many =
         IntStream.range(0, KEYS)
             .mapToObj(i -> new PushItem("skips", "p", Slice.utf8("k" + i), null, Slice.utf8("1")))
             .toList();
-    Await.until(
-        "the index has found a duplicate",
-        () -> cell.engine.push(TENANT, many).getFirst().status() == Status.DUPLICATE);
-
+    assertEquals(Status.QUEUED, cell.engine.push(TENANT, many).getFirst().status());
+    assertEquals(Status.DUPLICATE, cell.engine.push(TENANT, many).getFirst().status());
     options.put("dedupWindowSeconds", 3600);
     cell.engine.configure(TENANT, "skips", null, null, options, false);
 
