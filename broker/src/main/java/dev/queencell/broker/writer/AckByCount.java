@@ -40,7 +40,7 @@ record AckByCount(StreamAck ack) {
     var lease = cursor.lease;
     // A lease that was loaded does not know its completed messages.
     return lease.find(key, cursor.committed) < 0
-        && (lease.popNanos == 0 || lease.find(key, -1) >= 0);
+        && (lease.popNumber == 0 || lease.find(key, -1) >= 0);
   }
 
   private SpanCursor held(Partition partition) {

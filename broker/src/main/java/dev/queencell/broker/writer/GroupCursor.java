@@ -211,9 +211,9 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   /**
    * Ends a lease whose answer never reached its consumer, so that no attempt is counted.
    *
-   * @param popNanos when the pop came, since pops may share a lease id; 0 for any pop
+   * @param popNumber the number of the pop, since pops may share a lease id; 0 for any pop
    */
-  abstract void giveBack(Deliveries delivery, UUID leaseId, long popNanos);
+  abstract void giveBack(Deliveries delivery, UUID leaseId, long popNumber);
 
   // People and retention.
 

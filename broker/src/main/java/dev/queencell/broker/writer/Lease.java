@@ -35,10 +35,10 @@ final class Lease {
   boolean unwritten;
 
   /**
-   * When the pop came that it was given to, which tells pops apart that name the same lease; 0 for
-   * one that was loaded.
+   * The number of the pop that it was given to, since pops may name the same lease; 0 for one that
+   * was loaded.
    */
-  long popNanos;
+  long popNumber;
 
   private long[] keys;
   private long[] offsets;

@@ -120,7 +120,7 @@ final class Leases {
 
   /** Releases what was leased to a pop whose answer never reached its consumer. */
   void giveBack(PopWork pop, UUID leaseId) {
-    held(pop.tenant, leaseId).forEach(cursor -> cursor.giveBack(delivery, leaseId, pop.cameNanos));
+    held(pop.tenant, leaseId).forEach(cursor -> cursor.giveBack(delivery, leaseId, pop.number));
   }
 
   /** Releases the leases of an id that a pop repeats: the first answer was lost. */

@@ -295,9 +295,9 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   @Override
-  void giveBack(Deliveries delivery, UUID leaseId, long popNanos) {
+  void giveBack(Deliveries delivery, UUID leaseId, long popNumber) {
     for (var message : open.of(leaseId)) {
-      if (popNanos == 0 || message.popNanos == 0 || message.popNanos == popNanos) {
+      if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
         message.deliveries = Math.max(0, message.deliveries - 1);
         place(delivery, message, State.VISIBLE, null, delivery.nowMicros());
       }

@@ -297,7 +297,7 @@ final class MessageOffer implements PopClaims.Offer {
     long due = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
     message.leasedAtMicros = now;
     message.holder = claims.pop.request.caller();
-    message.popNanos = claims.pop.cameNanos;
+    message.popNumber = claims.pop.number;
     message.leaseSize = claims.messages();
     if (isNew) {
       message.state = State.LEASED;

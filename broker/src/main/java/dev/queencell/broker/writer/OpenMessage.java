@@ -50,10 +50,10 @@ final class OpenMessage {
   /** Leases in a row that have expired. In memory only, like the following fields. */
   int unanswered;
 
-  /** Who popped, and when that pop came; null and 0 for a lease that was loaded. */
+  /** Who popped, and the number of that pop; null and 0 for a lease that was loaded. */
   Caller holder;
 
-  long popNanos;
+  long popNumber;
 
   /** The messages that the pop took in all; 0 for unknown, -1 after a change of the deadline. */
   int leaseSize;

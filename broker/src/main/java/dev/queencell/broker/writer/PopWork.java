@@ -11,6 +11,7 @@ import dev.queencell.http.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -20,6 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
 final class PopWork extends Work implements PopTicket {
   /** How long before the client's own deadline a long poll is answered. */
   private static final long ANSWER_EARLY_NANOS = 10_000_000;
+
+  private static final AtomicLong NUMBERS = new AtomicLong();
 
   /** Connects a pop to whichever term serves. */
   interface Calls {
@@ -49,6 +52,10 @@ final class PopWork extends Work implements PopTicket {
   }
 
   final PopRequest request;
+
+  /** Tells pops apart that name the same lease; from 1. Two pops may come at the same instant. */
+  final long number = NUMBERS.incrementAndGet();
+
   final long cameNanos;
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();

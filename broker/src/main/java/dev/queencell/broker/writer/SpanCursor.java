@@ -138,8 +138,8 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  void giveBack(Deliveries delivery, UUID leaseId, long popNanos) {
-    if (popNanos == 0 || lease.popNanos == 0 || lease.popNanos == popNanos) {
+  void giveBack(Deliveries delivery, UUID leaseId, long popNumber) {
+    if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
       attempts = Math.max(0, attempts - 1);
       endLease(delivery, leaseId);
     }

@@ -194,7 +194,7 @@ final class SpanOffer implements PopClaims.Offer {
               claims.leaseId,
               last,
               claims.nanoTime + Math.max(1, claims.leaseSeconds(cursor)) * NANOS_PER_SECOND);
-      cursor.lease.popNanos = pop.cameNanos;
+      cursor.lease.popNumber = pop.number;
       cursor.lease.holder = pop.request.caller();
       cursor.lease.index(runs);
       durable = !cursor.partition.queue.options.relaxesLeases();
