@@ -184,8 +184,9 @@ final class SpanOffer implements PopClaims.Offer {
       if (cursor.attemptBase == start) {
         attempt = Math.max(1, cursor.attempts + 1);
       } else {
-        // Expired leases of a deleted message don't count against the next message.
+        // Expired leases and failures of a deleted message don't count against the next message.
         cursor.unanswered = 0;
+        cursor.retries = start > cursor.committed + 1 ? 0 : cursor.retries;
       }
       cursor.attempts = attempt;
       cursor.attemptBase = start;

@@ -206,6 +206,20 @@ class EngineRulesTest {
   }
 
   @Test
+  void failuresOfAMessageThatRetentionTookDoNotCountAgainstTheNext() throws Exception {
+    var options =
+        JsonNodeFactory.instance.objectNode().put("retryLimit", 1).put("maxWaitTimeSeconds", 10);
+    cell.engine.configure(TENANT, "heir", null, null, options, false);
+    cell.push("heir", "p", "old");
+    assertFalse(cell.ack(cell.pop("heir", 1).getFirst(), AckStatus.FAILED).deadLettered());
+    cell.pass(10_001);
+    cell.push("heir", "p", "new");
+
+    assertFalse(cell.ack(cell.pop("heir", 1).getFirst(), AckStatus.FAILED).deadLettered());
+    assertTrue(cell.ack(cell.pop("heir", 1).getFirst(), AckStatus.FAILED).deadLettered());
+  }
+
+  @Test
   void anAcknowledgementWithoutALeaseSucceeds() throws Exception {
     cell.push("leaseless", "p", "a", "b");
     var got = cell.pop("leaseless", 1);

@@ -95,6 +95,7 @@ final class ReferenceModel {
     int from = Math.max(cursor.committed + 1, partitions.get(partition).first);
     cursor.attempts = cursor.attemptBase == from ? cursor.attempts + 1 : 1;
     cursor.unanswered = cursor.attemptBase == from ? cursor.unanswered : 0;
+    cursor.retries = cursor.attemptBase != from && from > cursor.committed + 1 ? 0 : cursor.retries;
     cursor.attemptBase = from;
     cursor.lease = lease;
     cursor.deadlineMs = nowMs;
