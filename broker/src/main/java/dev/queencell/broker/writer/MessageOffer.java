@@ -74,7 +74,9 @@ final class MessageOffer implements PopClaims.Offer {
     }
     var end = addReturned();
     tooOld.forEach(message -> cursor.close(delivery, message));
-    if (end == End.EXHAUSTED && cursor.admitsNew()) {
+    // Pops of one partition come here also when it is not ready, and must not read it in turns.
+    boolean newOnesWait = cursor.starved || cursor.headDueMicros != 0;
+    if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
       end = addNew();
     }
     if (end == End.READING) {

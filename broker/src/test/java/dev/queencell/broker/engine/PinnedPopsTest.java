@@ -127,4 +127,22 @@ class PinnedPopsTest {
     cell.push(queue, PARTITION, "a");
     assertBringsAfterASecond("a", park(PARTITION, LEASE_SECONDS));
   }
+
+  @Test
+  void popsThatWaitForADelayedMessageDoNotReadItAgainAndAgain() throws Exception {
+    var options = Json.object().put("delivery", "ordered").put("delayedProcessing", 1);
+    cell.engine.configure(TENANT, queue, null, null, options, false);
+    cell.push(queue, PARTITION, "a");
+    // The read brings this one too, which then takes the first one's place in the cache.
+    cell.push(queue, PARTITION, "b");
+    var first = park(PARTITION, LEASE_SECONDS);
+    long reads = cell.engine.stats().coldReads();
+
+    var second = park(PARTITION, LEASE_SECONDS);
+
+    assertEquals(reads, cell.engine.stats().coldReads());
+    cell.pass(1_001);
+    assertEquals(List.of("a", "b"), EngineFixture.texts(got(first)));
+    assertFalse(second.isDone());
+  }
 }
