@@ -12,7 +12,9 @@ import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,7 +57,7 @@ final class ColdReader {
 
   private final List<Runnable> afterCommit = new ArrayList<>();
   private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
-  private final Set<WantedId> unansweredIds = ConcurrentHashMap.newKeySet();
+  private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
   private final Turns turns;
 
   /** Reads whose turn comes after the term's end are dropped. */
@@ -360,7 +362,7 @@ final class ColdReader {
 
   /** Closes the session, after the writer's thread has ended. */
   void close() {
-    unansweredIds.forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
+    List.copyOf(unansweredIds).forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
     fetchedShares.values().forEach(Share::close);
     executor.execute(
         () -> {

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.rule.DedupWindow;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -28,7 +27,7 @@ final class DedupBudget {
   private final ObjLongConsumer<Partition> forgot;
   private final LinkedHashSet<Partition> byUse = new LinkedHashSet<>();
   private final LinkedHashSet<Partition> large = new LinkedHashSet<>();
-  private final Set<Partition> crowded = new HashSet<>();
+  private final Set<Partition> crowded = new LinkedHashSet<>();
   private long bytes;
 
   /**

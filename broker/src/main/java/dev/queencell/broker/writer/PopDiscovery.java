@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +37,7 @@ final class PopDiscovery {
   /** What may have changed for the pops of one tenant. */
   private static final class Due {
     boolean everything;
-    final Set<PopWork> pops = new HashSet<>();
+    final Set<PopWork> pops = new LinkedHashSet<>();
 
     /** Queues that are new or got a message. */
     final Set<Queue> queues = new LinkedHashSet<>();
