@@ -2,6 +2,8 @@ package dev.queencell.broker.engine;
 
 import dev.queencell.broker.writer.Simulation;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many histories of the model in simulation, see {@link ModelHistory}. */
 class EngineModelTest {
@@ -16,6 +18,21 @@ class EngineModelTest {
               new Simulation(seed, ModelHistory.CACHE_BYTES, dedupBytes, config -> config);
           try (var cell = EngineFixture.on(simulation)) {
             new ModelHistory(cell, seed).run(100);
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shared", "ordered"})
+  void aQueueWithALeaseForEachMessageDoesWhatItsModelSays(String delivery) {
+    Seeds.run(
+        "model of " + delivery,
+        200,
+        seed -> {
+          long cacheBytes = seed % 2 == 0 ? 1 << 20 : 100;
+          try (var cell =
+              EngineFixture.on(new Simulation(seed, cacheBytes, 1 << 20, config -> config))) {
+            new MessageModelHistory(cell, seed, delivery).run();
           }
         });
   }

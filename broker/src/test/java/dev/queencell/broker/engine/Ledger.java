@@ -55,12 +55,7 @@ final class Ledger {
   /** A pop was answered with these messages of the partition, leased at an instant. */
   void delivered(List<Got> batch, long atMs, long leaseMs) {
     if (promises.inOrder()) {
-      long first = batch.getFirst().offset();
-      for (long offset = 0; offset < first; offset++) {
-        var earlier = messages.get(offset);
-        assertTrue(earlier != null && earlier.completions > 0, "skipped: offset " + offset);
-      }
-      assertEquals(first + batch.size() - 1, batch.getLast().offset(), "skipped within a batch");
+      checkOrder(batch);
     }
     for (var got : batch) {
       var message = messages.computeIfAbsent(got.offset(), _ -> new Message());
@@ -76,6 +71,17 @@ final class Ledger {
       deliveries.add(new Delivery(got.leaseId(), atMs));
     }
     checkLimits(atMs);
+  }
+
+  private void checkOrder(List<Got> batch) {
+    long offset = 0;
+    for (var got : batch) {
+      for (; offset < got.offset(); offset++) {
+        var earlier = messages.get(offset);
+        assertTrue(earlier != null && earlier.completions > 0, "skipped: offset " + offset);
+      }
+      assertEquals(offset++, got.offset(), "out of order");
+    }
   }
 
   private void checkLimits(long atMs) {

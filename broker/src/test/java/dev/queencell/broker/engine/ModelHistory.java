@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.journal.FaultyStorage.Fault;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.http.Json;
@@ -22,15 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * Random steps of every kind, one at a time, against the engine and the {@link ReferenceModel};
  * both must say the same after each. In a simulation, commits fail and time passes too.
  */
-final class ModelHistory implements Simulation.Listener {
+final class ModelHistory {
   /** So small that deliveries are read back from the storage again and again. */
   static final long CACHE_BYTES = 1_000;
 
@@ -40,9 +37,6 @@ final class ModelHistory implements Simulation.Listener {
 
   private static final List<AckStatus> FAILURES =
       List.of(AckStatus.RETRY, AckStatus.FAILED, AckStatus.DLQ);
-
-  private static final List<Fault> FAULTS =
-      List.of(Fault.REFUSED, Fault.LOST_BEFORE_COMMIT, Fault.LOST_AFTER_COMMIT);
 
   /** What a step does, and how often it is drawn in a simulation and on PostgreSQL. */
   private enum Step {
@@ -81,15 +75,10 @@ final class ModelHistory implements Simulation.Listener {
   private final Map<String, List<Got>> held = new HashMap<>();
   private final ReferenceModel model = new ReferenceModel();
   private final StateModel state;
+  private final FailingCommits commits;
   private String partition;
   private String group;
   private int nextId;
-
-  /** The step's request, while it may meet a fault. */
-  private CompletableFuture<?> request;
-
-  /** A term has begun after the step's request was decided. */
-  private boolean reloaded;
 
   ModelHistory(EngineFixture cell, long seed) {
     this.cell = cell;
@@ -97,6 +86,7 @@ final class ModelHistory implements Simulation.Listener {
     this.queue = "model-" + seed;
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.state = new StateModel(queue);
+    this.commits = new FailingCommits(simulation, random, model::restart);
   }
 
   void run(int steps) throws Exception {
@@ -104,9 +94,6 @@ final class ModelHistory implements Simulation.Listener {
     for (var step : Step.values()) {
       drawn.addAll(
           Collections.nCopies(simulation == null ? step.onPostgres : step.simulated, step));
-    }
-    if (simulation != null) {
-      simulation.listen(this);
     }
     for (var name : PARTITIONS) {
       cell.neighbour.push(queue, name);
@@ -122,10 +109,7 @@ final class ModelHistory implements Simulation.Listener {
             "%s %s %s, after %s%n", step, partition, group, model.describe(group, partition));
       }
       take(step);
-      if (reloaded) {
-        model.restart();
-        reloaded = false;
-      }
+      commits.endStep();
       for (var each : GROUPS) {
         assertEquals(model.pending(each), pending(each), step + " of " + each);
       }
@@ -157,35 +141,6 @@ final class ModelHistory implements Simulation.Listener {
     }
   }
 
-  /** The answer to a request; in a simulation, one in twelve meets a commit that fails. */
-  private <T> T answer(Supplier<CompletableFuture<T>> start) {
-    if (simulation == null || random.nextInt(12) > 0) {
-      return Answers.await(start.get());
-    }
-    simulation.failNextCommit(FAULTS.get(random.nextInt(FAULTS.size())));
-    simulation.hold();
-    var answer = start.get();
-    request = answer;
-    simulation.release();
-    simulation.failNextCommit(null);
-    request = null;
-    try {
-      return Answers.await(answer);
-    } catch (EngineUnavailableException e) {
-      assertTrue(e.isForNextTerm(), e.toString());
-      return Answers.await(start.get());
-    }
-  }
-
-  @Override
-  public void termBegan() {
-    if (request != null && request.isDone() && !request.isCompletedExceptionally()) {
-      reloaded = true;
-    } else {
-      model.restart();
-    }
-  }
-
   private void pass(long millis) {
     cell.pass(millis);
     model.pass(millis);
@@ -206,7 +161,7 @@ final class ModelHistory implements Simulation.Listener {
       items.add(item(where, text));
       expected.add(model.push(where, text) ? Status.QUEUED : Status.DUPLICATE);
     }
-    var outcomes = answer(() -> cell.engine.startPush(TENANT, items));
+    var outcomes = commits.answer(() -> cell.engine.startPush(TENANT, items));
     assertEquals(expected, outcomes.stream().map(PushOutcome::status).toList());
   }
 
@@ -245,7 +200,7 @@ final class ModelHistory implements Simulation.Listener {
   }
 
   private List<Got> popped(PopRequest pop) {
-    var got = EngineFixture.got(answer(() -> cell.engine.pop(pop).result()));
+    var got = EngineFixture.got(commits.answer(() -> cell.engine.pop(pop).result()));
     cell.neighbour.pop(queue, group);
     return got;
   }
@@ -404,7 +359,7 @@ final class ModelHistory implements Simulation.Listener {
       return;
     }
     var actual =
-        answer(() -> cell.engine.startAck(TENANT, group, items)).stream()
+        commits.answer(() -> cell.engine.startAck(TENANT, group, items)).stream()
             .map(o -> o.success() ? o.noop() ? "noop" : "ok" : o.error())
             .toList();
     assertEquals(model.ack(group, partition, lease, ids, statuses), actual);

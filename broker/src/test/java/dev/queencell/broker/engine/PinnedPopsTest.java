@@ -142,7 +142,7 @@ class PinnedPopsTest {
 
     assertEquals(reads, cell.engine.stats().coldReads());
     cell.pass(1_001);
-    assertEquals(List.of("a", "b"), EngineFixture.texts(got(first)));
+    assertBrings("a", first);
     assertFalse(second.isDone());
   }
 }

@@ -45,6 +45,30 @@ public final class PopRequests {
         MessageTerms.ordinary(OpenLimit.NONE));
   }
 
+  /** The same pop of a tenant whose plan bounds its open messages. */
+  static PopRequest withOpenMax(PopRequest pop, int openMax) {
+    return new PopRequest(
+        pop.tenant(),
+        pop.queue(),
+        pop.partition(),
+        pop.namespace(),
+        pop.task(),
+        pop.group(),
+        pop.batch(),
+        pop.partitions(),
+        pop.autoAck(),
+        pop.waitMs(),
+        pop.leaseSeconds(),
+        pop.fromNew(),
+        pop.from(),
+        pop.width(),
+        pop.conflation(),
+        pop.leaseId(),
+        pop.groupsMax(),
+        pop.caller(),
+        MessageTerms.ordinary(openMax));
+  }
+
   /** A pop for one message that brings a new lease id. */
   static PopRequest namingItsLease(UUID tenant, String queue, String group, long waitMs) {
     return new PopRequest(

@@ -36,6 +36,10 @@ final class RandomClients {
   private final RandomGenerator random;
   private final UUID tenant;
   private final String delivery;
+
+  /** The tenant's bound of open messages. */
+  private final int openMax;
+
   private final Map<String, Ledger> ledgers = new HashMap<>();
 
   /** By partition: the texts whose push was answered. */
@@ -50,11 +54,14 @@ final class RandomClients {
     this.random = random;
     this.tenant = tenant;
     this.delivery = delivery;
+    this.openMax = pick(List.of(OpenLimit.NONE, OpenLimit.NONE, 6));
     var promises = configure();
     for (var partition : PARTITIONS) {
       stored.put(partition, new LinkedHashSet<>());
       GROUPS.forEach(group -> ledgers.put(group + partition, new Ledger(promises)));
     }
+    // Retention keeps a message only for the groups that exist.
+    GROUPS.forEach(group -> pop(group, null, 1, 0));
   }
 
   private Ledger.Promises configure() {
@@ -65,7 +72,24 @@ final class RandomClients {
             .put("dedupWindowSeconds", 604_800)
             .put("retryDelay", pick(List.of(0, 0, 700)))
             .put("delayedProcessing", pick(List.of(0, 0, 0, 1)));
+    if (random.nextBoolean()) {
+      options.put("retentionEnabled", true).put("completedRetentionSeconds", 3);
+    }
     var promises = new Ledger.Promises(true, 0, 0, 0);
+    if (!delivery.equals("span")) {
+      int rateSeconds = 1 + random.nextInt(3);
+      promises =
+          new Ledger.Promises(
+              delivery.equals("ordered"),
+              pick(List.of(0, 1, 3)),
+              pick(List.of(0, 2, 5)),
+              rateSeconds * 1_000L);
+      options
+          .put("delivery", delivery)
+          .put("partitionConcurrency", promises.concurrency())
+          .put("partitionRate", promises.rate())
+          .put("partitionRateSeconds", rateSeconds);
+    }
     history.engine().configure(tenant, QUEUE, null, null, options, false);
     return promises;
   }
@@ -116,7 +140,7 @@ final class RandomClients {
         PopRequests.plain(
             tenant, QUEUE, partition, null, null, group, batch, width, false, waitMs, 0, false,
             null);
-    var ticket = history.engine().pop(request);
+    var ticket = history.engine().pop(PopRequests.withOpenMax(request, openMax));
     openPops.add(ticket);
     history.call(
         ticket::result,

@@ -117,7 +117,9 @@ final class RandomHistory implements Simulation.Listener {
       case TICK -> simulation.clock().advance(random.nextLong(1, 1_500) * 1_000_000);
       case WAIT -> {
         endFaults();
-        simulation.pass(Duration.ofMillis(random.nextLong(1, 4_000)));
+        // Now and then long enough for open messages to become stragglers.
+        long millis = random.nextInt(15) == 0 ? 310_000 : random.nextLong(1, 4_000);
+        simulation.pass(Duration.ofMillis(millis));
       }
       case FAULT -> simulation.failNextCommit(FAULTS.get(random.nextInt(FAULTS.size())));
       case RESTART -> simulation.restart();

@@ -1,6 +1,7 @@
 package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,20 +18,20 @@ class SimulationTest {
   private static final int SEARCHED_SEEDS = 200;
 
   @ParameterizedTest
-  @ValueSource(strings = {"span"})
+  @ValueSource(strings = {"span", "shared", "ordered"})
   void everyPromiseHoldsThroughFaultsRestartsAndJumpsOfTime(String delivery) {
     Seeds.run(delivery, HISTORIES, seed -> RandomHistory.run(seed, delivery, PlantedFault.NONE));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"span"})
+  @ValueSource(strings = {"span", "shared", "ordered"})
   void aSeedRepeatsEveryAnswerWithItsIdsAndItsTime(String delivery) {
     Seeds.run(
         delivery + " twice",
-        10,
+        5,
         seed -> {
           var answers = RandomHistory.run(seed, delivery, PlantedFault.NONE);
-          assertEquals(answers, RandomHistory.run(seed, delivery, PlantedFault.NONE));
+          assertIterableEquals(answers, RandomHistory.run(seed, delivery, PlantedFault.NONE));
           assertNotEquals(answers, RandomHistory.run(~seed, delivery, PlantedFault.NONE));
         });
   }
@@ -39,7 +40,11 @@ class SimulationTest {
   @CsvSource({
     "CURSOR_SKIPS, span, skipped",
     "LEASE_GIVEN_TWICE, span, held by two consumers",
-    "ANSWER_BEFORE_COMMIT, span, delivered after its acknowledgement"
+    "ANSWER_BEFORE_COMMIT, span, delivered after its acknowledgement",
+    "CURSOR_SKIPS, shared, lost",
+    "LEASE_GIVEN_TWICE, shared, held by two consumers",
+    "ANSWER_BEFORE_COMMIT, ordered, delivered after its acknowledgement",
+    "RATE_FORGOTTEN, shared, above the rate"
   })
   void aPlantedFaultIsFoundWithASeedThatRepeatsIt(
       PlantedFault fault, String delivery, String finding) {

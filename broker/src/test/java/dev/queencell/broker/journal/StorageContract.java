@@ -17,12 +17,15 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Segment;
@@ -172,6 +175,66 @@ abstract class StorageContract extends StorageFixture {
       assertFalse(snapshot.hasSegment(segment(0, 1, 2)), "other bytes at the same place");
       assertFalse(snapshot.hasCursor(cursor(2, 5, 0)), "another offset under the same revision");
     }
+  }
+
+  @Test
+  void openMessagesAreInsertedChangedAndDeletedInTheOrderOfTheirCommit() throws SQLException {
+    write(
+        commit -> commit.cursor(cursor(1, -1, 0)),
+        commit -> commit.open.opened.addAll(List.of(open(0, 1, 0), open(1, 1, 0), open(2, 1, 0))));
+    write(
+        commit -> commit.cursor(cursor(2, -1, 0)),
+        commit -> commit.open.opened.add(open(2, 3, 0)),
+        commit -> commit.open.changed.addAll(List.of(open(1, 2, 0), open(7, 2, 0))),
+        commit ->
+            commit.open.closed.addAll(List.of(new OpenKey(id, id, 0), new OpenKey(id, id, 2))));
+    assertEquals(List.of(open(1, 2, 0), open(2, 3, 0)), storedOpen());
+    var twice =
+        assertThrows(
+            SQLException.class,
+            () ->
+                write(
+                    commit -> commit.cursor(cursor(3, -1, 0)),
+                    commit -> commit.open.opened.add(open(1, 1, 0))));
+    assertTrue(Database.rowsRefused(twice));
+    assertEquals(2, storedCursor().revision());
+  }
+
+  @Test
+  void aStragglersCopyOutlivesChangesOfItsRowAndGoesWithIt() throws SQLException {
+    var frame = new byte[] {1, 2, 3};
+    write(
+        commit -> commit.cursor(cursor(1, -1, 0)), commit -> commit.open.opened.add(open(4, 1, 0)));
+    assertEquals(Optional.empty(), reader.segments().copy(id, id, 4));
+    write(
+        commit -> commit.cursor(cursor(2, 4, 0)),
+        commit -> commit.open.copies.add(new CopyRow(id, id, 4, frame)));
+    write(
+        commit -> commit.cursor(cursor(3, 4, 0)), commit -> commit.open.changed.add(open(4, 2, 0)));
+    assertEquals(List.of(open(4, 2, frame.length)), storedOpen());
+    var copy = reader.segments().copy(id, id, 4).orElseThrow();
+    assertEquals(List.of(4L, 5L, start), List.of(copy.base(), copy.end(), copy.createdAtMicros()));
+    assertArrayEquals(frame, copy.frames());
+    assertEquals(Optional.empty(), reader.segments().copy(id, neighbour, 4));
+    write(
+        commit -> commit.cursor(cursor(4, 4, 0)),
+        commit -> commit.open.closed.add(new OpenKey(id, id, 4)));
+    assertEquals(Optional.empty(), reader.segments().copy(id, id, 4));
+  }
+
+  @Test
+  void aCursorKeepsItsLogOfDeliveriesThroughCommitsWithoutOne() throws SQLException {
+    write(
+        commit -> commit.cursor(cursor(1, -1, 0)),
+        commit -> commit.open.rates.add(new RateRow(id, id, keys(5))));
+    write(commit -> commit.cursor(cursor(2, 0, 0)));
+    var logs = new ArrayList<RateRow>();
+    try (var snapshot = storage().snapshot()) {
+      snapshot.rates(logs::add);
+    }
+    logs.removeIf(row -> row.partitionId() != id);
+    assertEquals(1, logs.size());
+    assertArrayEquals(keys(5), logs.getFirst().log());
   }
 
   private boolean happened(Commit commit) throws SQLException {

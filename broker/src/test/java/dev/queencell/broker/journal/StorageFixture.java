@@ -3,12 +3,15 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.journal.Snapshot.StoredPartition;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentCodec;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
@@ -130,5 +133,38 @@ abstract class StorageFixture {
       snapshot.cursors(LEASE_MS_MAX, row -> all.put(row.partitionId(), row));
     }
     return all.get(id);
+  }
+
+  /** An open message; all that a change may write follows from its number of deliveries. */
+  OpenRow open(long offset, int deliveries, int copyBytes) {
+    int n = deliveries;
+    return new OpenRow(
+        id,
+        id,
+        offset,
+        1,
+        2,
+        start,
+        3,
+        10 + n,
+        20 + n,
+        n % 2 == 1,
+        30 + n,
+        40 + n,
+        n,
+        50 + n,
+        60 + n,
+        copyBytes);
+  }
+
+  List<OpenRow> storedOpen() throws SQLException {
+    var rows = new ArrayList<OpenRow>();
+    try (var snapshot = storage().snapshot()) {
+      snapshot.openMessages(rows::add);
+    }
+    return rows.stream()
+        .filter(row -> row.partitionId() == id)
+        .sorted(Comparator.comparingLong(OpenRow::offset))
+        .toList();
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.OpenRow;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.HashMap;
@@ -16,12 +17,19 @@ final class Invariants {
   private final Map<Long, Contents> storedPartitions = new HashMap<>();
   private final Map<List<Long>, CursorRow> storedCursors = new HashMap<>();
   private final Map<Long, Long> storedDeadLetters = new HashMap<>();
+  private final Map<List<Long>, Map<Long, OpenRow>> storedOpen = new HashMap<>();
+  private int openMessages;
 
   private Invariants(Writer writer, Snapshot durable) throws SQLException {
     this.writer = writer;
     durable.partitions(stored -> storedPartitions.put(stored.row().id(), stored.contents()));
     durable.cursors(
         Long.MAX_VALUE, row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row));
+    durable.openMessages(
+        row ->
+            storedOpen
+                .computeIfAbsent(List.of(row.partitionId(), row.groupId()), _ -> new HashMap<>())
+                .put(row.offset(), row));
     durable.deadLetterSums().forEach(sum -> storedDeadLetters.put(sum.partitionId(), sum.count()));
   }
 
@@ -62,10 +70,14 @@ final class Invariants {
     require(deadLetters == queue.deadLetters.get(), "a queue's dead letters add up", queue.key);
     for (var group : queue.groups.values()) {
       int fetching = 0;
+      int open = 0;
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching ? 1 : 0;
+        open += cursor == null ? 0 : cursor.openCount();
       }
+      require(open == group.openMessages, "a group's open messages add up", group.name);
+      openMessages += open;
       require(fetching == group.fetching, "a group counts the reads of its cursors", group.name);
     }
   }
@@ -90,6 +102,9 @@ final class Invariants {
         partition);
     for (var cursor : partition.cursors()) {
       check(cursor, partition);
+      if (cursor instanceof MessageCursor messages) {
+        checkOpen(messages);
+      }
     }
   }
 
@@ -118,11 +133,40 @@ final class Invariants {
     }
   }
 
+  private void checkOpen(MessageCursor cursor) {
+    var partition = cursor.partition;
+    var stored = storedOpen.getOrDefault(List.of(partition.id, cursor.group.id), Map.of());
+    require(
+        stored.size() == cursor.open.size(),
+        "each open message has a row, and no other",
+        partition);
+    int leased = 0;
+    for (var message : cursor.open.all()) {
+      var row = message.toRow(cursor);
+      require(
+          row.equals(stored.get(message.offset)),
+          "an open message has one lease, in memory and in the database",
+          row);
+      require(message.offset <= cursor.passed(), "an open message was handed out", row);
+      require(
+          message.copyBytes > 0 || message.offset > cursor.committed,
+          "an open message keeps its segment, or has a copy",
+          row);
+      if (message.state == OpenMessage.State.LEASED) {
+        var holders = writer.delivery.leases.held(partition.queue.key.tenant(), message.leaseId);
+        require(Collections.frequency(holders, cursor) == 1, "a lease is found by its id", row);
+        leased++;
+      }
+    }
+    require(leased == cursor.processing(), "leased messages add up", partition);
+  }
+
   private static boolean isReady(GroupCursor cursor) {
     return cursor.isReady();
   }
 
   private void checkCounts() {
+    require(openMessages == writer.delivery.budget.total(), "open messages add up", openMessages);
     long parked = writer.delivery.counters.parked.sum();
     require(parked == writer.delivery.pops.allParked().size(), "parked pops add up", parked);
     long partitions =

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.store.Rows.RateRow;
 import java.util.Arrays;
 import java.util.List;
 
@@ -36,6 +37,18 @@ public enum PlantedFault {
       for (var cursor : cursors(term.writer)) {
         if (cursor.processing() > 0) {
           term.writer.delivery.move(cursor, cursor.committed, Long.MAX_VALUE);
+        }
+      }
+    }
+  },
+
+  /** A new term forgets the recent deliveries that count towards {@code partitionRate}. */
+  RATE_FORGOTTEN {
+    @Override
+    void afterLoad(Term term) {
+      for (var cursor : cursors(term.writer)) {
+        if (cursor instanceof MessageCursor messages) {
+          messages.load(new RateRow(cursor.partition.id, cursor.group.id, new byte[0]), 0);
         }
       }
     }

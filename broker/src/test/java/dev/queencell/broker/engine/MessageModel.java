@@ -1,0 +1,186 @@
+package dev.queencell.broker.engine;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What one partition of a {@code shared} or {@code ordered} queue should do for one group: a list
+ * of messages, each with its own state. Times are in milliseconds.
+ */
+final class MessageModel {
+  /**
+   * The queue's options; a concurrency of 0 is no limit.
+   *
+   * @param countsDeliveries {@code retry} and an expiry count towards the limit, like a failure
+   */
+  record Options(
+      int concurrency,
+      int retryLimit,
+      boolean countsDeliveries,
+      int retryDelayMs,
+      int retryDelayMaxMs) {}
+
+  static final class Message {
+    final String text;
+    int deliveries;
+    int failures;
+    boolean done;
+
+    /** Null while nobody holds it. */
+    String lease;
+
+    /** The end of its lease, or of its wait. */
+    long dueMs;
+
+    /** Its lease has expired and was counted, so it comes again in a pop of its own. */
+    boolean suspect;
+
+    Message(String text, long dueMs) {
+      this.text = text;
+      this.dueMs = dueMs;
+    }
+  }
+
+  final List<String> deadLetters = new ArrayList<>();
+
+  private final boolean ordered;
+  private final List<Message> messages = new ArrayList<>();
+
+  MessageModel(boolean ordered) {
+    this.ordered = ordered;
+  }
+
+  void push(String text, long dueMs) {
+    messages.add(new Message(text, dueMs));
+  }
+
+  /** What a pop must deliver; {@link #deliver} then hands it out. */
+  List<Message> offer(int batch, Options options, long nowMs) {
+    long room =
+        options.concurrency() == 0 ? batch : Math.min(batch, options.concurrency() - leased());
+    var offer = new ArrayList<Message>();
+    for (var message : messages) {
+      if (message.done) {
+        continue;
+      }
+      boolean hidden = message.lease != null || message.dueMs > nowMs;
+      boolean alone =
+          message.suspect || (ordered && message.failures > 0 && options.countsDeliveries());
+      if (offer.size() >= room || (hidden && ordered) || (!hidden && alone && !offer.isEmpty())) {
+        break;
+      }
+      if (!hidden) {
+        offer.add(message);
+        room = alone ? 1 : room;
+      }
+    }
+    return offer;
+  }
+
+  /** Leases the messages until an instant, or completes them for a lease of null. */
+  void deliver(List<Message> offer, String lease, long untilMs) {
+    for (var message : offer) {
+      message.deliveries++;
+      message.done = lease == null;
+      message.lease = lease;
+      message.dueMs = untilMs;
+    }
+  }
+
+  /** The answer of a lease never reached its consumer. */
+  void giveBack(String lease) {
+    for (var message : heldBy(lease)) {
+      message.deliveries--;
+      message.lease = null;
+      message.dueMs = 0;
+    }
+  }
+
+  /** Returns how many messages the lease still holds. */
+  int renew(String lease, long untilMs) {
+    var held = heldBy(lease);
+    held.forEach(message -> message.dueMs = Math.max(message.dueMs, untilMs));
+    return held.size();
+  }
+
+  /**
+   * What one acknowledgement of a delivered message must answer: "ok", "noop", or the error.
+   *
+   * @param lease empty for none
+   */
+  String ack(int offset, String lease, AckStatus status, Options options, long nowMs) {
+    var message = messages.get(offset);
+    boolean mayAct =
+        lease.isEmpty() || (message.done ? !heldBy(lease).isEmpty() : lease.equals(message.lease));
+    if (!mayAct) {
+      return AckOutcome.LEASE_INVALID;
+    }
+    if (message.done) {
+      return status == AckStatus.COMPLETED ? "noop" : AckOutcome.ALREADY_COMMITTED;
+    }
+    message.lease = null;
+    message.suspect = false;
+    message.done = status == AckStatus.COMPLETED;
+    if (status == AckStatus.DLQ) {
+      bury(message);
+    } else if (status == AckStatus.FAILED
+        || (status == AckStatus.RETRY && options.countsDeliveries())) {
+      charge(message, options);
+    }
+    long doubled = (long) options.retryDelayMs() << Math.min(20, message.deliveries - 1);
+    message.dueMs =
+        nowMs
+            + (options.retryDelayMaxMs() == 0
+                ? options.retryDelayMs()
+                : Math.min(doubled, options.retryDelayMaxMs()));
+    return "ok";
+  }
+
+  private void charge(Message message, Options options) {
+    if (message.failures++ >= options.retryLimit()) {
+      bury(message);
+    }
+  }
+
+  private void bury(Message message) {
+    message.done = true;
+    deadLetters.add(message.text);
+  }
+
+  /** Ends the leases whose deadlines have come. */
+  void expire(Options options, long nowMs) {
+    for (var message : messages) {
+      if (message.lease != null && message.dueMs <= nowMs) {
+        message.lease = null;
+        message.suspect = options.countsDeliveries();
+        if (options.countsDeliveries()) {
+          charge(message, options);
+        }
+      }
+    }
+  }
+
+  void seekToEnd() {
+    for (var message : messages) {
+      message.done = true;
+      message.lease = null;
+    }
+  }
+
+  /** What was in memory only is gone. */
+  void restart() {
+    messages.forEach(message -> message.suspect = false);
+  }
+
+  private List<Message> heldBy(String lease) {
+    return messages.stream().filter(message -> lease.equals(message.lease)).toList();
+  }
+
+  long leased() {
+    return messages.stream().filter(message -> message.lease != null).count();
+  }
+
+  long pending() {
+    return messages.stream().filter(message -> !message.done).count();
+  }
+}

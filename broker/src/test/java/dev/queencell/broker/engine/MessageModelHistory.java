@@ -1,0 +1,226 @@
+package dev.queencell.broker.engine;
+
+import static dev.queencell.broker.engine.EngineFixture.TENANT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.engine.EngineFixture.Got;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Random steps, one at a time, against a simulated {@code shared} or {@code ordered} queue and its
+ * {@link MessageModel}; both must say the same after each.
+ *
+ * <p>Leases and delays are multiples of 100 ms, and each wait is 1 ms more than such a multiple. So
+ * no step falls on a deadline, which the engine counts in microseconds.
+ */
+final class MessageModelHistory {
+  private static final String QUEUE = "jobs";
+  private static final String PARTITION = "p";
+  private static final String GROUP = PopRequest.QUEUE_MODE;
+  private static final int STEPS = 100;
+  private static final List<AckStatus> STATUSES =
+      List.of(
+          AckStatus.COMPLETED,
+          AckStatus.COMPLETED,
+          AckStatus.FAILED,
+          AckStatus.FAILED,
+          AckStatus.RETRY,
+          AckStatus.DLQ);
+
+  private final EngineFixture cell;
+  private final SplittableRandom random;
+  private final String delivery;
+  private final MessageModel model;
+  private final FailingCommits commits;
+  private final List<Got> delivered = new ArrayList<>();
+  private final List<String> steps = new ArrayList<>();
+  private MessageModel.Options options;
+  private long nowMs;
+  private int pushed;
+
+  MessageModelHistory(EngineFixture cell, long seed, String delivery) {
+    this.cell = cell;
+    this.random = new SplittableRandom(seed);
+    this.delivery = delivery;
+    this.model = new MessageModel(delivery.equals("ordered"));
+    this.commits = new FailingCommits(cell.simulation, random, this::reloaded);
+  }
+
+  /** A reload takes time. Without any, the next term's clock would begin below stored deadlines. */
+  private void reloaded() {
+    steps.add("reload");
+    model.restart();
+    cell.simulation.clock().advance(1_000_000);
+    nowMs++;
+  }
+
+  void run() {
+    cell.neighbour.push(QUEUE, PARTITION);
+    configure();
+    push();
+    for (int i = 0; i < STEPS; i++) {
+      step(random.nextInt(100));
+      commits.endStep();
+      var view = cell.engine.queue(TENANT, QUEUE, GROUP).orElseThrow();
+      expect(List.of(model.pending(), model.leased()), List.of(view.pending(), view.processing()));
+    }
+    var letters = cell.simulation.storage.deadLetters().stream();
+    expect(
+        model.deadLetters.stream().sorted().toList(),
+        letters.map(row -> new String(row.transactionId(), UTF_8)).sorted().toList());
+  }
+
+  private void step(int percent) {
+    if (percent < 18) {
+      push();
+    } else if (percent < 45) {
+      pop();
+    } else if (percent < 75) {
+      ack();
+    } else if (percent < 88) {
+      pass();
+    } else if (percent < 92) {
+      renew();
+    } else if (percent < 96) {
+      configure();
+    } else if (percent < 97) {
+      steps.add("seek");
+      expect(1, cell.groups().seek(TENANT, GROUP, QUEUE, PARTITION, null));
+      model.seekToEnd();
+    } else if (percent < 99) {
+      steps.add("restart");
+      cell.restart();
+    } else {
+      steps.add("cut");
+      cell.simulation.loseDatabase(Duration.ZERO);
+    }
+  }
+
+  private void expect(Object expected, Object actual) {
+    if (!expected.equals(actual)) {
+      steps.forEach(System.out::println);
+      assertEquals(expected, actual, steps.getLast());
+    }
+  }
+
+  private void configure() {
+    int delayMs = 300 * random.nextInt(3);
+    int delayMaxMs = delayMs > 0 && random.nextBoolean() ? 1_500 : 0;
+    options =
+        new MessageModel.Options(
+            random.nextInt(2) * random.nextInt(5),
+            random.nextInt(4),
+            random.nextBoolean(),
+            delayMs,
+            delayMaxMs);
+    steps.add(options.toString());
+    var json =
+        Json.object()
+            .put("delivery", delivery)
+            .put("partitionConcurrency", options.concurrency())
+            .put("retryLimit", options.retryLimit())
+            .put("retryLimitCounts", options.countsDeliveries() ? "deliveries" : "failures")
+            .put("retryDelay", delayMs)
+            .put("retryDelayMax", delayMaxMs);
+    cell.engine.configure(TENANT, QUEUE, null, null, json, false);
+  }
+
+  private void push() {
+    var items = new ArrayList<PushItem>();
+    for (int i = random.nextInt(3); i >= 0; i--) {
+      var text = "t" + pushed++;
+      int delaySeconds = random.nextInt(8) == 0 ? 2 : 0;
+      steps.add("push " + text + " with a delay of " + delaySeconds);
+      items.add(
+          new PushItem(
+              QUEUE,
+              PARTITION,
+              Slice.utf8(text),
+              null,
+              Slice.utf8('"' + text + '"'),
+              null,
+              delaySeconds));
+      model.push(text, nowMs + 1_000L * delaySeconds);
+    }
+    commits
+        .answer(() -> cell.engine.startPush(TENANT, items))
+        .forEach(outcome -> expect(PushOutcome.Status.QUEUED, outcome.status()));
+  }
+
+  private void pop() {
+    int batch = 1 + random.nextInt(4);
+    int seconds = 1 + random.nextInt(4);
+    boolean autoAck = random.nextInt(8) == 0;
+    var partition = random.nextBoolean() ? PARTITION : null;
+    var request =
+        PopRequests.plain(
+            TENANT, QUEUE, partition, null, null, GROUP, batch, 1, autoAck, 0, seconds, false,
+            null);
+    var tickets = new ArrayList<PopTicket>();
+    var got =
+        EngineFixture.got(
+            commits.answer(
+                () -> {
+                  tickets.add(cell.engine.pop(request));
+                  return tickets.getLast().result();
+                }));
+    steps.add(
+        "pop %d for %d s, autoAck %b: %s"
+            .formatted(batch, seconds, autoAck, EngineFixture.texts(got)));
+    var offer = model.offer(batch, options, nowMs);
+    expect(
+        offer.stream().map(message -> message.text + " #" + (message.deliveries + 1)).toList(),
+        got.stream().map(message -> message.text() + " #" + message.attempt()).toList());
+    var lease = autoAck || got.isEmpty() ? null : got.getFirst().leaseId();
+    model.deliver(offer, lease, nowMs + 1_000L * seconds);
+    if (lease != null && random.nextInt(8) == 0) {
+      steps.add("give back");
+      tickets.getLast().cancel();
+      model.giveBack(lease);
+    } else if (lease != null) {
+      delivered.addAll(got);
+    }
+  }
+
+  /** One of the last deliveries, which may have been acknowledged or have expired since. */
+  private Got recent() {
+    return delivered.get(delivered.size() - 1 - random.nextInt(Math.min(6, delivered.size())));
+  }
+
+  private void ack() {
+    if (delivered.isEmpty()) {
+      return;
+    }
+    var got = recent();
+    var lease = random.nextInt(6) == 0 ? "" : got.leaseId();
+    var status = STATUSES.get(random.nextInt(STATUSES.size()));
+    steps.add("ack %s %s, lease '%s'".formatted(got.text(), status, lease));
+    var items = List.of(EngineFixture.item(got, status, lease));
+    var outcome = commits.answer(() -> cell.engine.startAck(TENANT, GROUP, items)).getFirst();
+    expect(
+        model.ack((int) got.offset(), lease, status, options, nowMs),
+        outcome.success() ? outcome.noop() ? "noop" : "ok" : outcome.error());
+  }
+
+  private void renew() {
+    if (!delivered.isEmpty()) {
+      var lease = recent().leaseId();
+      steps.add("renew " + lease);
+      expect(model.renew(lease, nowMs + 3_000), cell.engine.extend(TENANT, lease, 3).renewed());
+    }
+  }
+
+  private void pass() {
+    long millis = 100L * random.nextInt(20) + 1;
+    cell.pass(millis);
+    nowMs += millis;
+    steps.add("at " + nowMs);
+    model.expire(options, nowMs);
+  }
+}
