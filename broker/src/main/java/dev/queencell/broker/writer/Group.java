@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 
 /**
@@ -59,7 +60,10 @@ final class Group {
   final LinkedHashSet<PopWork> parked = new LinkedHashSet<>();
 
   /** Pops on one partition, by its name. */
-  final Map<String, Set<PopWork>> pinned = new HashMap<>();
+  final Map<String, SequencedSet<PopWork>> pinned = new HashMap<>();
+
+  /** Of the pinned pops, those that want an answer now. */
+  final Map<String, Set<PopWork>> impatientPinned = new HashMap<>();
 
   /** The partitions whose pinned pops the next match must try. */
   private final Set<String> pinnedDue = new LinkedHashSet<>();
@@ -132,6 +136,11 @@ final class Group {
     } else {
       pinned.computeIfAbsent(pop.request.partition(), key -> new LinkedHashSet<>(2)).add(pop);
       pinnedDue.add(pop.request.partition());
+      if (!pop.waits) {
+        impatientPinned
+            .computeIfAbsent(pop.request.partition(), _ -> new LinkedHashSet<>(2))
+            .add(pop);
+      }
     }
   }
 
@@ -168,6 +177,8 @@ final class Group {
       }
       return waited;
     }
+    impatientPinned.computeIfPresent(
+        partition, (_, pops) -> pops.remove(pop) && pops.isEmpty() ? null : pops);
     var waiting = pinned.get(partition);
     boolean waited = waiting != null && waiting.remove(pop);
     if (waited && waiting.isEmpty()) {

@@ -2,6 +2,8 @@ package dev.queencell.broker.writer;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 
 /**
@@ -39,15 +41,36 @@ final class PopMatch {
     for (var name : group.takePinnedDue()) {
       var partition = group.queue.partitions.get(name);
       var cursor = partition == null ? null : partition.cursor(group);
-      for (var pop : new ArrayList<>(group.pinned.get(name))) {
-        if (cursor != null && pop.take()) {
-          var claims = new PopClaims(delivery, pop, nanoTime);
-          claims.claim(cursor);
-          claims.serve();
-        }
+      if (cursor != null) {
+        servePinned(group.pinned.get(name), cursor, nanoTime);
+      }
+      for (var pop : List.copyOf(group.impatientPinned.getOrDefault(name, Set.of()))) {
         delivery.pops.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
       }
     }
+  }
+
+  /**
+   * Thousands of workers may wait for one shared partition: only those are visited who get some.
+   */
+  private void servePinned(SequencedSet<PopWork> waiting, GroupCursor cursor, long nanoTime) {
+    boolean served = true;
+    while (served && !waiting.isEmpty()) {
+      served = serves(waiting.getFirst(), cursor, nanoTime);
+    }
+    if (cursor.isReady()) {
+      // The first one has left, or has no room for an answer.
+      List.copyOf(waiting).forEach(pop -> serves(pop, cursor, nanoTime));
+    }
+  }
+
+  private boolean serves(PopWork pop, GroupCursor cursor, long nanoTime) {
+    if (!pop.take()) {
+      return false;
+    }
+    var claims = new PopClaims(delivery, pop, nanoTime);
+    claims.claim(cursor);
+    return claims.serve();
   }
 
   private void matchParked(Group group, long nanoTime) {
