@@ -257,6 +257,36 @@ class DeliveryModesIT {
   }
 
   @Test
+  void aStragglerOutlivesItsSegmentAndASeekToBeforeIt() throws SQLException {
+    var options = ",\"retentionEnabled\":true,\"completedRetentionSeconds\":1,\"leaseTime\":3600";
+    queue("shared", options, "stuck", "b");
+    var got = pop(2);
+    assertDone(client.ack(got.get(1), "completed"));
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      statement.execute(
+          "UPDATE queen.open_messages SET opened_at_micros = 0 WHERE partition_id = "
+              + PartitionId.parse(got.getFirst().partitionId()).partition());
+    }
+    restart();
+    Await.until("the segment is gone", () -> listed().at("/messages/total").intValue() == 0);
+    long copyBytes = listed().get("retainedBytes").longValue();
+    assertTrue(copyBytes > 0);
+
+    restart();
+    assertEquals(copyBytes, listed().get("retainedBytes").longValue());
+    var since = Json.object().put("timestamp", "2020-01-01T00:00:00Z");
+    assertEquals(200, client.post(GROUP + "/queues/q/seek", since).status());
+    assertEquals(List.of("stuck"), texts(pop(2)));
+    client.post(GROUP + "/queues/q/seek", Json.object().put("toEnd", true));
+    assertEquals(0, listed().get("retainedBytes").longValue());
+  }
+
+  private JsonNode listed() {
+    return client.get("/api/v1/resources/queues").json().at("/queues/0");
+  }
+
+  @Test
   void aPersonGivesUpAnyOpenMessageAndEndsOneLease() {
     queue("shared", "", "a", "b", "c");
     pop(1);

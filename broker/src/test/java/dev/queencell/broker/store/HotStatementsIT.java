@@ -106,6 +106,9 @@ class HotStatementsIT {
           attempts, attempt_base, retries)
         SELECT n, 1, 1, -1, 0, 0, -1, 0, -1, 0 FROM generate_series(1, 1001 + %2$d / 10) AS n
         ON CONFLICT DO NOTHING;
+        INSERT INTO queen.open_messages
+        SELECT 1, 1, n, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, true FROM generate_series(1, 1001 + %2$d / 10) AS n
+        ON CONFLICT DO NOTHING;
         """
             .formatted(from, to, KEY));
     statement.execute("VACUUM ANALYZE");
@@ -128,6 +131,8 @@ class HotStatementsIT {
     prepare(statement, Journal.class, "insert_cursors", "");
     prepare(statement, Journal.class, "update_cursors", "");
     prepare(statement, Journal.class, "checkpoint_partitions", "");
+    prepare(statement, Journal.class, "open_messages/update", "");
+    prepare(statement, Journal.class, "open_messages/delete", "");
   }
 
   private static void prepare(Statement statement, Class<?> owner, String name, String behind)
@@ -145,7 +150,7 @@ class HotStatementsIT {
       matcher.appendReplacement(numbered, "\\$" + n);
     }
     matcher.appendTail(numbered);
-    statement.execute("PREPARE " + name + " AS " + numbered);
+    statement.execute("PREPARE " + name.replace('/', '_') + " AS " + numbered);
   }
 
   private static void explainAll(Statement statement, int backlog) throws SQLException {
@@ -163,6 +168,7 @@ class HotStatementsIT {
             .formatted(ids(), middle));
     explain(statement, "retention_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10");
     explainKeys(statement, backlog);
+    explainOpenMessages(statement);
     explain(statement, "insert_segments", "2000001, 0, 1, 0, 0, 5, '\\x00'");
     explain(
         statement,
@@ -211,6 +217,18 @@ class HotStatementsIT {
         "checkpoint_partitions",
         String.join(
             ", ", ids(), zeros, zeros, ones, zeros, zeros, zeros, "array_fill(false, ARRAY[10])"));
+  }
+
+  /** All open messages are of one cursor. */
+  private static void explainOpenMessages(Statement statement) throws SQLException {
+    var ones = "array_fill(1, ARRAY[10])";
+    var keys = String.join(", ", ones, ones, ids());
+    var leased = "array_fill(true, ARRAY[10])";
+    explain(
+        statement,
+        "open_messages_update",
+        String.join(", ", keys, ones, ones, leased, ones, ones, ones, ones, ones));
+    explain(statement, "open_messages_delete", keys);
   }
 
   /** A window with ten keys behind its index, and ten keys of which half are in it. */
@@ -274,7 +292,7 @@ class HotStatementsIT {
 
   @Test
   void rowsTouchedFollowTheBatchNotTheBacklog() {
-    assertEquals(15, TOUCHED.size());
+    assertEquals(17, TOUCHED.size());
     TOUCHED.forEach(
         (name, at) -> {
           for (int i = 0; i < BACKLOGS.length; i++) {

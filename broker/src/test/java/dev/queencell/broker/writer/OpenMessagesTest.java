@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -154,6 +155,18 @@ class OpenMessagesTest {
 
     queue.ack(held, COMPLETED);
     assertEquals(List.of("b"), texts(waiting.getNow(List.of())));
+  }
+
+  @Test
+  void workersThatWaitForOnePartitionAreServedInTheirOrder() {
+    var workers = Stream.generate(() -> queue.startOn("p", 60_000)).limit(4).toList();
+    queue.push("a", "b");
+
+    assertEquals(List.of(), queue.startOn("p", 0).getNow(null));
+    queue.push("c");
+    assertEquals(
+        List.of(List.of("a"), List.of("b"), List.of("c"), List.of()),
+        workers.stream().map(worker -> texts(worker.getNow(List.of()))).toList());
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.OpenLimit;
@@ -62,6 +63,32 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
       int batch, long waitMs, UUID leaseId, MessageTerms terms) {
     var request =
         PopRequest.ofMessages(tenant, name, batch, waitMs, leaseId, Caller.UNKNOWN, terms);
+    return simulation.engine().pop(request).result().thenApply(SimulatedQueue::messages);
+  }
+
+  /** Starts a pop for one message of one partition. */
+  CompletableFuture<List<Received>> startOn(String partition, long waitMs) {
+    var request =
+        new PopRequest(
+            tenant,
+            name,
+            partition,
+            null,
+            null,
+            PopRequest.QUEUE_MODE,
+            1,
+            1,
+            false,
+            waitMs,
+            0,
+            false,
+            null,
+            PopRequest.Width.SENT,
+            false,
+            null,
+            GroupLimit.NONE,
+            Caller.UNKNOWN,
+            ORDINARY);
     return simulation.engine().pop(request).result().thenApply(SimulatedQueue::messages);
   }
 
