@@ -297,7 +297,7 @@ final class MessageAcks implements Acks {
     message.failures = decision.retries();
     message.unanswered = 0;
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
-    cursor.place(delivery, message, state, null, now + delayMicros);
+    cursor.place(delivery, message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
     if (error != null) {
       delivery.errors.add(cursor, offset, error, now);
     }

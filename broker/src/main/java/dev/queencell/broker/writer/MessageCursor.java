@@ -299,7 +299,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     for (var message : open.of(leaseId)) {
       if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
         message.deliveries = Math.max(0, message.deliveries - 1);
-        place(delivery, message, State.VISIBLE, null, delivery.nowMicros());
+        place(delivery, message, State.VISIBLE, null, 0);
       }
     }
     settle(delivery);
@@ -308,7 +308,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   @Override
   boolean endLease(Deliveries delivery, UUID leaseId) {
     var leased = open.of(leaseId);
-    leased.forEach(message -> place(delivery, message, State.VISIBLE, null, delivery.nowMicros()));
+    leased.forEach(message -> place(delivery, message, State.VISIBLE, null, 0));
     settle(delivery);
     return !leased.isEmpty();
   }
@@ -342,7 +342,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
         message.deliveries = 0;
         message.failures = 0;
         message.unanswered = 0;
-        place(delivery, message, State.VISIBLE, null, delivery.nowMicros());
+        place(delivery, message, State.VISIBLE, null, 0);
       } else {
         close(delivery, message);
       }
@@ -374,8 +374,9 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
 
   @Override
   Head head(Deliveries delivery) {
-    boolean suspended = suspension != null && suspension.why() == Suspension.Why.RATE;
-    boolean limited = pending() > processing() && (starved || suspended || concurrencyRoom() == 0);
+    int rate = partition.queue.options.partitionRate();
+    boolean usedUp = rate > 0 && log.room(delivery.nowMicros(), rate, rateWindowMicros()) == 0;
+    boolean limited = pending() > processing() && (starved || usedUp || concurrencyRoom() == 0);
     var first = open.after(-1);
     if (first == null) {
       return new Head(null, null, 0, 0, 0, 0, 0, limited);
@@ -436,7 +437,8 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     if (message.state == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
       message.dueMicros = Math.min(message.dueMicros, latest);
-    } else if (message.dueMicros <= nowMicros) {
+    } else if (message.dueMicros <= nowMicros || message.leaseId != null) {
+      // A row that still names its lease was written by the end of that lease.
       message.state = State.VISIBLE;
     }
     keep(delivery, message);

@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -190,6 +191,52 @@ class OpenMessagesTest {
     assertFalse(waiting.isDone());
     pass(1);
     assertEquals(List.of("c"), texts(waiting.getNow(List.of())));
+  }
+
+  @Test
+  void aPartitionIsLimitedAsSoonAsItsRateIsUsedUp() {
+    queue.configure("'partitionRate':1").push("a", "b");
+    queue.pop(1);
+
+    assertTrue(queue.cursor().delivery().limited());
+  }
+
+  @Test
+  void anEmptyPartitionStaysForItsDeduplicationWindowAndWhileItsRateCounts() {
+    queue.configure("'emptyPartitionSeconds':10,'dedupWindowSeconds':100,'maxWaitTimeSeconds':1");
+    queue.configure("'partitionRate':1,'partitionRateSeconds':1000").pushTo("delivered", 0, "a");
+    queue.ack(queue.pop(1), COMPLETED);
+    queue.pushTo("unread", 0, "b");
+
+    assertEquals(2, partitionsAfter(99));
+    assertEquals(1, partitionsAfter(900));
+    assertEquals(0, partitionsAfter(100));
+  }
+
+  private int partitionsAfter(long seconds) {
+    pass(seconds);
+    simulation
+        .engine()
+        .calls()
+        .onWriter(
+            queue.tenant(),
+            writer -> {
+              var partitions = writer.directory.find(queue.tenant(), "q").partitions.values();
+              var due = partitions.stream().filter(writer.retention.unused::remove).toList();
+              return writer.retention.removeUnused(due, Set.of());
+            });
+    return queue.view().partitionCount();
+  }
+
+  @Test
+  void aMessageThatCameBackStaysVisibleWhenTheClockGoesBack() {
+    queue.configure("'leaseTime':10").push("expired", "failed");
+    queue.ack(queue.pop(2).getLast(), FAILED);
+    pass(10);
+    simulation.jumpWallClock(Duration.ofHours(-1), true);
+    simulation.kill();
+
+    assertEquals(List.of("expired", "failed"), texts(queue.pop(2)));
   }
 
   @Test
