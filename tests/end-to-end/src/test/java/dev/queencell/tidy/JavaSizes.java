@@ -40,7 +40,14 @@ final class JavaSizes {
 
   private static List<String> longMethods(List<Tracked> files) throws IOException {
     var found = new ArrayList<String>();
-    var sources = files.stream().map(Source::new).toList();
+    var sources =
+        files.stream()
+            .filter(file -> file.lines().size() > METHOD_LINES_MAX)
+            .map(Source::new)
+            .toList();
+    if (sources.isEmpty()) {
+      return found;
+    }
     var task =
         (JavacTask)
             ToolProvider.getSystemJavaCompiler()

@@ -2,6 +2,7 @@ package dev.queencell.tidy;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Rules about the text of a single file. Each returns what it found, a line each. */
@@ -11,15 +12,17 @@ final class TextRules {
 
   private static final List<Forbidden> FORBIDDEN =
       List.of(
-          new Forbidden("unfinished work", "\\b(TODO|FIXME|XXX|HACK|WIP)\\b"),
-          new Forbidden("unfinished work", "(?i)\\bnot (yet )?implemented\\b"),
-          new Forbidden("a developer's trace", "printStackTrace\\(\\)"),
-          new Forbidden("a path of one machine", "(?<![\\w.$}])/root/"),
-          new Forbidden("a path of one machine", "(?<![\\w.$}])/home/[a-z]"),
-          new Forbidden("a path of one machine", "/usr/lib/jvm/[a-z]"),
+          new Forbidden(
+              "unfinished work", "\\b(TODO|FIXME|XXX|HACK|WIP)\\b", "todo fixme xxx hack wip"),
+          new Forbidden("unfinished work", "(?i)\\bnot (yet )?implemented\\b", "implemented"),
+          new Forbidden("a developer's trace", "printStackTrace\\(\\)", "printstacktrace"),
+          new Forbidden("a path of one machine", "(?<![\\w.$}])/root/", "/root/"),
+          new Forbidden("a path of one machine", "(?<![\\w.$}])/home/[a-z]", "/home/"),
+          new Forbidden("a path of one machine", "/usr/lib/jvm/[a-z]", "/usr/lib/jvm/"),
           new Forbidden(
               "a registry's host",
-              "https?://(?!maven\\.apache\\.org/(POM|xsd)/)[\\w.-]*(maven|npm|pypi|crates|debian)"));
+              "https?://(?!maven\\.apache\\.org/(POM|xsd)/)[\\w.-]*(maven|npm|pypi|crates|debian)",
+              "maven npm pypi crates debian"));
 
   private static final Pattern ARCHIVED_REPORT = Pattern.compile("docs/measurements/.*\\.html");
 
@@ -37,9 +40,12 @@ final class TextRules {
   private static final Pattern VAGUE_CLASS =
       Pattern.compile("/\\w*(Util|Utils|Helper|Helpers|Manager|Impl)\\.java$");
 
-  private record Forbidden(String what, Pattern pattern) {
-    private Forbidden(String what, String pattern) {
-      this(what, Pattern.compile(pattern));
+  /**
+   * @param clues in lower case; a file with none of them is spared the slow search for the pattern
+   */
+  private record Forbidden(String what, Pattern pattern, List<String> clues) {
+    private Forbidden(String what, String pattern, String clues) {
+      this(what, Pattern.compile(pattern), List.of(clues.split(" ")));
     }
   }
 
@@ -72,10 +78,17 @@ final class TextRules {
   }
 
   static List<String> strayWords(Tracked file) {
+    var own = withoutChartLibrary(file);
+    var text = own.text().toLowerCase(Locale.ROOT);
+    var suspected =
+        FORBIDDEN.stream().filter(one -> one.clues().stream().anyMatch(text::contains)).toList();
+    if (suspected.isEmpty()) {
+      return List.of();
+    }
     return findings(
-        withoutChartLibrary(file),
+        own,
         line ->
-            FORBIDDEN.stream()
+            suspected.stream()
                 .filter(forbidden -> forbidden.pattern().matcher(line).find())
                 .map(Forbidden::what)
                 .findFirst()

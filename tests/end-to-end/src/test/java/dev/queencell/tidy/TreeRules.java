@@ -2,6 +2,8 @@ package dev.queencell.tidy;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -16,6 +18,7 @@ final class TreeRules {
       Pattern.compile("(.*/)?src/(main|test)/java/(dev/.*)/[^/]+\\.java");
   private static final Pattern MODULE = Pattern.compile("^(.*?/)?src/");
   private static final Pattern STATEMENT = Pattern.compile("(?m)^-- name: (\\w+)$");
+  private static final Pattern NAME = Pattern.compile("[\"/]([\\w./-]++)(?=\")");
   private static final Pattern MIGRATION = Pattern.compile("[VR][0-9_.]*__\\w+\\.sql");
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*)$");
@@ -47,6 +50,7 @@ final class TreeRules {
    */
   static List<String> deadSql(List<Tracked> files) {
     var found = new ArrayList<String>();
+    var named = new HashMap<String, Set<String>>();
     for (var sql : files) {
       if (sql.isSql() && !MIGRATION.matcher(sql.name()).matches()) {
         var stem = sql.name().substring(0, sql.name().length() - ".sql".length());
@@ -57,7 +61,7 @@ final class TreeRules {
                 .map(name -> stem + "/" + name.group(1))
                 .toList();
         for (var name : statements.isEmpty() ? List.of(stem) : statements) {
-          if (!isNamed(name, module(sql), files)) {
+          if (!named.computeIfAbsent(module(sql), module -> names(module, files)).contains(name)) {
             found.add("%s: no code names %s".formatted(sql.path(), name));
           }
         }
@@ -66,12 +70,24 @@ final class TreeRules {
     return found;
   }
 
-  private static boolean isNamed(String name, String module, List<Tracked> files) {
-    var named = Pattern.compile("[\"/]" + Pattern.quote(name) + "(\\.sql)?\"");
-    return files.stream()
-        .filter(Tracked::isJava)
-        .filter(file -> module(file).equals(module))
-        .anyMatch(file -> named.matcher(file.text()).find());
+  /**
+   * Each string of a module's Java files, and each of its endings after a slash, without ".sql".
+   */
+  private static Set<String> names(String module, List<Tracked> files) {
+    var names = new HashSet<String>();
+    for (var file : files) {
+      if (file.isJava() && module(file).equals(module)) {
+        for (var text = NAME.matcher(file.text()); text.find(); ) {
+          var name = text.group(1).replaceFirst("\\.sql$", "");
+          int start = 0;
+          do {
+            names.add(name.substring(start));
+            start = name.indexOf('/', start) + 1;
+          } while (start > 0);
+        }
+      }
+    }
+    return names;
   }
 
   /** Links between the repository's own files lead somewhere, also to a heading. */
