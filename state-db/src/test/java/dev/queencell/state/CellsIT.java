@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Several cells and several brokers under one tenant state. */
 class CellsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   private RunningState state;
 
   @BeforeEach

@@ -16,7 +16,7 @@ import tools.jackson.databind.JsonNode;
 
 /** A new tenant state with one cell for each test of the control plane. */
 abstract class ControlPlaneFixture {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   StateMain service;

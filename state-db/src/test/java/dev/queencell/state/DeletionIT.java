@@ -34,7 +34,7 @@ import tools.jackson.databind.JsonNode;
 
 /** The end of a tenant, with a broker that can fail. The real broker is in the end-to-end tests. */
 class DeletionIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   /** A queue whose deletion always fails. */

@@ -21,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** What proxies tell of their brokers, share as tokens and switch together. */
 class EdgeSharingIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private RunningState state;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class EveryMutationIT {
   private static final String CP = "/api/cp";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private RunningState state;

@@ -33,7 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
 class MeteringIT {
   private static final String MSGS = "SELECT coalesce(sum(msgs), 0) FROM queen_proxy.";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private RunningState state;

@@ -28,7 +28,7 @@ class SecretsIT {
   private static final String CELL_SECRET = "cell-secret-of-this-test";
   private static final String SIGNING = "signing-secret-of-this-test-32-bytes";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
 
   private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 class SessionsIT {
   private static final String SECRET = "a-signing-secret-of-32-bytes-or-more";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private final HttpClient http = HttpClient.newHttpClient();

@@ -35,7 +35,7 @@ class TenantCommandIT {
     }
   }
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
   @TempDir Path folder;
 
