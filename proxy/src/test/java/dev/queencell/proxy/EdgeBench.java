@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.TestInfo;
 
 /** The real tenant state, a recording broker, and as many proxies as a test starts. */
 final class EdgeBench implements AutoCloseable {
@@ -17,8 +18,21 @@ final class EdgeBench implements AutoCloseable {
   private final Deque<ProxyMain> proxies = new ArrayDeque<>();
 
   EdgeBench(TestDatabase database) {
+    this(database, TenantState.start(database));
+  }
+
+  /** The same for a test that may have the tag {@link TenantState#OWN_PROCESS}. */
+  EdgeBench(TestDatabase database, TestInfo test) {
+    this(
+        database,
+        test.getTags().contains(TenantState.OWN_PROCESS)
+            ? TenantState.startProcess(database, 0)
+            : TenantState.start(database));
+  }
+
+  private EdgeBench(TestDatabase database, TenantState state) {
     this.database = database;
-    this.state = TenantState.start(database);
+    this.state = state;
     this.broker = new RecordingBroker(0);
     state.useBroker(broker.port());
   }

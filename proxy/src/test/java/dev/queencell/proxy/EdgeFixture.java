@@ -9,6 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** One {@link EdgeBench} for all tests of a class; each test has a proxy of its own. */
@@ -30,8 +31,8 @@ abstract class EdgeFixture {
   TenantState.Tenant tenant;
 
   @BeforeAll
-  static void startBench() {
-    bench = new EdgeBench(DATABASE);
+  static void startBench(TestInfo test) {
+    bench = new EdgeBench(DATABASE, test);
     state = bench.state;
   }
 

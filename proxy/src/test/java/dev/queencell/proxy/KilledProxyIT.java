@@ -19,11 +19,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A proxy that gets no chance to put anything in order, while nobody can tell the next one. */
+@Tag(TenantState.OWN_PROCESS)
 class KilledProxyIT {
   private static final String FILE = "directory.snapshot";
 
@@ -33,8 +36,8 @@ class KilledProxyIT {
   private EdgeBench bench;
 
   @BeforeEach
-  void start() {
-    bench = new EdgeBench(DATABASE);
+  void start(TestInfo test) {
+    bench = new EdgeBench(DATABASE, test);
   }
 
   @AfterEach

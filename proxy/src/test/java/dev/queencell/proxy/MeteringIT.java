@@ -19,7 +19,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,8 +38,8 @@ class MeteringIT {
   private int port;
 
   @BeforeEach
-  void start() {
-    bench = new EdgeBench(DATABASE);
+  void start(TestInfo test) {
+    bench = new EdgeBench(DATABASE, test);
     tenant = bench.state.tenant("bench");
   }
 
@@ -144,6 +146,7 @@ class MeteringIT {
   }
 
   @Test
+  @Tag(TenantState.OWN_PROCESS)
   void theTotalIsExactThoughTheTenantStateAndTheProxyAreKilledBetween() throws Exception {
     var ledger = new Ledger();
     bench.broker.answerWith(ledger::answer);

@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What tenants see of a broker or a tenant state that is down, silent or breaks off. */
+@Tag(TenantState.OWN_PROCESS)
 class OutageIT extends ForwardingFixture {
   @Test
   void aBrokerThatIsDownIsABadGateway() {

@@ -12,6 +12,7 @@ import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The quotas that last: storage, the month, queues; conformance checks 9, 12 and 13. */
+@Tag(TenantState.OWN_PROCESS)
 class QuotaIT extends EdgeFixture {
   private static final String ONE_FOR_Q = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
   private static final Map<String, String> QUICK =

@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -30,6 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends keys through the edge, the right way and every wrong one, and looks for them afterwards.
  */
+@Tag(TenantState.OWN_PROCESS)
 class SecretsIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
@@ -43,11 +46,11 @@ class SecretsIT {
   private ProxyMain proxy;
 
   @BeforeEach
-  void start() {
+  void start(TestInfo test) {
     log.start();
     root.addAppender(log);
     own.setLevel(Level.TRACE);
-    bench = new EdgeBench(DATABASE);
+    bench = new EdgeBench(DATABASE, test);
     proxy = bench.proxy(Map.of("QUEEN_PROXY_SPOOL_DIR", folder.toString()));
   }
 

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three proxies, one quota. */
@@ -28,8 +30,8 @@ class SharedLimitIT {
   private List<ProxyMain> proxies;
 
   @BeforeEach
-  void start() {
-    bench = new EdgeBench(DATABASE);
+  void start(TestInfo test) {
+    bench = new EdgeBench(DATABASE, test);
     tenant = bench.state.tenant("bench");
     proxies = new ArrayList<>();
   }
@@ -174,6 +176,7 @@ class SharedLimitIT {
   }
 
   @Test
+  @Tag(TenantState.OWN_PROCESS)
   void withoutTheTenantStateEachGoesByItsShareAndSettlesLater() throws Exception {
     int burst = 90;
     bench.state.overrides(tenant, "{\"max_req_per_sec\": 1, \"req_burst\": " + burst + "}");

@@ -18,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import org.junit.jupiter.api.Tag;
 import dev.queencell.http.sqs.SqsAction;
 import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.proxy.SqsRequest.Pair;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Pairs, signatures and scopes of SQS calls, and what of a call reaches the broker. The broker is a
  * recording one, because the subject is which requests arrive there, and with which headers.
  */
+@Tag(TenantState.OWN_PROCESS)
 class SqsSignatureIT extends EdgeFixture {
   @RegisterExtension static final TestDatabase OTHER_STATE = TestDatabase.empty();
 
@@ -273,7 +275,7 @@ class SqsSignatureIT extends EdgeFixture {
     var settings = new TreeMap<String, String>();
     settings.put("QUEENCELL_STATE_URL", "http://127.0.0.1:" + port);
     settings.put("QUEEN_PROXY_SPOOL_DIR", spool.toString());
-    try (var first = TenantState.start(OTHER_STATE, port)) {
+    try (var first = TenantState.startProcess(OTHER_STATE, port)) {
       first.useBroker(bench.broker.port());
       tenant = first.tenant("bench");
       start(settings);
@@ -290,7 +292,7 @@ class SqsSignatureIT extends EdgeFixture {
     assertError(SERVICE_UNAVAILABLE, form(LIST).send(client, unknown));
     assertNoMessages(form("Action=ReceiveMessage").send(client, unknown));
 
-    try (var _ = TenantState.start(OTHER_STATE, port, "a-new-secret-of-the-test")) {
+    try (var _ = TenantState.startProcess(OTHER_STATE, port, "a-new-secret-of-the-test")) {
       Await.until("the former pair ends", () -> form(LIST).send(client, pair).status() == 403);
       var renewed = Pair.of(client, tenant.key());
       assertNotEquals(pair, renewed);

@@ -1,6 +1,8 @@
 package dev.queencell.proxy;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.Settings;
+import dev.queencell.state.StateMain;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -9,11 +11,16 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The real tenant-state service in a process of its own, and its operator. */
+/** The real tenant-state service, and its operator. */
 final class TenantState implements AutoCloseable {
+  /** The tag of a test, or of a fixture's class, that needs {@link #process}. */
+  static final String OWN_PROCESS = "tenant-state-process";
+
   static final String ADMIN_TOKEN = "admin-token-of-the-test";
   static final String EDGE_TOKEN = "edge-token-of-the-test";
   static final String CELL_SECRET = "cell-secret-of-the-test";
@@ -25,41 +32,52 @@ final class TenantState implements AutoCloseable {
     }
   }
 
+  private static final String SQS_SECRET = "sqs-secret-of-the-test";
   private static final AtomicInteger TENANTS = new AtomicInteger();
 
+  /** Null when the service runs in this JVM. */
   private final JavaProcess process;
+
+  private final Runnable stop;
   private final URI url;
   private final HttpClient http = HttpClient.newHttpClient();
 
-  private TenantState(JavaProcess process) {
+  private TenantState(JavaProcess process, Runnable stop, URI url) {
     this.process = process;
-    this.url = process.awaitReady();
+    this.stop = stop;
+    this.url = url;
   }
 
-  /** Starts it on a free port. */
+  /** Starts it on a free port in this JVM, which spares a JVM its start. */
   static TenantState start(TestDatabase database) {
-    return start(database, 0);
+    var service = StateMain.start(new Settings(settings(database, 0, SQS_SECRET)));
+    return new TenantState(null, service::close, URI.create("http://127.0.0.1:" + service.port()));
   }
 
-  static TenantState start(TestDatabase database, int port) {
-    return start(database, port, "sqs-secret-of-the-test");
+  /** Starts it in a process of its own, which a test can freeze, and which its close kills. */
+  static TenantState startProcess(TestDatabase database, int port) {
+    return startProcess(database, port, SQS_SECRET);
   }
 
-  static TenantState start(TestDatabase database, int port, String sqsSecret) {
-    return new TenantState(
-        JavaProcess.ofClass("dev.queencell.state.StateMain")
-            .env("QUEENCELL_STATE_PORT", Integer.toString(port))
-            .env("QUEENCELL_ADMIN_TOKEN", ADMIN_TOKEN)
-            .env("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN)
-            .env("QUEEN_PROXY_JWT_SECRET", "a secret of the test that is long enough for HS256")
-            .env("QUEENCELL_SQS_SECRET", sqsSecret)
-            .env("QUEEN_PROXY_OPERATOR_ENABLED", "true")
-            .env("PXDB_HOST", database.host())
-            .env("PXDB_PORT", Integer.toString(database.port()))
-            .env("PXDB_USER", database.user())
-            .env("PXDB_PASSWORD", database.password())
-            .env("PXDB_DB", database.database())
-            .start());
+  static TenantState startProcess(TestDatabase database, int port, String sqsSecret) {
+    var launch = JavaProcess.ofClass(StateMain.class.getName());
+    var process = launch.env(settings(database, port, sqsSecret)).start();
+    return new TenantState(process, process::close, process.awaitReady());
+  }
+
+  private static Map<String, String> settings(TestDatabase database, int port, String sqsSecret) {
+    return Map.ofEntries(
+        Map.entry("QUEENCELL_STATE_PORT", Integer.toString(port)),
+        Map.entry("QUEENCELL_ADMIN_TOKEN", ADMIN_TOKEN),
+        Map.entry("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN),
+        Map.entry("QUEEN_PROXY_JWT_SECRET", "a secret of the test that is long enough for HS256"),
+        Map.entry("QUEENCELL_SQS_SECRET", sqsSecret),
+        Map.entry("QUEEN_PROXY_OPERATOR_ENABLED", "true"),
+        Map.entry("PXDB_HOST", database.host()),
+        Map.entry("PXDB_PORT", Integer.toString(database.port())),
+        Map.entry("PXDB_USER", database.user()),
+        Map.entry("PXDB_PASSWORD", database.password()),
+        Map.entry("PXDB_DB", database.database()));
   }
 
   URI url() {
@@ -67,7 +85,7 @@ final class TenantState implements AutoCloseable {
   }
 
   JavaProcess process() {
-    return process;
+    return Objects.requireNonNull(process, "the test lacks @Tag(TenantState.OWN_PROCESS)");
   }
 
   /** The cell that all tenants live on. */
@@ -171,8 +189,8 @@ final class TenantState implements AutoCloseable {
 
   @Override
   public void close() {
-    process.close();
     http.close();
+    stop.run();
   }
 
   private ObjectNode call(String method, String path, String body) {

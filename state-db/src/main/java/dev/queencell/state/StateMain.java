@@ -99,6 +99,11 @@ public final class StateMain implements AutoCloseable {
     }
   }
 
+  /** Starts the service in this JVM. */
+  public static StateMain start(Settings settings) {
+    return start(StateConfig.read(settings));
+  }
+
   static StateMain start(StateConfig config) {
     var database = Database.open(config.database());
     try {
@@ -110,7 +115,7 @@ public final class StateMain implements AutoCloseable {
   }
 
   /** The port that is listened on. */
-  int port() {
+  public int port() {
     return server.port();
   }
 
