@@ -91,7 +91,8 @@ public record LoaderMain(
     Runtime.getRuntime().halt(Exit.INTERRUPTED);
   }
 
-  int run(String... args) throws InterruptedException {
+  /** Runs a command line in this JVM, and returns its exit code. */
+  public int run(String... args) throws InterruptedException {
     try {
       if (args.length > 0 && args[0].equals("merge")) {
         return MergeCommand.run(out, Arrays.copyOfRange(args, 1, args.length));

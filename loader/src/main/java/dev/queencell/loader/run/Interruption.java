@@ -3,13 +3,23 @@ package dev.queencell.loader.run;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A request that a run ends now. Thread-safe. */
+/** A request that a run ends early: at once, or with its drain. Thread-safe. */
 public final class Interruption {
   private final CountDownLatch wished = new CountDownLatch(1);
+  private volatile boolean loadEnded;
 
   /** Asks the run to end; it still writes its record. */
   public void raise() {
     wished.countDown();
+  }
+
+  /** Ends the load as if its duration were over: the run drains, and its verdict is complete. */
+  public void endLoad() {
+    loadEnded = true;
+  }
+
+  boolean isLoadEnded() {
+    return loadEnded;
   }
 
   public boolean isRaised() {

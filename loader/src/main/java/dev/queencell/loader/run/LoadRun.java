@@ -43,12 +43,13 @@ final class LoadRun {
       throws InterruptedException {
     consumers.forEach(PollingWorker::start);
     load.start();
-    boolean cut = steer("ramp", meter.window.startNanos, load::finished);
+    BooleanSupplier ended = () -> load.finished() || frame.interruption.isLoadEnded();
+    boolean cut = steer("ramp", meter.window.startNanos, ended);
     var atStart = Usage.now();
-    cut = cut || steer("load", meter.window.endNanos(), load::finished);
+    cut = cut || steer("load", meter.window.endNanos(), ended);
     meter.window.cut(System.nanoTime());
     var atEnd = Usage.now();
-    load.stop(cut);
+    load.stop(cut || frame.interruption.isLoadEnded());
     if (!cut && !consumers.isEmpty()) {
       long deadline = System.nanoTime() + frame.options.get(RunOptions.DRAIN) * SECOND_NANOS;
       steer("drain", deadline, () -> load.inFlight.get() == 0 && drained.getAsBoolean());
