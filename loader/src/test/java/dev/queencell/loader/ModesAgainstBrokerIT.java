@@ -7,14 +7,19 @@ import dev.queencell.http.Json;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.pipeline.CmMode;
+import dev.queencell.loader.run.Interruption;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,18 +27,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The modes without tenants as whole processes against the real broker. */
+/** The modes without tenants against the real broker. */
 @Timeout(240)
 class ModesAgainstBrokerIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Pattern REPORTED = Pattern.compile("^ +[1-9]\\d*s offered");
+
+  /** Only tests of low rates share the broker at one time; every other test has it to itself. */
+  private static final String BROKER = "broker";
+
   private static JavaProcess broker;
   private static URI url;
   @TempDir private static Path spool;
@@ -61,11 +74,26 @@ class ModesAgainstBrokerIT {
 
   private JavaProcess load(String options) {
     var launch = JavaProcess.ofClass("dev.queencell.loader.LoaderMain");
-    var line = options + " -url " + url + " -out " + directory + " -run-id r -report 1";
-    for (var argument : line.split(" +", -1)) {
+    for (var argument : arguments(options)) {
       launch.argument(argument);
     }
     return launch.start();
+  }
+
+  /** The same in this JVM, for tests that send no signal; returns what the run said. */
+  private String run(int exitCode, String options) throws InterruptedException {
+    var said = new ByteArrayOutputStream();
+    var out = new PrintStream(said, true, StandardCharsets.UTF_8);
+    int code =
+        new LoaderMain(Map.of(), out, out, false, new Interruption()).run(arguments(options));
+    var output = said.toString(StandardCharsets.UTF_8);
+    assertEquals(exitCode, code, output);
+    return output;
+  }
+
+  private String[] arguments(String options) {
+    return (options + " -url " + url + " -out " + directory + " -run-id r -report 1")
+        .split(" +", -1);
   }
 
   private JsonNode record() throws IOException {
@@ -89,15 +117,14 @@ class ModesAgainstBrokerIT {
         "-mode cm -properties 10 -rate-events 100 -duration 4 -ramp-sec 1 -ota-groups 2",
         "-mode app -duration 4 -rate 100 -partitions 10 -fail-share 0.05 -poison-share 0.01 -drain 60"
       })
-  void everyModePassesAndItsRecordIsWhatItsSchemaSays(String options) throws IOException {
-    try (var loader = load(options)) {
-      assertEquals(0, loader.exitCode(PATIENCE), () -> said(loader));
-      assertEquals(List.of(), ModeRun.schemaProblems(directory.resolve("r.json")));
-      var record = record();
-      assertTrue(record.at("/totals/delivered").asLong() > 0, () -> said(loader));
-      assertEquals(0, record.path("missing").asLong(), () -> said(loader));
-      assertTrue(loader.output().getFirst().startsWith("config mode="), () -> said(loader));
-    }
+  @ResourceLock(BROKER)
+  void everyModePassesAndItsRecordIsWhatItsSchemaSays(String options) throws Exception {
+    var said = run(0, options);
+    assertEquals(List.of(), ModeRun.schemaProblems(directory.resolve("r.json")));
+    var record = record();
+    assertTrue(record.at("/totals/delivered").asLong() > 0, said);
+    assertEquals(0, record.path("missing").asLong(), said);
+    assertTrue(said.startsWith("config mode="), said);
   }
 
   @ParameterizedTest
@@ -111,44 +138,40 @@ class ModesAgainstBrokerIT {
     "swap, 1, orderViolations",
     "swap, 5, orderViolations"
   })
+  @Execution(ExecutionMode.CONCURRENT)
+  @ResourceLock(value = BROKER, mode = ResourceAccessMode.READ)
   void aFaultMakesExactlyItsCountAgainstTheRealBroker(String fault, int n, String count)
-      throws IOException {
-    try (var loader =
-        load(
-            "-mode openloop -queue f-%s-%d -verify -manual-ack -lease-time 6 -rate 100 -duration 9"
-                    .formatted(fault, n)
-                + " -push-batch 1 -partitions 6 -consumers 4 -pop-wait -drain 60 -fault "
-                + fault
-                + "="
-                + n)) {
-      assertEquals(3, loader.exitCode(PATIENCE), () -> said(loader));
-      for (var key : List.of("missing", "duplicate", "orderViolations", "crossTenant", "extra")) {
-        assertEquals(
-            key.equals(count) ? n : 0, record().path(key).asInt(), () -> key + "\n" + said(loader));
-      }
+      throws Exception {
+    var said =
+        run(
+            3,
+            ("-mode openloop -queue f-%s-%d -verify -manual-ack -lease-time 6 -rate 100 -duration 9"
+                    + " -push-batch 1 -partitions 6 -consumers 4 -pop-wait -drain 60 -fault %1$s=%2$d")
+                .formatted(fault, n));
+    for (var key : List.of("missing", "duplicate", "orderViolations", "crossTenant", "extra")) {
+      assertEquals(key.equals(count) ? n : 0, record().path(key).asInt(), key + "\n" + said);
     }
   }
 
   @Test
-  void poisonedOrdersEndAsDeadLettersAndInvoicesComeExactlyOnce() throws IOException {
-    try (var loader =
-        load(
+  @ResourceLock(BROKER)
+  void poisonedOrdersEndAsDeadLettersAndInvoicesComeExactlyOnce() throws Exception {
+    var said =
+        run(
+            0,
             "-mode app -queue poisoned -duration 4 -rate 150 -partitions 5 -poison-share 0.03"
-                + " -fail-share 0 -retry-limit 1 -drain 60")) {
-      assertEquals(0, loader.exitCode(PATIENCE), () -> said(loader));
-      var tenants = record().path("tenants");
-      long orders = tenants.path(0).path("accepted").asLong();
-      assertEquals(orders, tenants.path(4).path("accepted").asLong(), () -> said(loader));
-      assertEquals(orders, tenants.path(4).path("delivered").asLong(), () -> said(loader));
-      assertEquals(0, tenants.path(4).path("duplicate").asLong(), () -> said(loader));
-      assertTrue(
-          loader.output().stream()
-              .anyMatch(l -> l.matches("dead letters [1-9]\\d*, of which 0 .*")),
-          () -> said(loader));
-    }
+                + " -fail-share 0 -retry-limit 1 -drain 60");
+    var tenants = record().path("tenants");
+    long orders = tenants.path(0).path("accepted").asLong();
+    assertEquals(orders, tenants.path(4).path("accepted").asLong(), said);
+    assertEquals(orders, tenants.path(4).path("delivered").asLong(), said);
+    assertEquals(0, tenants.path(4).path("duplicate").asLong(), said);
+    assertTrue(
+        said.lines().anyMatch(l -> l.matches("dead letters [1-9]\\d*, of which 0 .*")), said);
   }
 
   @Test
+  @ResourceLock(BROKER)
   void aStallOfTheBrokerIsSecondsInTheTailAndInTheMean() throws Exception {
     try (var loader =
         load("-mode openloop -queue stall -duration 12 -rate 200 -partitions 8 -consumers 4")) {
@@ -176,6 +199,7 @@ class ModesAgainstBrokerIT {
         "-mode cm -properties 4 -rate-events 50 -ramp-sec 0 -ota-groups 1",
         "-mode app -queue i4 -rate 50 -duration 600"
       })
+  @ResourceLock(BROKER)
   void aSignalEndsAnyRunWithAValidPartialRecord(String options) throws IOException {
     try (var loader = load(options)) {
       loader.awaitLine(REPORTED, PATIENCE);
@@ -190,6 +214,7 @@ class ModesAgainstBrokerIT {
   }
 
   @Test
+  @ResourceLock(BROKER)
   void theHelpOfAppListsNothingThatTheRunDoesNotRead() throws Exception {
     var run =
         new ModeRun(directory)
@@ -199,6 +224,7 @@ class ModesAgainstBrokerIT {
   }
 
   @Test
+  @ResourceLock(BROKER)
   void gatheringWorkersPassEveryEventOnWithFewerAcks() throws Exception {
     var run =
         new ModeRun(directory)

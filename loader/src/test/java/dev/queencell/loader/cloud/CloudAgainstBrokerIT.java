@@ -4,20 +4,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Json;
+import dev.queencell.loader.LoaderMain;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
+import dev.queencell.loader.run.Interruption;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Whole loader processes against the real broker. */
+/** Whole runs against one real broker; each run has a queue of its own. */
 @Timeout(240)
 class CloudAgainstBrokerIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
@@ -34,12 +42,15 @@ class CloudAgainstBrokerIT {
   private static final Pattern DELIVERING = Pattern.compile("delivered [1-9]");
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  @TempDir private Path directory;
-  private JavaProcess broker;
-  private URI url;
+  @TempDir private static Path directory;
+  private static JavaProcess broker;
+  private static URI url;
 
-  @BeforeEach
-  void start() throws IOException {
+  private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+  private final Interruption interruption = new Interruption();
+
+  @BeforeAll
+  static void start() throws IOException {
     broker = startBroker(Ports.free());
     url = broker.awaitReady();
     TenantsFile.write(
@@ -49,16 +60,12 @@ class CloudAgainstBrokerIT {
             new BenchTenant(1, "t1", "t1", "", "00000000-0000-4000-8000-000000000002", "")));
   }
 
-  @AfterEach
-  void stop() {
-    // In order: it gives its ownership up, so that the next test's broker need not wait for its
-    // end.
-    broker.terminate();
-    broker.exitCode(PATIENCE);
+  @AfterAll
+  static void stop() {
     broker.close();
   }
 
-  private JavaProcess startBroker(int port) {
+  private static JavaProcess startBroker(int port) {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", Integer.toString(port))
         .env("PG_HOST", DATABASE.host())
@@ -72,17 +79,30 @@ class CloudAgainstBrokerIT {
         .start();
   }
 
+  private static String[] arguments(String runId, String options) {
+    return ("-target broker -url %s -tenants-file %s -out %s -run-id %s -queue %s -rate 100"
+            + " -mode cloud -partitions 3 -producers-per-tenant 2 -consumers-per-tenant 2 -report 1"
+            + " -drain 60 %s")
+        .formatted(url, directory.resolve("tenants.json"), directory, runId, runId, options)
+        .split(" ", -1);
+  }
+
   private JavaProcess load(String runId, String options) {
-    var line =
-        ("-mode cloud -target broker -url %s -tenants-file %s -out %s -run-id %s -queue %s -rate 100"
-                + " -partitions 3 -producers-per-tenant 2 -consumers-per-tenant 2 -report 1"
-                + " -drain 60 %s")
-            .formatted(url, directory.resolve("tenants.json"), directory, runId, runId, options);
     var launch = JavaProcess.ofClass("dev.queencell.loader.LoaderMain");
-    for (var argument : line.strip().split(" ", -1)) {
+    for (var argument : arguments(runId, options)) {
       launch.argument(argument);
     }
     return launch.start();
+  }
+
+  /** The same in this JVM; returns the exit code. */
+  private int run(String runId, String options) throws InterruptedException {
+    var out = new PrintStream(output, true, StandardCharsets.UTF_8);
+    return new LoaderMain(Map.of(), out, out, false, interruption).run(arguments(runId, options));
+  }
+
+  private String said() {
+    return output.toString(StandardCharsets.UTF_8);
   }
 
   private JsonNode record(String runId) throws IOException {
@@ -107,34 +127,40 @@ class CloudAgainstBrokerIT {
   @ParameterizedTest
   @CsvSource({"2, 3, 4, 1, 2", "1, 2, 3, 2, 5"})
   void everyFaultIsFoundThroughTheRealLeasesToo(
-      int dupPush, int loseMsg, int dropAck, int swap, int cross) throws IOException {
+      int dupPush, int loseMsg, int dropAck, int swap, int cross) throws Exception {
     var run = "faulty-" + cross;
     var faults =
         "dup-push=%d,lose-msg=%d,drop-ack=%d,swap=%d,cross=%d"
             .formatted(dupPush, loseMsg, dropAck, swap, cross);
     // A swap needs pushes that were sent after a cold broker has begun to answer.
-    try (var loader = load(run, "-duration 12 -rate 35 -lease-time 5 -drain 20 -fault " + faults)) {
-      assertEquals(3, loader.exitCode(PATIENCE), () -> said(loader));
-      var record = record(run);
-      assertEquals(dupPush + dropAck, record.path("duplicate").asInt(), () -> said(loader));
-      assertEquals(loseMsg, record.path("missing").asInt(), () -> said(loader));
-      assertEquals(swap, record.path("orderViolations").asInt(), () -> said(loader));
-      assertEquals(cross, record.path("crossTenant").asInt(), () -> said(loader));
-    }
+    assertEquals(
+        3, run(run, "-duration 12 -rate 35 -lease-time 5 -drain 20 -fault " + faults), this::said);
+    var record = record(run);
+    assertEquals(dupPush + dropAck, record.path("duplicate").asInt(), this::said);
+    assertEquals(loseMsg, record.path("missing").asInt(), this::said);
+    assertEquals(swap, record.path("orderViolations").asInt(), this::said);
+    assertEquals(cross, record.path("crossTenant").asInt(), this::said);
   }
 
   @Test
-  void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn() throws IOException {
-    try (var loader = load("killed", "-duration 20 -lease-time 5")) {
-      loader.awaitLine(DELIVERING, PATIENCE);
+  void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn() throws Exception {
+    var exitCode = new FutureTask<>(() -> run("killed", "-duration 200 -lease-time 5"));
+    Thread.ofPlatform().daemon().start(exitCode);
+    try {
+      Await.until("messages are delivered", PATIENCE, () -> DELIVERING.matcher(said()).find());
       broker.kill9();
       broker = startBroker(url.getPort());
-      assertEquals(0, loader.exitCode(PATIENCE), () -> said(loader));
-      var record = record("killed");
-      assertEquals("PASS", record.path("verdict").asString());
-      assertEquals(0, record.path("missing").asInt());
-      assertTrue(record.at("/errors/push.refused").asInt() > 0, () -> said(loader));
+      broker.awaitReady();
+      int since = said().length();
+      Await.until("they are again", PATIENCE, () -> DELIVERING.matcher(said()).find(since));
+    } finally {
+      interruption.endLoad();
     }
+    assertEquals(0, exitCode.get(), this::said);
+    var record = record("killed");
+    assertEquals("PASS", record.path("verdict").asString());
+    assertEquals(0, record.path("missing").asInt());
+    assertTrue(record.at("/errors/push.refused").asInt() > 0, this::said);
   }
 
   @Test

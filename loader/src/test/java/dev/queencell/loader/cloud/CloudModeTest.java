@@ -31,6 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
@@ -162,6 +164,7 @@ class CloudModeTest {
     "swap, 2, orderViolations",
     "cross, 6, crossTenant"
   })
+  @Execution(ExecutionMode.CONCURRENT)
   void everyInjectedFaultIsFoundExactlyAsOftenAsItWasInjected(String fault, int n, String count)
       throws Exception {
     // Long enough for a slow machine's first acks, short enough to end within the drain.
@@ -177,6 +180,7 @@ class CloudModeTest {
 
   @ParameterizedTest
   @CsvSource({"dup-push, duplicate", "lose-msg, missing", "swap, orderViolations"})
+  @Execution(ExecutionMode.CONCURRENT)
   void faultsHitTheTenantThatIsNamed(String fault, String count) throws Exception {
     var record = run("-duration 4 -rate 75 -fault-tenant 1 -fault " + fault + "=3");
 
@@ -208,6 +212,7 @@ class CloudModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void allFaultsTogetherAreStillCountedApart() throws Exception {
     server.leaseMs(6_000);
     var record = run("-duration 4 -rate 75 -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
@@ -219,6 +224,7 @@ class CloudModeTest {
 
   @ParameterizedTest
   @CsvSource({"FORGET, 3, missing", "STORE_TWICE, 4, duplicate", "GARBLE, 2, corrupt"})
+  @Execution(ExecutionMode.CONCURRENT)
   void aServersMisdeedsAreFound(FixtureFaults.Kind kind, int n, String count) throws Exception {
     server.faults().order(kind, n);
     var record = run("-drain 5 -rate 100");
@@ -228,6 +234,7 @@ class CloudModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aMessageThatTheServerLetsOvertakeIsFound() throws Exception {
     server.faults().order(FixtureFaults.Kind.OVERTAKE, 1);
     // Pushes that overlap have no order.
@@ -238,6 +245,7 @@ class CloudModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aMessageThatAnotherTenantGetsIsCrossAndMissing() throws Exception {
     server.faults().order(FixtureFaults.Kind.MISDELIVER, 1);
     var record = run("-drain 5 -active-fraction 0.5");
@@ -278,6 +286,7 @@ class CloudModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aServerThatDiesInTheMiddleAndComesBackCostsNothingThatWasAccepted() throws Exception {
     server.leaseMs(500);
     var pushedAfterwards = new AtomicBoolean();
@@ -287,7 +296,8 @@ class CloudModeTest {
               awaitAccepted();
               server.kill();
               server.onPush(() -> pushedAfterwards.set(true)).startAgain();
-            });
+            },
+            Thread::startVirtualThread);
     var record = run("-duration 8 -rate 100");
     outage.join();
 
@@ -330,7 +340,8 @@ class CloudModeTest {
             () -> {
               awaitAccepted();
               interruption.raise();
-            });
+            },
+            Thread::startVirtualThread);
     var record = run("-duration 600");
     interrupter.join();
 

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Whole runs of {@code cm} against a real server, and their logs checked again. */
 @Timeout(120)
@@ -87,6 +89,7 @@ class CmModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aMessageThatTheBrokerLosesIsAGapAtItsStage() throws Exception {
     server.faults().order(FixtureFaults.Kind.FORGET, 1);
     var run = run("-drain 6 -warmup=false");

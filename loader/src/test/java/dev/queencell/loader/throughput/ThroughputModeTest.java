@@ -18,6 +18,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -88,6 +90,7 @@ class ThroughputModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aLossInAThroughputRunIsFound() throws Exception {
     server.faults().order(FixtureFaults.Kind.FORGET, 1);
     var run = openLoop("-verify -drain 4");
@@ -97,6 +100,7 @@ class ThroughputModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void faultsAreInjectedHereToo() throws Exception {
     server.leaseMs(5_000);
     var run =
@@ -117,6 +121,7 @@ class ThroughputModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void maxPushesAgainAsSoonAsItIsAnswered() throws Exception {
     server.answerDelay(50);
     long beganNanos = System.nanoTime();
@@ -143,6 +148,7 @@ class ThroughputModeTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aDiskThatIsFullCostsTheFilesAndNotTheResult() throws Exception {
     var full = Path.of("/dev/full");
     Files.createSymbolicLink(directory.resolve("r.json.draft"), full);
