@@ -3,13 +3,14 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.testsupport.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -19,16 +20,15 @@ import tools.jackson.databind.json.JsonMapper;
  * The loader judges: nothing missing, nothing at the wrong tenant, every duplicate explained.
  */
 class CellCrashIT {
-  private static final int LOAD_SECONDS = 15;
-  private static final int SECONDS_BEFORE_THE_FAULT = 4;
+  /** The pushes of 40 s fit into the loader's 4,096 at once, so a long restart sheds none. */
+  private static final int RATE = 100;
 
-  /** All pushes of the load fit into the loader's 4,096 at once, so a long restart sheds none. */
-  private static final int RATE = 150;
-
+  private static final int MESSAGES_AROUND_THE_FAULT = RATE;
   private static final int SHORT_LEASE_SECONDS = 4;
   private static final int LEASE_SECONDS_BEYOND_A_RESTART = 30;
   private static final Duration RUN_DEADLINE = Duration.ofMinutes(3);
 
+  @RegisterExtension final SharedCell shared = new SharedCell(Map.of());
   @TempDir Path folder;
 
   @Test
@@ -90,57 +90,24 @@ class CellCrashIT {
 
   private JsonNode judge(String name, int leaseSeconds, Consumer<CellProcesses> fault)
       throws Exception {
-    try (var cell = new CellProcesses(folder)) {
-      var tenants = folder.resolve("tenants.json");
-      cell.provision(2, tenants);
-      var run =
-          cell.loader(
-              "-mode",
-              "cloud",
-              "-target",
-              "proxy",
-              "-url",
-              cell.proxyUrl(),
-              "-tenants-file",
-              tenants.toString(),
-              "-shared-queue",
-              "-partitions",
-              "2",
-              "-rate",
-              Integer.toString(RATE),
-              "-consumers-per-tenant",
-              "2",
-              "-pop-batch",
-              "20",
-              "-pop-wait",
-              "-pop-timeout",
-              "1000",
-              "-lease-time",
-              Integer.toString(leaseSeconds),
-              "-duration",
-              Integer.toString(LOAD_SECONDS),
-              "-drain",
-              "30",
-              "-report",
-              "1",
-              "-out",
-              folder.toString(),
-              "-run-id",
-              name);
-      Await.until(
-          "messages flow",
-          RUN_DEADLINE,
-          () -> cell.pushed() >= (long) SECONDS_BEFORE_THE_FAULT * RATE);
-      fault.accept(cell);
-      int code = run.exitCode(RUN_DEADLINE);
-      var output = String.join("\n", run.output());
-      assertEquals(0, code, output);
-      var record = JsonMapper.shared().readTree(Files.readAllBytes(folder.resolve(name + ".json")));
-      assertTrue(record.path("verdict").stringValue().startsWith("PASS"), output);
-      assertEquals(0, record.path("missing").longValue(), output);
-      assertEquals(0, record.path("crossTenant").longValue(), output);
-      assertTrue(record.path("deliveredPerSec").doubleValue() > 0, output);
-      return record;
-    }
+    var cell = shared.get();
+    var tenants = folder.resolve("tenants.json");
+    cell.provision(2, tenants);
+    var run =
+        cell.load(
+            ("-mode cloud -target proxy -shared-queue -partitions 2 -consumers-per-tenant 2"
+                    + " -pop-batch 20 -pop-wait -pop-timeout 1000 -duration 600 -drain 60 -report 1"
+                    + " -rate %d -lease-time %d -url %s -tenants-file %s -out %s -run-id %s")
+                .formatted(RATE, leaseSeconds, cell.proxyUrl(), tenants, folder, name));
+    cell.awaitPushes(run, MESSAGES_AROUND_THE_FAULT);
+    fault.accept(cell);
+    cell.awaitPushes(run, MESSAGES_AROUND_THE_FAULT);
+    assertEquals(0, run.finish(), run::output);
+    var record = JsonMapper.shared().readTree(Files.readAllBytes(folder.resolve(name + ".json")));
+    assertTrue(record.path("verdict").stringValue().startsWith("PASS"), run::output);
+    assertEquals(0, record.path("missing").longValue(), run::output);
+    assertEquals(0, record.path("crossTenant").longValue(), run::output);
+    assertTrue(record.path("deliveredPerSec").doubleValue() > 0, run::output);
+    return record;
   }
 }

@@ -1,10 +1,13 @@
 package dev.queencell.endtoend;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.queencell.client.Caller;
-import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueInfo;
 import dev.queencell.state.cli.TenantCommand;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.PostgresServer;
@@ -21,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -38,7 +42,7 @@ final class CellProcesses implements AutoCloseable {
   /** So short that kills hit batches on their way. */
   private static final String METER_FLUSH_MS = "100";
 
-  private static final Duration LOADER_DEADLINE = Duration.ofMinutes(3);
+  private static final Duration DEADLINE = Duration.ofMinutes(3);
 
   final PostgresServer messages = PostgresServer.durable();
   private final PostgresServer tenants = PostgresServer.disposable();
@@ -48,7 +52,11 @@ final class CellProcesses implements AutoCloseable {
   private final int proxyAdminPort = Ports.free();
   private final List<JavaProcess> processes = new ArrayList<>();
   private final Path spool;
-  private final Map<String, String> proxySettings;
+  private final List<RunningLoad> loads = new ArrayList<>();
+  private final Map<Path, String> slugPrefixes = new HashMap<>();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private Map<String, String> proxySettings;
   private final Map<String, String> stateSettings;
   JavaProcess state;
   JavaProcess broker;
@@ -152,6 +160,36 @@ final class CellProcesses implements AutoCloseable {
     proxy.awaitReady();
   }
 
+  /** Stops the proxy in order: it hands its usage over, or leaves it for the next proxy. */
+  void stopProxy() {
+    proxy.terminate();
+    proxy.exitCode(DEADLINE);
+  }
+
+  void restartProxy(Map<String, String> settings) {
+    stopProxy();
+    proxySettings = settings;
+    startProxy();
+  }
+
+  /** Starts what a test has left dead or frozen, and gives the proxy these settings. */
+  void revive(Map<String, String> wantedProxySettings) {
+    if (!messages.isRunning()) {
+      messages.start();
+    }
+    if (state.isAlive()) {
+      state.resume();
+    } else {
+      startState();
+    }
+    if (!broker.isAlive()) {
+      startBroker();
+    }
+    if (!proxy.isAlive() || !proxySettings.equals(wantedProxySettings)) {
+      restartProxy(wantedProxySettings);
+    }
+  }
+
   private void registerCell() {
     var cell =
         JsonMapper.shared()
@@ -168,7 +206,7 @@ final class CellProcesses implements AutoCloseable {
             .header("x-queen-cp-token", ADMIN_TOKEN)
             .method(method, HttpRequest.BodyPublishers.ofString(body))
             .build();
-    try (var http = HttpClient.newHttpClient()) {
+    try {
       var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
       if (answer.statusCode() / 100 != 2) {
         throw new IllegalStateException("%s %s: %s".formatted(method, path, answer.body()));
@@ -235,17 +273,22 @@ final class CellProcesses implements AutoCloseable {
     return "http://127.0.0.1:" + brokerPort;
   }
 
-  /** Messages that the broker has taken so far, by its own count; 0 when it can't be asked. */
+  /** Messages that the broker has taken since its start; 0 when it can't be asked. */
   long pushed() {
-    try (var transport = new QueenTransport(URI.create(brokerUrl()))) {
-      return JsonMapper.shared()
-          .readTree(transport.client(Caller.ANONYMOUS).get("/metrics"))
-          .path("messages")
-          .path("total")
-          .longValue(0);
-    } catch (QueenException e) {
-      return 0;
-    }
+    var request = HttpRequest.newBuilder(URI.create(brokerUrl() + "/metrics")).build();
+    return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+        .thenApply(
+            answer ->
+                JsonMapper.shared().readTree(answer.body()).at("/messages/total").longValue(0))
+        .exceptionally(_ -> 0L)
+        .join();
+  }
+
+  /** Waits until the broker has taken so many more messages of a load. */
+  void awaitPushes(RunningLoad load, int count) {
+    long wanted = pushed() + count;
+    Await.until("messages flow", DEADLINE, () -> pushed() >= wanted || !load.isRunning());
+    assertTrue(load.isRunning(), load::output);
   }
 
   /** Messages that the broker holds of a tenant. */
@@ -257,43 +300,31 @@ final class CellProcesses implements AutoCloseable {
     }
   }
 
-  /** Creates tenants and keeps their keys in a file. */
+  /** Creates tenants and keeps their keys in a file. Each file stands for tenants of its own. */
   void provision(int count, Path file) {
-    var loader =
-        loader(
-            "-mode",
-            "provision",
-            "-tenants",
-            Integer.toString(count),
-            "-prefix",
-            "t",
-            "-plan",
-            "bench",
-            "-cell",
-            "bench",
-            "-state-url",
-            stateUrl(),
-            "-token",
-            ADMIN_TOKEN,
-            "-file",
-            file.toString());
-    int code = loader.exitCode(LOADER_DEADLINE);
-    if (code != 0) {
-      throw new IllegalStateException("provisioning failed: " + loader.output());
-    }
+    var prefix = slugPrefixes.computeIfAbsent(file, _ -> "t" + slugPrefixes.size() + "x");
+    var run =
+        load(
+            "-mode provision -tenants %d -prefix %s -plan bench -cell bench -state-url %s -token %s -file %s"
+                .formatted(count, prefix, stateUrl(), ADMIN_TOKEN, file));
+    assertEquals(0, run.finish(), run::output);
   }
 
-  /** Starts the loader in a process of its own. */
-  JavaProcess loader(String... arguments) {
-    var launch = JavaProcess.ofClass("dev.queencell.loader.LoaderMain").jvmFlag("-Xmx512m");
-    for (var argument : arguments) {
-      launch.argument(argument);
-    }
-    return keep(launch.start());
+  /** Starts the loader in this JVM; blanks separate the options. */
+  RunningLoad load(String options) {
+    loads.add(new RunningLoad(options.split(" ")));
+    return loads.getLast();
+  }
+
+  void interruptLoads() {
+    loads.forEach(RunningLoad::close);
+    loads.clear();
   }
 
   @Override
   public void close() {
+    interruptLoads();
+    http.shutdownNow();
     processes.forEach(JavaProcess::close);
     messages.close();
     tenants.close();

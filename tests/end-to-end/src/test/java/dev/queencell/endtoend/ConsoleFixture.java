@@ -20,13 +20,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A person at the console. Each test has a new cluster in the shared cell, and fails when the
- * browser logs an error. Things are found by role and name, as a screen reader finds them. Pictures
- * are left in {@code target/console/}.
+ * browser logs an error. Things are found by role and name, as a screen reader finds them. With
+ * {@code -Dqueencell.pictures=true} pictures are left in {@code target/console/}.
  */
 abstract class ConsoleFixture {
   static final String ADMIN = ConsoleCell.ADMIN;
   static final String VIEWER = ConsoleCell.VIEWER;
   static final String OPERATOR = ConsoleCell.OPERATOR;
+
+  /** The page has then been laid out for its new size. */
+  private static final String TWO_FRAMES =
+      "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))";
 
   private static final String SCROLLING_SIDEWAYS =
       """
@@ -142,17 +146,24 @@ abstract class ConsoleFixture {
     assertThat(front()).containsText(text);
   }
 
-  /** Takes pictures, narrow and wide, dark and light; nothing may scroll sideways. */
+  /** Checks a screen narrow and wide: nothing may scroll sideways. */
   void look(String name) {
     assertThat(page.locator("[aria-busy=true]")).hasCount(0);
     for (int width : List.of(400, 1280)) {
       page.setViewportSize(width, 800);
-      for (var scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
-        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
-        var file = "%s-%d-%s.jpg".formatted(name, width, scheme).toLowerCase(Locale.ROOT);
-        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "console", file)));
+      page.evaluate(TWO_FRAMES);
+      if (Boolean.getBoolean("queencell.pictures")) {
+        takePictures(name + "-" + width);
       }
       assertEquals(List.of(), page.evaluate(SCROLLING_SIDEWAYS), name + " at " + width);
+    }
+  }
+
+  private void takePictures(String name) {
+    for (var scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
+      page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
+      var file = "%s-%s.jpg".formatted(name, scheme).toLowerCase(Locale.ROOT);
+      page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "console", file)));
     }
   }
 }

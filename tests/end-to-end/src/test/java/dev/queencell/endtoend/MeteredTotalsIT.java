@@ -3,16 +3,14 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -40,27 +38,14 @@ class MeteredTotalsIT {
   private static final int POP_BATCH = 20;
   private static final int STEP_MESSAGES = 50;
 
-  private static final int LOAD_SECONDS_MIN = 20;
-
-  private static final Duration RUN_DEADLINE = Duration.ofMinutes(2);
-
+  @RegisterExtension final SharedCell shared = new SharedCell(Map.of());
   @TempDir Path folder;
   private CellProcesses cell;
   private Path file;
-  private long loadSeconds;
-  private JavaProcess run;
-
-  @AfterEach
-  void stop() {
-    cell.close();
-  }
+  private RunningLoad run;
 
   private List<JsonNode> start() throws IOException {
-    long beganNanos = System.nanoTime();
-    cell = new CellProcesses(folder);
-    // The load outlasts three starts, which the cell's own three have just timed on this machine.
-    long startSeconds = Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds();
-    loadSeconds = LOAD_SECONDS_MIN + 2 * startSeconds;
+    cell = shared.get();
     file = folder.resolve("tenants.json");
     cell.provision(TENANTS, file);
     var tenants = new ArrayList<JsonNode>();
@@ -78,13 +63,14 @@ class MeteredTotalsIT {
     cell.startState();
     flow();
     cell.state.kill9();
-    stopProxy();
+    cell.stopProxy();
     // The next one starts without a tenant state, with what its predecessor knew and counted.
     cell.startProxy();
     flow();
     cell.startState();
+    flow();
     var told = record("equal");
-    stopProxy();
+    cell.stopProxy();
     assertEquals(List.of(), cell.spooled());
     for (int t = 0; t < TENANTS; t++) {
       var counted = told.get(t);
@@ -108,7 +94,7 @@ class MeteredTotalsIT {
     cell.startProxy();
     flow();
     var told = record("kills");
-    stopProxy();
+    cell.stopProxy();
     assertEquals(List.of(), cell.spooled());
     for (int t = 0; t < TENANTS; t++) {
       compare(tenants.get(t), told.get(t));
@@ -116,15 +102,7 @@ class MeteredTotalsIT {
   }
 
   private void flow() {
-    long wanted = cell.pushed() + STEP_MESSAGES;
-    long pushed =
-        Await.value(
-            "messages flow", RUN_DEADLINE, cell::pushed, n -> n >= wanted || !run.isAlive());
-    assertTrue(pushed >= wanted, this::said);
-  }
-
-  private String said() {
-    return String.join("\n", run.output());
+    cell.awaitPushes(run, STEP_MESSAGES);
   }
 
   private void compare(JsonNode tenant, JsonNode counted) {
@@ -144,28 +122,21 @@ class MeteredTotalsIT {
         () -> "%s for deliveries of %s".formatted(metered, counted));
   }
 
-  /** A stop hands over everything, or leaves it for the next one. */
-  private void stopProxy() {
-    cell.proxy.terminate();
-    cell.proxy.exitCode(RUN_DEADLINE);
-  }
-
   private Metered metered(JsonNode tenant) {
     return Metered.of(cell, tenant.get("clusterId").stringValue());
   }
 
-  private JavaProcess load(String name) {
-    return cell.loader(
+  private RunningLoad load(String name) {
+    return cell.load(
         ("-mode cloud -target proxy -shared-queue -partitions 2 -rate 150 -consumers-per-tenant %d"
-                + " -pop-batch %d -pop-wait -pop-timeout 1000 -lease-time 2 -duration %d -drain 60"
+                + " -pop-batch %d -pop-wait -pop-timeout 1000 -lease-time 2 -duration 600 -drain 60"
                 + " -report 1 -url %s -tenants-file %s -out %s -run-id %s")
-            .formatted(CONSUMERS, POP_BATCH, loadSeconds, cell.proxyUrl(), file, folder, name)
-            .split(" "));
+            .formatted(CONSUMERS, POP_BATCH, cell.proxyUrl(), file, folder, name));
   }
 
   /** The accounts of a run that passed. */
   private JsonNode record(String name) throws IOException {
-    assertEquals(0, run.exitCode(RUN_DEADLINE.plusSeconds(loadSeconds)), this::said);
+    assertEquals(0, run.finish(), run::output);
     return JsonMapper.shared()
         .readTree(Files.readAllBytes(folder.resolve(name + ".json")))
         .get("tenants");

@@ -31,6 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 class MoveIT {
   private static final Duration DEADLINE = Duration.ofMinutes(3);
+  private static final int MESSAGES_BETWEEN_MOVES = 50;
   private static final String KEY = "ab".repeat(32);
   private static final String OTHER_KEY = "cd".repeat(32);
   private static final Map<String, Integer> PORTS =
@@ -127,19 +128,19 @@ class MoveIT {
     cell.provision(2, file);
     var cluster = JsonMapper.shared().readTree(file).at("/0/cluster").asString();
     var load =
-        cell.loader(
+        cell.load(
             ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2 -pop-wait"
-                    + " -lease-time 120 -drain 60 -run-id load -rate 200 -duration 12 -url %s -tenants-file %s -out %s")
-                .formatted(cell.proxyUrl(), file, folder)
-                .split(" "));
-    Await.until("the load flows", DEADLINE, () -> cell.pushed() > 0);
-    do {
-      move(cluster, "right");
-      move(cluster, "left");
-    } while (load.isAlive());
-    load.exitCode(DEADLINE);
+                    + " -lease-time 120 -drain 60 -run-id load -rate 200 -duration 600 -url %s -tenants-file %s -out %s")
+                .formatted(cell.proxyUrl(), file, folder));
+    cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
+    for (var to : List.of("right", "left", "right", "left")) {
+      move(cluster, to);
+      // The neighbour's, which stays where it is.
+      cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
+    }
+    load.finish();
     var record = JsonMapper.shared().readTree(folder.resolve("load.json"));
-    var output = String.join("\n", load.output());
+    var output = load.output();
     assertEquals("PASS", record.get("verdict").asString(), output);
     for (var account : List.of("missing", "duplicate", "extra", "orderViolations", "crossTenant")) {
       assertEquals(0, record.get(account).asLong(), output);

@@ -6,7 +6,6 @@ import dev.queencell.client.QueenStatusException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueenTransportException;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -25,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
  * loader's steady load, one that is known and pushes a message when it is asked to, and three that
  * are stopped: suspended, without pushes, and with its month used up.
  */
-final class OutageCell implements AutoCloseable {
+final class OutageCell {
   /** Stands for no answer at all. */
   static final int NONE = 0;
 
@@ -37,16 +36,19 @@ final class OutageCell implements AutoCloseable {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
   final CellProcesses cell;
+  private final String prefix;
   private final Path folder;
   private final Path file;
   private final List<JsonNode> loaded = new ArrayList<>();
   private final Map<String, JsonNode> made;
   private long known;
 
-  OutageCell(Path folder, int loadedTenants, Map<String, String> proxySettings) {
+  /** Adds the tenants to a cell; their slugs begin with the prefix. */
+  OutageCell(CellProcesses cell, Path folder, int loadedTenants, String prefix) {
+    this.cell = cell;
+    this.prefix = prefix;
     this.folder = folder;
     file = folder.resolve("tenants.json");
-    cell = new CellProcesses(folder, proxySettings);
     cell.provision(loadedTenants, file);
     read(file).forEach(loaded::add);
     made =
@@ -56,7 +58,8 @@ final class OutageCell implements AutoCloseable {
             "blocked", tenant("blocked"),
             "used-up", tenant("used-up"));
     STOPPED.forEach(slug -> await(slug, TAKEN));
-    cell.control("PUT", "/api/cp/tenants/suspended/status", "{\"status\":\"suspended\"}");
+    cell.control(
+        "PUT", "/api/cp/tenants/" + prefix + "suspended/status", "{\"status\":\"suspended\"}");
     cell.control("PUT", path("blocked", "status"), "{\"status\":\"push_blocked\"}");
     cell.control("PUT", path("used-up", "overrides"), "{\"monthly_msgs_quota\":1}");
     STOPPED.forEach(slug -> await(slug, REFUSED));
@@ -64,7 +67,9 @@ final class OutageCell implements AutoCloseable {
 
   private JsonNode tenant(String slug) {
     return cell.control(
-        "POST", "/api/cp/bootstrap", "{\"tenant_slug\":\"%s\",\"plan\":\"bench\"}".formatted(slug));
+        "POST",
+        "/api/cp/bootstrap",
+        "{\"tenant_slug\":\"%s\",\"plan\":\"bench\"}".formatted(prefix + slug));
   }
 
   private String path(String slug, String what) {
@@ -96,7 +101,7 @@ final class OutageCell implements AutoCloseable {
 
   private int push(String host, String key) {
     try (var transport = new QueenTransport(URI.create(cell.proxyUrl()))) {
-      var caller = Caller.withApiKey(key).atHost(host);
+      var caller = Caller.withApiKey(key).atHost(prefix + host);
       transport.client(caller).push(new PushBatch().add("probe", "p", PAYLOAD));
       return TAKEN;
     } catch (QueenStatusException e) {
@@ -117,13 +122,12 @@ final class OutageCell implements AutoCloseable {
   }
 
   /** Starts the loader on its tenants. */
-  JavaProcess load(int rate, int seconds) {
-    return cell.loader(
+  RunningLoad load(int rate, int seconds) {
+    return cell.load(
         ("-mode cloud -target proxy -shared-queue -partitions 2 -consumers-per-tenant 1"
                 + " -pop-batch 20 -pop-wait -pop-timeout 1000 -lease-time 10 -drain 30 -report 5"
                 + " -run-id load -rate %d -duration %d -url %s -tenants-file %s -out %s")
-            .formatted(rate, seconds, cell.proxyUrl(), file, folder)
-            .split(" "));
+            .formatted(rate, seconds, cell.proxyUrl(), file, folder));
   }
 
   /** What the loader was told and what was metered, a line for each tenant that differs. */
@@ -160,10 +164,5 @@ final class OutageCell implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  @Override
-  public void close() {
-    cell.close();
   }
 }

@@ -1,9 +1,7 @@
 package dev.queencell.endtoend;
 
-import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +22,6 @@ final class OutageRun {
   private static final int AFTER_SECONDS = 40;
   private static final int ROWS = 20;
   private static final int RECOVERY_SECONDS = 10;
-  private static final Duration LOADER_DEADLINE = Duration.ofMinutes(5);
 
   private final OutageCell outage;
   private final CellProcesses cell;
@@ -42,15 +39,15 @@ final class OutageRun {
     System.out.printf(
         "%s: the tenant state is %s for %d s; %d tenants, %d messages/s%n",
         Instant.now(), arguments[0], seconds, TENANTS, RATE);
-    try (var outage =
-        new OutageCell(folder, TENANTS, Map.of("QUEEN_PROXY_METER_FLUSH_MS", "15000"))) {
+    try (var cell = new CellProcesses(folder, Map.of("QUEEN_PROXY_METER_FLUSH_MS", "15000"))) {
+      var outage = new OutageCell(cell, folder, TENANTS, "");
       new OutageRun(outage).run(frozen, seconds);
     }
   }
 
   @SuppressWarnings("SystemOut")
   private void run(boolean frozen, int seconds) {
-    var load = outage.load(RATE, BEFORE_SECONDS + seconds + AFTER_SECONDS);
+    var load = outage.load(RATE, 2 * (BEFORE_SECONDS + seconds + AFTER_SECONDS));
     pause(TimeUnit.SECONDS.toMillis(BEFORE_SECONDS));
     row("before", "");
     if (frozen) {
@@ -61,7 +58,7 @@ final class OutageRun {
     long startedNs = System.nanoTime();
     for (int i = 1; i <= ROWS; i++) {
       if (i == ROWS / 2) {
-        stopProxy();
+        cell.stopProxy();
         cell.startProxy();
         System.out.println("  the proxy was stopped (SIGTERM) and started again");
       }
@@ -86,18 +83,20 @@ final class OutageRun {
     }
     System.out.println();
     row("after", "");
+    pause(TimeUnit.SECONDS.toMillis(AFTER_SECONDS - RECOVERY_SECONDS));
     judge(load);
   }
 
   @SuppressWarnings("SystemOut")
-  private void judge(JavaProcess load) {
-    int code = load.exitCode(LOADER_DEADLINE);
-    load.output().stream()
+  private void judge(RunningLoad load) {
+    int code = load.finish();
+    load.output()
+        .lines()
         .filter(
             line -> line.startsWith("PASS") || line.startsWith("FAIL") || line.contains("missing"))
         .forEach(System.out::println);
     System.out.println("the loader's exit status is " + code);
-    stopProxy();
+    cell.stopProxy();
     System.out.println("usage that is still on disk: " + cell.spooled());
     System.out.println("metered in all: " + outage.total());
     var differences = outage.differences();
@@ -124,11 +123,6 @@ final class OutageRun {
 
   private long requests() {
     return cell.proxyMetric("state_requests");
-  }
-
-  private void stopProxy() {
-    cell.proxy.terminate();
-    cell.proxy.exitCode(LOADER_DEADLINE);
   }
 
   /** Time is what this program measures by; it waits for nothing that could be noticed. */

@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Provisioning against a real cell: the same tenants, whatever became of their keys. */
 class ProvisionIT {
+  @RegisterExtension final SharedCell shared = new SharedCell(Map.of());
   @TempDir Path folder;
 
   private static JsonNode first(Path file) throws Exception {
@@ -20,14 +23,13 @@ class ProvisionIT {
 
   @Test
   void aLostFileOfKeysIsMadeAnewForTheSameTenants() throws Exception {
-    try (var cell = new CellProcesses(folder)) {
-      var file = folder.resolve("tenants.json");
-      cell.provision(2, file);
-      var before = first(file);
-      Files.delete(file);
-      cell.provision(2, file);
-      assertEquals(before.get("brokerTenantUuid"), first(file).get("brokerTenantUuid"));
-      assertNotEquals(before.get("apiKey"), first(file).get("apiKey"));
-    }
+    var cell = shared.get();
+    var file = folder.resolve("tenants.json");
+    cell.provision(2, file);
+    var before = first(file);
+    Files.delete(file);
+    cell.provision(2, file);
+    assertEquals(before.get("brokerTenantUuid"), first(file).get("brokerTenantUuid"));
+    assertNotEquals(before.get("apiKey"), first(file).get("apiKey"));
   }
 }
