@@ -45,6 +45,7 @@ class RulesTest {
         "at /home/jo/src",
         "JAVA_HOME=/usr/lib/jvm/temurin-25",
         "https://maven.example.org/releases",
+        "# The contract's code",
         "http://npm.example.org"
       })
   void strayWordsAreFound(String line) {

@@ -15,6 +15,8 @@ final class TextRules {
           new Forbidden(
               "unfinished work", "\\b(TODO|FIXME|XXX|HACK|WIP)\\b", "todo fixme xxx hack wip"),
           new Forbidden("unfinished work", "(?i)\\bnot (yet )?implemented\\b", "implemented"),
+          new Forbidden(
+              "a document that the repository lacks", "(?i)\\bthe contract\\b", "contract"),
           new Forbidden("a developer's trace", "printStackTrace\\(\\)", "printstacktrace"),
           new Forbidden("a path of one machine", "(?<![\\w.$}])/root/", "/root/"),
           new Forbidden("a path of one machine", "(?<![\\w.$}])/home/[a-z]", "/home/"),
