@@ -117,16 +117,12 @@ final class ScriptStage implements Stage, AutoCloseable {
     if (unit.endsWith("pg")) {
       return isReady(home.folder().resolve(unit, "postmaster.pid"));
     }
-    // With TLS the proxy's admin port answers: the certificate need not name this machine.
-    var ofProxy =
-        home.get("TLS_CERT").isEmpty()
-            ? home.get("PROXY_URL")
-            : "http://127.0.0.1:" + home.port("proxy_admin");
+    // The tenants' port may speak TLS, and is open also while no proxy runs.
     var url =
         switch (unit) {
           case "state" -> home.get("STATE_URL") + "/healthz";
           case "broker" -> home.get("BROKER_URL") + "/health";
-          default -> ofProxy + "/healthz";
+          default -> "http://127.0.0.1:" + home.port("proxy_admin") + "/healthz";
         };
     return anyService.get(url).status() == 200;
   }
