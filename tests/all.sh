@@ -5,6 +5,7 @@
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
+source tests/maven.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
 SLOW_MODULES=(tests/end-to-end broker proxy loader)
@@ -13,23 +14,13 @@ declare -A JOBS_OF_MODULE=([broker]=2)
 # This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
 ALONE='CellCrashIT#aRestart*'
 
-# start_java_job NAME MODULE TESTS: Maven finds the other modules' classes only after the phase compile,
-# which must write nothing while other jobs read them.
-start_java_job() {
-  start_job "$1" mvn -B -pl "$2" -am compile surefire:test -Dtest="$3" -Dsurefire.failIfNoSpecifiedTests=false \
-    -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip \
-    -Dtest.tmpdir="$TMPDIR" -DtempDir="surefire-$1" -Djqwik.database="$TMPDIR/jqwik-$1"
-}
-
 # start_module_jobs MODULE: its unit and integration tests.
 start_module_jobs() {
   local classes job name=${1##*/} jobs=${JOBS_OF_MODULE[$1]:-1}
-  if [[ ! -d $1/src/test/java ]]; then return 0; fi
   for ((job = 1; job <= jobs; job++)); do
-    classes=$(find "$1/src/test/java" \( -name '*Test.java' -o -name '*IT.java' \) -printf '%P\n' | sort |
-      awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs {printf "%s,", $0}')
+    classes=$(test_classes "$1" 'Test|IT' | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | paste -sd ,)
     if ((jobs > 1)); then name=${1##*/}-$job; fi
-    if [[ -n $classes ]]; then start_java_job "$name" "$1" "$classes!$ALONE"; fi
+    if [[ -n $classes ]]; then start_java_job "$name" "$1" "$classes,!$ALONE"; fi
   done
 }
 
@@ -42,8 +33,7 @@ if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs npx bats shellcheck sh
 use_jdk
 
 printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
-# The one test makes Maven fetch its test runner before several jobs ask for it at once.
-start_job build mvn -B --fail-at-end -T2 package -Dmaven.compiler.fork=false -Dtest=AwaitTest -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
+start_build_job package
 if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
 finish_jobs
 
@@ -51,9 +41,7 @@ start_java_job alone tests/end-to-end "$ALONE"
 await_jobs
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
 start_script_jobs "${SLOW_SCRIPT_TESTS[@]}"
-while read -r module; do
-  if [[ " ${SLOW_MODULES[*]} " != *" $module "* ]]; then start_module_jobs "$module"; fi
-done < <(sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml)
+for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
 start_job lint tests/lint.sh
 start_job languages tests/lint/languages.sh
 start_job spotless mvn -B -q spotless:check

@@ -142,10 +142,3 @@ start_script_jobs() {
   local file
   for file in "$@"; do start_job "${file##*/}" bats --tap --timing "$file"; done
 }
-
-# use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
-use_jdk() {
-  # shellcheck source=/dev/null # checked on its own
-  JAVA_HOME=$(source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
-  export JAVA_HOME
-}
