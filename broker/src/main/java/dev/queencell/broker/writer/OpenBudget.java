@@ -18,8 +18,8 @@ import java.util.UUID;
  * message. Used by the writer's thread.
  */
 final class OpenBudget {
-  /** The heap of an open message with its indexes and a lease of its own. */
-  static final int MESSAGE_BYTES = 512;
+  /** The estimated heap of an open message with its indexes, and a lease and caller of its own. */
+  private static final int MESSAGE_BYTES = 768;
 
   private static final int HEAP_PARTS = 8;
 
