@@ -50,9 +50,12 @@ pid_changed() { local pid && pid=$(pid_of "$1" 2>/dev/null) && [[ -n $pid && $pi
 # all_well [HOME]: as status tells it. Status starts a JVM, so a loop asks it only once the services answer.
 all_well() {
   local CELL_HOME=${1:-$CELL_HOME}
-  curl -fs --noproxy '*' --fail-early --max-time 30 "$(setting QUEENCELL_BROKER_URL)/health" "$(setting QUEENCELL_STATE_URL)/healthz" \
-    "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/healthz" >/dev/null &&
-    "$ROOT/vm-cell.sh" status --home "$CELL_HOME" >/dev/null 2>&1
+  # The virtual machine of the tests on systemd has no curl.
+  if command -v curl >/dev/null; then
+    curl -fs --noproxy '*' --fail-early --max-time 30 "$(setting QUEENCELL_BROKER_URL)/health" "$(setting QUEENCELL_STATE_URL)/healthz" \
+      "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/healthz" >/dev/null || return 1
+  fi
+  "$ROOT/vm-cell.sh" status --home "$CELL_HOME" >/dev/null 2>&1
 }
 
 # shellcheck disable=SC1091 # written by up
