@@ -8,6 +8,7 @@ public final class AckBatch extends Batch {
   private static final byte[] TRANSACTION = JsonBytes.ascii("{\"transactionId\":");
   private static final byte[] PARTITION_ID = JsonBytes.ascii(",\"partitionId\":");
   private static final byte[] LEASE_ID = JsonBytes.ascii(",\"leaseId\":");
+  private static final byte[] OFFSET = JsonBytes.ascii(",\"offset\":");
   private static final byte[] STATUS = JsonBytes.ascii(",\"status\":\"");
   private static final byte[] PER_MESSAGE = JsonBytes.ascii(",\"retriesPerMessage\":true");
   private static final byte[] ERROR = JsonBytes.ascii(",\"error\":");
@@ -63,9 +64,17 @@ public final class AckBatch extends Batch {
     message.writeRaw(json, PoppedMessage.PARTITION_ID);
     json.raw(LEASE_ID);
     message.writeRaw(json, PoppedMessage.LEASE_ID);
+    writeOffset(json, message);
     json.raw(STATUS).asciiText(status.word()).raw('"');
     if (error != null) {
       json.raw(ERROR).string(error);
+    }
+  }
+
+  /** Messages of one lease may share a transaction id, and in a work queue finish in any order. */
+  private static void writeOffset(JsonBytes json, PoppedMessage message) {
+    if (message.delivery() != DeliveryMode.SPAN) {
+      message.writeRaw(json.raw(OFFSET), PoppedMessage.OFFSET);
     }
   }
 

@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -18,6 +18,10 @@ import org.slf4j.LoggerFactory;
  * A running consume loop: each of its threads pops with a long poll, gives the messages to the
  * handler as a {@link Delivery} decides, and acks them. Meanwhile their lease is renewed every
  * third of its length, so that slow work keeps its messages and a dead process loses them.
+ *
+ * <p>On a work queue, one whose {@link DeliveryMode} is {@code shared} or {@code ordered}, a
+ * handler of single messages gets the messages of a pop side by side: the {@link Dispatcher}
+ * spreads them over the threads, and the {@link AckSender} acks each as soon as it is done.
  *
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so handlers
  * that compute would starve the renewals, and each other.
@@ -38,7 +42,7 @@ public final class Consumption implements AutoCloseable {
    * How to consume.
    *
    * @param request what to pop; without a wait of its own it polls at once after an empty answer
-   * @param threads batches worked on at the same time
+   * @param threads handlers that run at the same time
    * @param leaseSeconds what a renewal asks for; the pop asks for it too
    * @param onFailure told of every failed request and handler
    */
@@ -93,23 +97,32 @@ public final class Consumption implements AutoCloseable {
 
   private final QueenClient client;
   private final Settings settings;
-  private final PopRequest request;
+  private final String group;
   private final Handler handler;
   private final boolean oneByOne;
+  private final boolean splitsPops;
+  private final Dispatcher dispatcher;
+  private final AckSender ackSender;
   private final List<Worker> workers;
+  private final AtomicInteger looping;
   private final ScheduledThreadPoolExecutor renewals;
   private final CountDownLatch working;
   private final AtomicBoolean keptAlive = new AtomicBoolean();
-  private volatile boolean closed;
+  private final CountDownLatch stopped = new CountDownLatch(1);
   private volatile RuntimeException pollFailure;
 
   /** Starts the loop. */
   Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
     this.client = client;
     this.settings = settings;
-    this.request = settings.request().leaseSeconds(settings.leaseSeconds());
+    this.group = settings.request().groupName();
     this.handler = handler;
     this.oneByOne = oneByOne;
+    var request = settings.request().leaseSeconds(settings.leaseSeconds());
+    splitsPops = oneByOne && !request.isAutoAck();
+    dispatcher = new Dispatcher(request, splitsPops);
+    ackSender = new AckSender(group, this::ack, task -> new LoopThread(task, "queen-acks"));
+    looping = new AtomicInteger(settings.threads());
     renewals =
         new ScheduledThreadPoolExecutor(
             settings.threads(), task -> new LoopThread(task, "queen-lease-renewal"));
@@ -177,8 +190,13 @@ public final class Consumption implements AutoCloseable {
    * that no handler has begun go back to the broker.
    */
   public void stop() {
-    closed = true;
+    stopped.countDown();
+    dispatcher.close();
     workers.forEach(Worker::cutPoll);
+  }
+
+  private boolean isStopped() {
+    return stopped.getCount() == 0;
   }
 
   /**
@@ -211,10 +229,11 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
-  /** One thread of the loop. Only a thread that is inside a poll or a backoff gets interrupted. */
+  /** One thread of the loop. Only a thread that is inside a poll gets interrupted. */
   private final class Worker {
     private final Thread thread;
     private boolean interruptible;
+    private long backoffMs = FIRST_BACKOFF_MS;
 
     Worker(int number) {
       thread = new LoopThread(this::run, "queen-consumer-" + number);
@@ -227,7 +246,7 @@ public final class Consumption implements AutoCloseable {
     }
 
     private synchronized boolean enterInterruptible() {
-      interruptible = !closed;
+      interruptible = !isStopped();
       return interruptible;
     }
 
@@ -240,35 +259,51 @@ public final class Consumption implements AutoCloseable {
 
     private void run() {
       try {
-        loop();
+        for (var turn = dispatcher.next(); turn != null; turn = dispatcher.next()) {
+          take(turn);
+        }
       } finally {
-        working.countDown();
-        if (!isRunning()) {
+        if (looping.decrementAndGet() == 0) {
+          ackSender.finish();
           renewals.shutdown();
         }
+        working.countDown();
       }
     }
 
-    private void loop() {
-      long backoffMs = FIRST_BACKOFF_MS;
-      while (!closed) {
-        try {
-          var batch = poll();
-          backoffMs = FIRST_BACKOFF_MS;
-          if (!batch.isEmpty()) {
-            work(batch);
-          }
-        } catch (RuntimeException | Error e) {
-          if (!closed) {
-            report(e);
-            backOff(backoffMs);
-            backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2);
-          }
+    private void take(Dispatcher.Turn turn) {
+      try {
+        switch (turn) {
+          case Dispatcher.Job job -> job.work().run();
+          case Dispatcher.Pop pop -> popJobs(pop);
         }
+      } catch (RuntimeException | Error e) {
+        report(e);
       }
     }
 
-    private PopResult poll() {
+    private void popJobs(Dispatcher.Pop pop) {
+      DeliveryMode mode = null;
+      List<Dispatcher.Job> jobs = List.of();
+      try {
+        var popped = poll(pop.request());
+        backoffMs = FIRST_BACKOFF_MS;
+        if (!popped.isEmpty()) {
+          mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
+          jobs = mode == DeliveryMode.SPAN ? wholePop(popped) : sideBySide(popped);
+        }
+      } catch (RuntimeException | Error e) {
+        if (!isStopped()) {
+          report(e);
+          backOff(backoffMs);
+          backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2);
+        }
+      } finally {
+        dispatcher.popped(pop, mode, jobs);
+      }
+    }
+
+    private PopResult poll(PopRequest request) {
       if (!enterInterruptible()) {
         return PopResult.EMPTY;
       }
@@ -277,61 +312,99 @@ public final class Consumption implements AutoCloseable {
         pollFailure = null;
         return popped;
       } catch (RuntimeException e) {
-        pollFailure = closed ? pollFailure : e;
+        pollFailure = isStopped() ? pollFailure : e;
         throw e;
       } finally {
         leaveInterruptible();
       }
     }
+  }
 
-    private void backOff(long waitMs) {
-      if (!enterInterruptible()) {
-        return;
-      }
-      try {
-        Thread.sleep(waitMs);
-      } catch (InterruptedException e) {
-        LOG.debug("closed while backing off");
-      } finally {
-        leaveInterruptible();
-      }
-    }
+  /** A pop by namespace may mix modes, and is then handled as a whole. */
+  private static DeliveryMode modeOf(PopResult popped) {
+    var modes = popped.messages().stream().map(PoppedMessage::delivery).distinct().toList();
+    return modes.size() == 1 ? modes.getFirst() : DeliveryMode.SPAN;
+  }
 
-    private void work(PopResult batch) {
-      var delivery = new Delivery(batch, request.groupName(), handler, Consumption.this::report);
-      AckBatch acks;
-      try (var lease = new Renewal(batch.leaseId())) {
-        BooleanSupplier stopped = () -> closed || lease.lost;
-        acks = oneByOne ? delivery.oneByOne(stopped) : delivery.together(stopped);
-      }
-      if (!batch.leaseId().isEmpty()) {
-        var result = send(acks);
-        if (!result.allSucceeded()) {
-          report(new IllegalStateException("ack refused: " + result.refused().getFirst()));
-        }
-      }
-    }
-
-    /** Sending an ack again is harmless: its lease is either still there or has been settled. */
-    private AckResult send(AckBatch acks) {
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
-      for (long waitMs = FIRST_BACKOFF_MS; ; waitMs = Math.min(BACKOFF_MAX_MS, waitMs * 2)) {
-        try {
-          return client.ack(acks);
-        } catch (QueenException e) {
-          if (closed || !mayPass(e) || System.nanoTime() - deadline > 0) {
-            throw e;
+  /** One job for all messages of a pop, whose acks leave together. */
+  private List<Dispatcher.Job> wholePop(PopResult popped) {
+    Runnable work =
+        () -> {
+          var acks = new AckBatch(group);
+          var delivery =
+              new Delivery(popped.messages(), handler, this::report, each -> each.addTo(acks));
+          try (var lease = renew(popped)) {
+            if (oneByOne) {
+              delivery.oneByOne(endOfWork(lease));
+            } else {
+              delivery.together(endOfWork(lease));
+            }
           }
-          report(e);
-          backOff(waitMs);
+          if (!popped.leaseId().isEmpty()) {
+            ack(acks);
+          }
+        };
+    return List.of(new Dispatcher.Job(work));
+  }
+
+  /** A job for each independent part of a pop; the lease is renewed until the last ack. */
+  private List<Dispatcher.Job> sideBySide(PopResult popped) {
+    var lease = renew(popped);
+    Consumer<Delivery.Verdict> ack = verdict -> ackSender.add(verdict, lease::messageAcked);
+    return Dispatcher.independentParts(popped.messages()).stream()
+        .map(part -> new Delivery(part, handler, this::report, ack))
+        .map(delivery -> new Dispatcher.Job(() -> delivery.oneByOne(endOfWork(lease))))
+        .toList();
+  }
+
+  private Renewal renew(PopResult popped) {
+    return new Renewal(client, popped, settings.leaseSeconds(), renewals, this::report);
+  }
+
+  private BooleanSupplier endOfWork(Renewal lease) {
+    return () -> isStopped() || lease.isLost();
+  }
+
+  /** Sends acks, and reports a failure. */
+  private void ack(AckBatch acks) {
+    try {
+      var result = sendWithRetries(acks);
+      if (!result.allSucceeded()) {
+        report(new IllegalStateException("ack refused: " + result.refused().getFirst()));
+      }
+    } catch (RuntimeException | Error e) {
+      report(e);
+    }
+  }
+
+  /** Sending an ack again is harmless: its lease is either still there or has been settled. */
+  private AckResult sendWithRetries(AckBatch acks) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
+    for (long waitMs = FIRST_BACKOFF_MS; ; waitMs = Math.min(BACKOFF_MAX_MS, waitMs * 2)) {
+      try {
+        return client.ack(acks);
+      } catch (QueenException e) {
+        if (isStopped() || !mayPass(e) || System.nanoTime() - deadline > 0) {
+          throw e;
         }
+        report(e);
+        backOff(waitMs);
       }
     }
+  }
 
-    private static boolean mayPass(QueenException e) {
-      return !(e instanceof QueenStatusException refusal)
-          || refusal.status() >= 500
-          || refusal.status() == 429;
+  private static boolean mayPass(QueenException e) {
+    return !(e instanceof QueenStatusException refusal)
+        || refusal.status() >= 500
+        || refusal.status() == 429;
+  }
+
+  /** Waits, unless the loop is stopped meanwhile. */
+  private void backOff(long waitMs) {
+    try {
+      var ignored = stopped.await(waitMs, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      LOG.debug("closed while backing off");
     }
   }
 
@@ -343,36 +416,6 @@ public final class Consumption implements AutoCloseable {
           .accept(failure instanceof RuntimeException e ? e : new IllegalStateException(failure));
     } catch (Throwable e) {
       LOG.warn("the listener failed on: {}", failure.getMessage(), e);
-    }
-  }
-
-  /** Renews a lease until it is closed; a pop that acked itself has no lease. */
-  private final class Renewal implements AutoCloseable {
-    private final Future<?> schedule;
-    private volatile boolean lost;
-
-    Renewal(String leaseId) {
-      long everyMs = settings.leaseSeconds() * 1000L / 3;
-      schedule =
-          leaseId.isEmpty()
-              ? null
-              : renewals.scheduleWithFixedDelay(
-                  () -> renew(leaseId), everyMs, everyMs, TimeUnit.MILLISECONDS);
-    }
-
-    private void renew(String leaseId) {
-      try {
-        lost = lost || !client.extendLease(leaseId, settings.leaseSeconds()).alive();
-      } catch (RuntimeException | Error e) {
-        report(e);
-      }
-    }
-
-    @Override
-    public void close() {
-      if (schedule != null) {
-        schedule.cancel(false);
-      }
     }
   }
 }

@@ -6,68 +6,82 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Gives the messages of one pop to a handler, and collects their acks, so that only a message on
- * which the handler failed is charged. A failure ends the work on its partition, whose later
- * messages come again in order; other partitions go on. Used by one thread.
+ * Gives messages of one pop to a handler, and tells their verdicts, so that only a message on which
+ * the handler failed is charged. Where a queue keeps an order, a failure ends the work on its
+ * partition, whose later messages come again; other partitions go on. Used by one thread.
  */
 final class Delivery {
+  /** The ack that a message is due; {@code error} is null unless it failed. */
+  record Verdict(PoppedMessage message, AckStatus status, String error) {
+    void addTo(AckBatch acks) {
+      if (status == AckStatus.COMPLETED) {
+        acks.add(message, status);
+      } else {
+        acks.addAlone(message, status, error);
+      }
+    }
+  }
+
   private final List<PoppedMessage> messages;
   private final boolean leased;
   private final Consumption.Handler handler;
   private final Consumer<RuntimeException> onFailure;
-  private final AckBatch acks;
+  private final Consumer<Verdict> verdicts;
 
   Delivery(
-      PopResult popped,
-      String group,
+      List<PoppedMessage> messages,
       Consumption.Handler handler,
-      Consumer<RuntimeException> onFailure) {
-    this.messages = popped.messages();
-    this.leased = !popped.leaseId().isEmpty();
+      Consumer<RuntimeException> onFailure,
+      Consumer<Verdict> verdicts) {
+    this.messages = messages;
+    this.leased = !messages.getFirst().leaseId().isEmpty();
     this.handler = handler;
     this.onFailure = onFailure;
-    this.acks = new AckBatch(group);
+    this.verdicts = verdicts;
   }
 
   /** Hands over all messages at once, and after a failure one by one. */
-  AckBatch together(BooleanSupplier stopped) {
+  void together(BooleanSupplier stopped) {
     // A batch that comes again has failed before. Without a lease, nothing is handled twice.
     boolean suspect = messages.stream().anyMatch(message -> message.deliveryAttempt() > 1);
     if (leased && (suspect || messages.size() == 1)) {
-      return oneByOne(stopped);
+      oneByOne(stopped);
+    } else if (failureOf(messages) == null) {
+      messages.forEach(message -> tell(message, AckStatus.COMPLETED, null));
+    } else if (leased) {
+      oneByOne(stopped);
     }
-    if (failureOf(messages) != null) {
-      return leased ? oneByOne(stopped) : acks;
-    }
-    messages.forEach(message -> acks.add(message, AckStatus.COMPLETED));
-    return acks;
   }
 
   /** Hands over message after message; once {@code stopped}, the rest is given back. */
-  AckBatch oneByOne(BooleanSupplier stopped) {
+  void oneByOne(BooleanSupplier stopped) {
     var ended = new HashSet<String>();
     for (var message : messages) {
       if (!leased) {
         failureOf(List.of(message));
-      } else if (!ended.contains(message.partitionId()) && !completes(message, stopped)) {
+      } else if (ended.contains(message.partitionId())) {
+        // The failure has ended the lease of a whole span, and of nothing else in another mode.
+        if (message.delivery() == DeliveryMode.ORDERED) {
+          tell(message, AckStatus.RETRY, null);
+        }
+      } else if (!completes(message, stopped) && message.delivery() != DeliveryMode.SHARED) {
         ended.add(message.partitionId());
       }
     }
-    return acks;
   }
 
   private boolean completes(PoppedMessage message, BooleanSupplier stopped) {
     if (stopped.getAsBoolean()) {
-      acks.addAlone(message, AckStatus.RETRY, null);
+      tell(message, AckStatus.RETRY, null);
       return false;
     }
     var failure = failureOf(List.of(message));
-    if (failure == null) {
-      acks.add(message, AckStatus.COMPLETED);
-    } else {
-      acks.addAlone(message, AckStatus.FAILED, failure);
-    }
+    tell(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
     return failure == null;
+  }
+
+  private void tell(PoppedMessage message, AckStatus status, String error) {
+    verdicts.accept(new Verdict(message, status, error));
   }
 
   /** Calls the handler; returns the text of what it threw, or null. */

@@ -99,6 +99,27 @@ public final class PopRequest {
     return queue;
   }
 
+  /** Whether the pop commits its messages itself. */
+  boolean isAutoAck() {
+    return "true".equals(value("autoAck"));
+  }
+
+  /** The same pop with a number lowered to a bound, or set to it where the pop has none. */
+  PopRequest atMost(String name, int bound) {
+    int own = value(name) == null ? 0 : Integer.parseInt(value(name));
+    return own > 0 && own <= bound ? this : with(name, Integer.toString(bound));
+  }
+
+  /** A parameter's last value, which is the one that the broker takes; null when it has none. */
+  private String value(String name) {
+    int at = Math.max(target.lastIndexOf("?" + name + "="), target.lastIndexOf("&" + name + "="));
+    if (at < 0) {
+      return null;
+    }
+    int end = target.indexOf('&', at + 1);
+    return target.substring(at + name.length() + 2, end < 0 ? target.length() : end);
+  }
+
   String target() {
     return target;
   }

@@ -20,7 +20,8 @@ public final class PoppedMessage {
           "deliveryAttempt",
           "offset",
           "headers",
-          "queue");
+          "queue",
+          "delivery");
   static final int TRANSACTION_ID = 0;
   static final int PARTITION_ID = 1;
   static final int PARTITION = 2;
@@ -29,9 +30,12 @@ public final class PoppedMessage {
   static final int CREATED_AT = 5;
   static final int PAYLOAD = 6;
   static final int ATTEMPT = 7;
-  private static final int OFFSET = 8;
+  static final int OFFSET = 8;
   private static final int HEADERS = 9;
   private static final int QUEUE = 10;
+  private static final int DELIVERY = 11;
+  private static final byte[] SHARED = JsonBytes.ascii("\"shared\"");
+  private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
   private static final byte[] NULL = JsonBytes.ascii("null");
 
   private final Rows rows;
@@ -90,7 +94,15 @@ public final class PoppedMessage {
     return rows.string(row, CREATED_AT);
   }
 
-  /** 1 on the first delivery of the batch that it came in. */
+  /** The mode of its queue, which tells whether its ack concerns other messages too. */
+  public DeliveryMode delivery() {
+    if (rows.is(row, DELIVERY, SHARED)) {
+      return DeliveryMode.SHARED;
+    }
+    return rows.is(row, DELIVERY, ORDERED) ? DeliveryMode.ORDERED : DeliveryMode.SPAN;
+  }
+
+  /** 1 on its first delivery. A {@code span} queue counts the deliveries of the whole batch. */
   public int deliveryAttempt() {
     return (int) rows.number(row, ATTEMPT);
   }

@@ -26,6 +26,31 @@ public final class QueueOptions {
     return with("retryLimit", retries);
   }
 
+  /** How the queue leases its messages. The mode is fixed once the queue has a group. */
+  public QueueOptions delivery(DeliveryMode mode) {
+    return with("delivery", mode.word());
+  }
+
+  /** The most messages of one partition that a group holds at once; 0 is no limit. */
+  public QueueOptions partitionConcurrency(int messages) {
+    return with("partitionConcurrency", messages);
+  }
+
+  /** The most deliveries of one partition to a group in any window; 0 deliveries is no limit. */
+  public QueueOptions partitionRate(int deliveries, int windowSeconds) {
+    return with("partitionRate", deliveries).with("partitionRateSeconds", windowSeconds);
+  }
+
+  /** How long a failed message waits for its next delivery. */
+  public QueueOptions retryDelayMs(int delayMs) {
+    return with("retryDelay", delayMs);
+  }
+
+  /** Doubles the retry delay with each delivery, up to this bound; 0 keeps the delay constant. */
+  public QueueOptions retryDelayMaxMs(int delayMaxMs) {
+    return with("retryDelayMax", delayMaxMs);
+  }
+
   public QueueOptions deadLetterQueue(boolean on) {
     return with("deadLetterQueue", on).with("dlqAfterMaxRetries", on);
   }

@@ -17,6 +17,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -25,12 +26,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The consume loop and typed messages against the real broker; each test is a tenant. */
 @Timeout(180)
@@ -135,6 +139,112 @@ class ConsumerIT {
     assertFalse(loop.isRunning());
     assertEquals(5, queen.pop(PopRequest.fromQueue("q").partitions(4)).size());
     assertEquals(List.of(), failures);
+  }
+
+  private void configure(DeliveryMode mode) {
+    queen.configure("q", QueueOptions.UNCHANGED.delivery(mode));
+  }
+
+  @Test
+  void aSharedQueueHasAsManyMessagesUnderLeaseAsTheLoopHasThreads() throws InterruptedException {
+    configure(DeliveryMode.SHARED);
+    pushNumbers(40);
+    var begun = new Semaphore(0);
+    var mayEnd = new Semaphore(0);
+    try (var _ =
+        queen.consume(
+            settings.withThreads(5),
+            NUMBERS,
+            _ -> {
+              begun.release();
+              mayEnd.acquire();
+            })) {
+      begun.acquire(5);
+      mayEnd.release(12);
+      begun.acquire(12);
+      Await.value("12 are acked", () -> queen.depth("q", "").pending(), left -> left == 28);
+      assertEquals(5, queen.depth("q", "").processing());
+      mayEnd.release(28);
+      assertEquals(List.of(), deadLettersAtTheEnd());
+    }
+    assertEquals(23, begun.availablePermits());
+    assertEquals(List.of(), failures);
+  }
+
+  @Test
+  void aStuckJobAndAFailingOneHoldUpNoOtherEvenWithTheSameTransactionId() {
+    queen.configure(
+        "q", QueueOptions.UNCHANGED.delivery(DeliveryMode.SHARED).dedupWindowSeconds(0));
+    for (int i = 1; i <= 20; i++) {
+      queen.send(NewMessage.of("q", NUMBERS, i).transactionId("same"));
+    }
+    var tries = new ConcurrentHashMap<Integer, Integer>();
+    var mayEnd = new CountDownLatch(1);
+    try (var _ =
+        queen.consume(
+            settings.withThreads(4),
+            NUMBERS,
+            job -> {
+              tries.merge(job.payload(), 1, Integer::sum);
+              if (job.payload() == 9) {
+                throw new IllegalStateException("never");
+              } else if (job.payload() == 7) {
+                mayEnd.await();
+              }
+            })) {
+      Await.value("one is left", () -> queen.depth("q", "").pending(), left -> left == 1);
+      mayEnd.countDown();
+      assertEquals(List.of(9), deadLettersAtTheEnd());
+    }
+    assertEquals(4, tries.remove(9));
+    assertEquals(Collections.nCopies(19, 1), List.copyOf(tries.values()));
+  }
+
+  @Test
+  void anOrderedQueueKeepsEachPartitionsOrderThroughFailuresWhileAnotherStandsStill() {
+    configure(DeliveryMode.ORDERED);
+    pushNumbers(12);
+    var handled = new CopyOnWriteArrayList<Integer>();
+    var evenAreDone = new CountDownLatch(1);
+    try (var _ =
+        queen.consume(
+            settings.withThreads(2),
+            NUMBERS,
+            job -> {
+              if (job.payload() == 3) {
+                evenAreDone.await();
+              }
+              handled.add(job.payload());
+              if (job.payload() == 6) {
+                throw new IllegalStateException("never");
+              } else if (job.payload() == 12) {
+                evenAreDone.countDown();
+              }
+            })) {
+      assertEquals(List.of(6), deadLettersAtTheEnd());
+    }
+    assertEquals(List.of(1, 3, 5, 7, 9, 11), handled.stream().filter(n -> n % 2 == 1).toList());
+    assertEquals(
+        List.of(2, 4, 6, 6, 6, 6, 8, 10, 12), handled.stream().filter(n -> n % 2 == 0).toList());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARED", "ORDERED"})
+  void aBatchHandlerThatClosesItsLoopGivesAllOfAWorkQueueBack(DeliveryMode mode)
+      throws InterruptedException {
+    configure(mode);
+    pushNumbers(6);
+    var own = new CompletableFuture<Consumption>();
+    var loop =
+        queen.consume(
+            settings,
+            _ -> {
+              own.get().close();
+              throw new IllegalStateException("closing");
+            });
+    own.complete(loop);
+    loop.await();
+    assertEquals(6, queen.pop(PopRequest.fromQueue("q").partitions(4)).size());
   }
 
   /** Consumes one message, and computes until the test ends the program. */

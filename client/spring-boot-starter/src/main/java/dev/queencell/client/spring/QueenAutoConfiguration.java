@@ -13,6 +13,7 @@ import java.security.cert.CertificateFactory;
 import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -87,6 +88,12 @@ public class QueenAutoConfiguration {
   @ConditionalOnMissingBean
   QueenTemplate queenTemplate(QueenClient client, PayloadCodecs codecs) {
     return new QueenTemplate(client, codecs);
+  }
+
+  @Bean
+  SmartInitializingSingleton queenQueueDeclarations(
+      QueenClient client, ObjectProvider<QueenQueue> queues) {
+    return () -> queues.forEach(queue -> client.configure(queue.name(), queue.options()));
   }
 
   @Bean

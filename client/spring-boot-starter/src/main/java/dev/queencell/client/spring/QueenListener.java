@@ -23,10 +23,16 @@ public @interface QueenListener {
   /** Where a new group starts: at the oldest message ({@code all}), or at {@code new} ones. */
   String subscriptionMode() default "all";
 
-  /** Partitions that are worked on at the same time. */
+  /**
+   * Calls of the method that run at the same time: on messages of any partitions where the queue's
+   * {@code delivery} is {@code shared}, and else on different partitions.
+   */
   String threads() default "1";
 
-  /** Messages that one pop takes. Their acks leave together, so a crash repeats up to this many. */
+  /**
+   * The most messages that one pop takes. On a {@code span} queue their acks leave together, so a
+   * crash repeats up to this many.
+   */
   int batch() default 50;
 
   /** How long the messages of a dead process stay leased. A living one renews its leases. */

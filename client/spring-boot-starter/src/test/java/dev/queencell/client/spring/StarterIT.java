@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.Caller;
+import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.Message;
 import dev.queencell.client.PopRequest;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenTransport;
+import dev.queencell.client.QueueOptions;
 import dev.queencell.client.junit.QueenTest;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,7 @@ import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextException;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** An application with the starter, tested as its authors would. */
@@ -49,6 +52,21 @@ class StarterIT {
     void work(String text) throws InterruptedException {
       seen.add(text);
       mayFinish.await();
+    }
+  }
+
+  static class Jobs {
+    final CountDownLatch running = new CountDownLatch(3);
+
+    @Bean
+    static QueenQueue jobs() {
+      return new QueenQueue("jobs", QueueOptions.UNCHANGED.delivery(DeliveryMode.SHARED));
+    }
+
+    @QueenListener(queue = "jobs", threads = "3")
+    void work(String job) throws InterruptedException {
+      running.countDown();
+      running.await();
     }
   }
 
@@ -85,6 +103,19 @@ class StarterIT {
     shop.mayFinish.countDown();
     stopped.await();
     assertEquals(1, queen.pop(PopRequest.fromQueue("slow")).message(0).offset());
+  }
+
+  @Test
+  void aDeclaredSharedQueueHasItsOnePartitionHandledSideBySide(QueenClient queen)
+      throws InterruptedException {
+    try (var jobs = new AnnotationConfigApplicationContext()) {
+      jobs.registerBean(QueenClient.class, () -> queen);
+      jobs.register(QueenAutoConfiguration.class, Jobs.class);
+      jobs.refresh();
+      List.of("a", "b", "c").forEach(job -> template.send("jobs", job));
+      jobs.getBean(Jobs.class).running.await();
+    }
+    assertEquals(0, queen.depth("jobs", "").pending());
   }
 
   @Test

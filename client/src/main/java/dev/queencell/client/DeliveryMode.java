@@ -1,0 +1,18 @@
+package dev.queencell.client;
+
+import java.util.Locale;
+
+/** How a queue leases its messages: the queue option {@code delivery}. */
+public enum DeliveryMode {
+  /** One consumer holds a partition, and an ack completes all messages in front of it too. */
+  SPAN,
+  /** Many consumers work on a partition; each message has its own lease, retries and delay. */
+  SHARED,
+  /** A partition's messages come in order, and each has its own lease and ack. */
+  ORDERED;
+
+  /** The option's value on the wire. */
+  String word() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,122 @@
+package dev.queencell.client;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Tells each thread of a consume loop what to do next: run a job, or pop.
+ *
+ * <p>On a {@code span} queue every thread pops for itself. On a work queue one thread pops for all
+ * that are idle, and takes no more jobs than these can begin at once, so that no message waits here
+ * while another process is free. Only a pop's answer tells the queue's mode; until then, pops take
+ * one message. Thread-safe.
+ */
+final class Dispatcher {
+  /** What a thread does next. */
+  sealed interface Turn {}
+
+  /** Sends this pop, and then calls {@link #popped}, also after a failure. */
+  record Pop(PopRequest request, boolean forAllIdle) implements Turn {}
+
+  /** Work for one thread, which waits in the dispatcher until a thread is idle. */
+  record Job(Runnable work) implements Turn {}
+
+  private final PopRequest request;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition turnReady = lock.newCondition();
+  private final ArrayDeque<Job> jobs = new ArrayDeque<>();
+
+  /** Of the last messages; null before the first ones. */
+  private DeliveryMode mode;
+
+  private int idleThreads;
+  private boolean poppingForAllIdle;
+  private boolean closed;
+
+  /**
+   * Makes a dispatcher.
+   *
+   * @param splitsPops false where each thread pops for itself in every mode
+   */
+  Dispatcher(PopRequest request, boolean splitsPops) {
+    this.request = request;
+    this.mode = splitsPops ? null : DeliveryMode.SPAN;
+  }
+
+  /**
+   * The parts of a work queue's pop that may run side by side: each message of a {@code shared}
+   * queue, each partition of an {@code ordered} one.
+   */
+  static Collection<List<PoppedMessage>> independentParts(List<PoppedMessage> messages) {
+    var parts = new LinkedHashMap<Object, List<PoppedMessage>>();
+    for (var message : messages) {
+      Object key = message.delivery() == DeliveryMode.SHARED ? message : message.partitionId();
+      parts.computeIfAbsent(key, first -> new ArrayList<>()).add(message);
+    }
+    return parts.values();
+  }
+
+  /** Waits for a turn; null once the dispatcher is closed and has no job left. */
+  Turn next() {
+    lock.lock();
+    try {
+      idleThreads++;
+      while (jobs.isEmpty() && poppingForAllIdle && !closed) {
+        turnReady.awaitUninterruptibly();
+      }
+      Turn turn = !jobs.isEmpty() ? jobs.remove() : closed ? null : pop();
+      idleThreads--;
+      if (!jobs.isEmpty() || !poppingForAllIdle) {
+        turnReady.signal();
+      }
+      return turn;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Pop pop() {
+    if (mode == DeliveryMode.SPAN) {
+      return new Pop(request, false);
+    }
+    if (mode == null) {
+      return new Pop(request.atMost("batch", 1), false);
+    }
+    poppingForAllIdle = true;
+    var narrowed = request.atMost("partitions", idleThreads);
+    return new Pop(
+        mode == DeliveryMode.SHARED ? narrowed.atMost("batch", idleThreads) : narrowed, true);
+  }
+
+  /**
+   * Ends a pop. Its thread asks for the {@link #next} turn right away, which wakes the others.
+   *
+   * @param seen the mode to pop for from now on; null when the pop brought nothing
+   */
+  void popped(Pop pop, DeliveryMode seen, List<Job> brought) {
+    lock.lock();
+    try {
+      poppingForAllIdle &= !pop.forAllIdle();
+      mode = seen == null ? mode : seen;
+      jobs.addAll(brought);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Hands out no further pop. */
+  void close() {
+    lock.lock();
+    try {
+      closed = true;
+      turnReady.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+}
