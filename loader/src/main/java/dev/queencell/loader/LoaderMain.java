@@ -3,6 +3,7 @@ package dev.queencell.loader;
 import dev.queencell.http.Interrupts;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
+import dev.queencell.loader.cloud.WorkMode;
 import dev.queencell.loader.merge.MergeCommand;
 import dev.queencell.loader.neighbours.NeighboursMode;
 import dev.queencell.loader.options.BadOptionException;
@@ -49,6 +50,7 @@ public record LoaderMain(
     modes.put("openloop", new Mode(ThroughputMode.OPENLOOP_OPTIONS, ThroughputMode::run));
     modes.put("cm", new Mode(CmMode.OPTIONS, CmMode::run));
     modes.put("cloud", new Mode(CloudMode.OPTIONS, CloudMode::run));
+    modes.put("work", new Mode(WorkMode.OPTIONS, WorkMode::run));
     modes.put("app", new Mode(AppMode.OPTIONS, AppMode::run));
     modes.put("order", new Mode(ThroughputMode.ORDER_OPTIONS, ThroughputMode::run));
     Body provision =

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LoaderMainTest {
-  private static final String MODES = "max, openloop, cm, cloud, app, order, provision, neighbours";
+  private static final String MODES =
+      "max, openloop, cm, cloud, work, app, order, provision, neighbours";
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();

@@ -35,6 +35,13 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
     offenders = offenders.stream().limit(Ledger.OFFENDERS_MAX).toList();
   }
 
+  /** This verdict, or a failure when there are further charges. */
+  public Verdict with(List<String> charges) {
+    var all = new ArrayList<>(reasons);
+    all.addAll(charges);
+    return new Verdict(charges.isEmpty() ? kind : Kind.FAIL, all, offenders);
+  }
+
   /** Judges one tenant. */
   public static Verdict of(TenantTotals tenant) {
     var charges = new LinkedHashMap<Column, String>();

@@ -1,7 +1,5 @@
 package dev.queencell.loader.cloud;
 
-import dev.queencell.cell.home.CertificateFile;
-import dev.queencell.client.Caller;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.account.Ledger;
@@ -12,8 +10,6 @@ import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.RoundOfProducers;
 import dev.queencell.loader.pace.TwoRates;
 import dev.queencell.loader.provision.BenchTenant;
-import dev.queencell.loader.provision.TenantPlans;
-import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.Consumer;
 import dev.queencell.loader.run.Invocation;
@@ -23,10 +19,6 @@ import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.file.Path;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -39,23 +31,17 @@ public final class CloudMode {
   /** The mode's options. */
   public static final OptionSet OPTIONS = CloudOptions.SET;
 
-  private static final String HOST_SUFFIX = ".queencell.localhost";
-
   /** How many tenants of a staggered run configure their queues at once. */
   private static final int STAGGERED_SETUPS = 64;
 
   private final RunFrame frame;
   private final Options options;
-  private final boolean toProxy;
-  private final URI url;
+  private final Target target;
 
   private CloudMode(RunFrame frame) {
     this.frame = frame;
     options = frame.options;
-    toProxy = options.get(RunOptions.TARGET).equals("proxy");
-    var proxy = frame.home.get("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711");
-    var broker = frame.home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
-    url = URI.create(options.get(CloudOptions.URL, toProxy ? proxy : broker));
+    target = new Target(frame);
   }
 
   /** Runs the mode; returns the exit code. */
@@ -64,13 +50,11 @@ public final class CloudMode {
   }
 
   private int run() throws IOException, InterruptedException {
-    var tenants = tenants();
+    var tenants = target.tenants();
     check(tenants.size());
-    frame.recordPlans(TenantPlans.count(frame.home, tenants));
     int consumersEach = options.get(CloudOptions.CONSUMERS);
     int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
-    var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
-    var transport = frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
+    var transport = target.open(tenants, connections);
     var all =
         IntStream.range(0, tenants.size()).mapToObj(i -> member(i, tenants.get(i), transport));
     int atOnce = options.get(CloudOptions.STAGGER) ? STAGGERED_SETUPS : tenants.size();
@@ -127,40 +111,6 @@ public final class CloudMode {
     return named > 0 ? named : byFraction;
   }
 
-  private List<Certificate> trusted() throws IOException {
-    var file = options.get(CloudOptions.TLS_CERT);
-    if (file == null && toProxy && !options.isGiven(CloudOptions.URL)) {
-      file = frame.home.get("QUEENCELL_TLS_CERT", null);
-    }
-    if (file == null) {
-      return List.of();
-    }
-    try {
-      var certificates = CertificateFile.read(Path.of(file));
-      if (certificates.isEmpty()) {
-        throw new CertificateException("it is empty");
-      }
-      return List.copyOf(certificates);
-    } catch (CertificateException e) {
-      throw new SetupException(
-          "%s is no file of certificates in PEM: %s".formatted(file, e.getMessage()));
-    }
-  }
-
-  /**
-   * Where the proxy answers about itself: its admin listener, on the port above the tenants' unless
-   * the home says otherwise. Null when it isn't in the path.
-   */
-  private String proxyUrl() {
-    if (!toProxy || url.getPort() < 0) {
-      return null;
-    }
-    var next = Integer.toString(url.getPort() + 1);
-    return options.isGiven(CloudOptions.URL)
-        ? "http://" + url.getHost() + ":" + next
-        : "http://127.0.0.1:" + frame.home.get("QUEENCELL_PORT_PROXY_ADMIN", next);
-  }
-
   /**
    * Checks what only a combination of options shows.
    *
@@ -181,7 +131,7 @@ public final class CloudMode {
           "-fault-tenant is '%d'; it takes the number of one of the %d tenants, from 0"
               .formatted(victim, tenants));
     }
-    if (!toProxy
+    if (!target.toProxy
         && !options.get(CloudOptions.BROKER_TENANT_HEADER)
         && options.get(CloudOptions.SHARED_QUEUE)
         && tenants > 1) {
@@ -191,34 +141,11 @@ public final class CloudMode {
     }
   }
 
-  /** The tenants that take part. */
-  private List<BenchTenant> tenants() throws IOException {
-    var file = frame.home.tenantsFile(options, CloudOptions.TENANTS_FILE);
-    var held = TenantsFile.read(file);
-    int wanted = options.get(CloudOptions.TENANTS);
-    if (held.isEmpty() || held.size() < wanted) {
-      throw new SetupException(
-          "%s holds %d tenants; -mode provision -tenants %d makes them"
-              .formatted(file, held.size(), Math.max(1, wanted)));
-    }
-    return wanted == 0 ? held : held.subList(0, wanted);
-  }
-
   private Member member(int index, BenchTenant tenant, QueenTransport transport) {
     var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
     var queue = options.get(RunOptions.QUEUE) + suffix;
-    var client = transport.client(caller(tenant));
+    var client = transport.client(target.caller(tenant));
     return new Member(index, tenant.tenant(), client, queue, options.get(RunOptions.GROUP));
-  }
-
-  private Caller caller(BenchTenant tenant) {
-    if (toProxy) {
-      return Caller.withApiKey(tenant.apiKey())
-          .atHost(tenant.cluster() + HOST_SUFFIX + (url.getPort() < 0 ? "" : ":" + url.getPort()));
-    }
-    return options.get(CloudOptions.BROKER_TENANT_HEADER)
-        ? Caller.withTenant(tenant.brokerTenantUuid())
-        : Caller.ANONYMOUS;
   }
 
   /** Gives a tenant's queue the run's options, which also proves that the tenant is served. */

@@ -1,5 +1,6 @@
 /**
- * Owns the mode {@code cloud}: many tenants' paced producers and their consumers against a proxy or
- * a broker, with every message accounted for.
+ * Owns the modes with tenants, against a proxy or a broker: {@code cloud}, with paced producers and
+ * their consumers, and {@code work}, with workers on a queue of jobs. Every message is accounted
+ * for.
  */
 package dev.queencell.loader.cloud;

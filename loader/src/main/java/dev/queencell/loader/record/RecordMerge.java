@@ -104,6 +104,9 @@ public final class RecordMerge {
     if (merged.get("plans") instanceof ObjectNode plans) {
       sumAll(plans, record.path("plans"));
     }
+    if (record.has("leases")) {
+      sumAll(merged.withObjectProperty("leases"), record.get("leases"));
+    }
     for (var fault : record.path("faults").properties()) {
       sumAll((ObjectNode) merged.at("/faults/" + fault.getKey()), fault.getValue());
     }

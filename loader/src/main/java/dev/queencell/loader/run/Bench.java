@@ -69,7 +69,7 @@ public final class Bench {
 
   /** A pop from any partitions of the member's queue. */
   public PopRequest pop(Member member) {
-    int partitions = options.get(RunOptions.POP_PARTITIONS);
+    int partitions = options.get(RunOptions.POP_PARTITIONS, 1);
     return complete(PopRequest.fromQueue(member.queue()).partitions(partitions), member.group());
   }
 
@@ -80,7 +80,7 @@ public final class Bench {
   }
 
   private PopRequest complete(PopRequest shape, String group) {
-    var request = shape.batch(options.get(RunOptions.POP_BATCH));
+    var request = shape.batch(options.get(RunOptions.POP_BATCH, 1));
     if (!group.isEmpty()) {
       // Whatever was pushed before the group was first seen belongs to the run too.
       request = request.group(group).subscriptionMode("all");

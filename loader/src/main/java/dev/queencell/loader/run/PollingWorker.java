@@ -37,6 +37,9 @@ public abstract class PollingWorker {
   /** The stamp of the last message that was {@link #read}. */
   protected final Stamp stamp = new Stamp();
 
+  /** When the pop left that is being handled. */
+  protected long popSentNanos;
+
   protected volatile boolean stopped;
   private final PayloadReader reader;
   private final PopRequest[] pops;
@@ -57,7 +60,7 @@ public abstract class PollingWorker {
     this.pops = pops;
     account = bench.ledger.tenant(member.index());
     reader = new PayloadReader(bench.filler, bench.run);
-    popBatch = bench.options.get(RunOptions.POP_BATCH);
+    popBatch = bench.options.get(RunOptions.POP_BATCH, 1);
     int sleepMs = bench.options.get(RunOptions.EMPTY_SLEEP);
     emptySleepMs = bench.options.get(RunOptions.POP_WAIT) ? 0 : sleepMs;
   }
@@ -139,6 +142,7 @@ public abstract class PollingWorker {
       turn = (turn + 1) % pops.length;
       var request = nextWaitMs > 0 ? pops[turn].waitUpTo(nextWaitMs) : pops[turn];
       nextWaitMs = 0;
+      popSentNanos = bench.now();
       var popped = member.client().pop(request);
       long now = bench.now();
       bench.meter.count(Counter.POP_REQUESTS, 1, now);
@@ -233,7 +237,7 @@ public abstract class PollingWorker {
   }
 
   /** Sends acks once, and counts and times the request. A refusal may bring so many back. */
-  final AckResult send(AckBatch acks, int messages) {
+  protected final AckResult send(AckBatch acks, int messages) {
     long sent = bench.now();
     bench.meter.count(Counter.ACK_REQUESTS, 1, sent);
     var result = member.client().ack(acks);

@@ -75,7 +75,7 @@ public final class RunFrame {
     out = Path.of(options.get(RunOptions.OUT));
     var mode = options.get(OptionSet.MODE);
     var target = options.get(RunOptions.TARGET, "broker");
-    var kind = mode.equals("cloud") ? mode + "-" + target : mode;
+    var kind = options.declares(RunOptions.TARGET) ? mode + "-" + target : mode;
     runId = options.get(RunOptions.RUN_ID, kind + "-" + System.currentTimeMillis() / 1000);
     record.json().put("runId", runId).put("mode", mode).put("target", target);
     record.json().putNull("plans");
@@ -214,15 +214,25 @@ public final class RunFrame {
 
   /** Concludes by the ledger; the broker is asked about the tenants that are short. */
   public int conclude(boolean verified) {
-    var before = bench.ledger.totals(_ -> Backlog.UNKNOWN);
-    var shorted = bench.members.stream().filter(m -> before.get(m.index()).get(Column.MISSING) > 0);
-    var backlogs = Backlogs.ask(shorted.toList());
-    var totals = bench.ledger.totals(i -> backlogs.getOrDefault(i, new Backlog(true, 0, Map.of())));
+    var totals = totals();
     var verdict = Verdict.over(totals);
     if (!verified) {
       verdict = new Verdict(Verdict.Kind.UNVERIFIED, verdict.reasons(), verdict.offenders());
     }
     return conclude(verdict, totals, Json.object(), "");
+  }
+
+  /** The same with the mode's own reasons to fail, and its own keys of the record. */
+  public int conclude(List<String> charges, ObjectNode findings) {
+    var totals = totals();
+    return conclude(Verdict.over(totals).with(charges), totals, findings, "");
+  }
+
+  private List<TenantTotals> totals() {
+    var before = bench.ledger.totals(_ -> Backlog.UNKNOWN);
+    var shorted = bench.members.stream().filter(m -> before.get(m.index()).get(Column.MISSING) > 0);
+    var backlogs = Backlogs.ask(shorted.toList());
+    return bench.ledger.totals(i -> backlogs.getOrDefault(i, new Backlog(true, 0, Map.of())));
   }
 
   /**

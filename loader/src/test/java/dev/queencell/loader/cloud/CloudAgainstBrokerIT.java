@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Json;
 import dev.queencell.loader.LoaderMain;
+import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Interruption;
@@ -80,10 +81,11 @@ class CloudAgainstBrokerIT {
   }
 
   private static String[] arguments(String runId, String options) {
+    var mode =
+        options.contains("-mode") ? "" : "-mode cloud -producers-per-tenant 2 -consumers-per-tenant 2 ";
     return ("-target broker -url %s -tenants-file %s -out %s -run-id %s -queue %s -rate 100"
-            + " -mode cloud -partitions 3 -producers-per-tenant 2 -consumers-per-tenant 2 -report 1"
-            + " -drain 60 %s")
-        .formatted(url, directory.resolve("tenants.json"), directory, runId, runId, options)
+            + " -partitions 3 -report 1 -drain 60 %s")
+        .formatted(url, directory.resolve("tenants.json"), directory, runId, runId, mode + options)
         .split(" ", -1);
   }
 
@@ -142,9 +144,15 @@ class CloudAgainstBrokerIT {
     assertEquals(cross, record.path("crossTenant").asInt(), this::said);
   }
 
-  @Test
-  void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn() throws Exception {
-    var exitCode = new FutureTask<>(() -> run("killed", "-duration 200 -lease-time 5"));
+  @ParameterizedTest
+  @CsvSource({
+    "killed, -lease-time 5",
+    "jobs, -lease-time 3 -mode work -tenants 2 -rate 60 -pop-timeout 1000 -stuck 1 -fail-share 0.2"
+        + " -partition-concurrency 3 -partition-rate 30"
+  })
+  void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn(String runId, String options)
+      throws Exception {
+    var exitCode = new FutureTask<>(() -> run(runId, "-duration 200 " + options));
     Thread.ofPlatform().daemon().start(exitCode);
     try {
       Await.until("messages are delivered", PATIENCE, () -> DELIVERING.matcher(said()).find());
@@ -157,7 +165,9 @@ class CloudAgainstBrokerIT {
       interruption.endLoad();
     }
     assertEquals(0, exitCode.get(), this::said);
-    var record = record("killed");
+    assertEquals(List.of(), ModeRun.schemaProblems(directory.resolve(runId + ".json")));
+    var record = record(runId);
+    assertEquals(0, record.path("backlog").asInt(), this::said);
     assertEquals("PASS", record.path("verdict").asString());
     assertEquals(0, record.path("missing").asInt());
     assertTrue(record.at("/errors/push.refused").asInt() > 0, this::said);

@@ -1,0 +1,160 @@
+package dev.queencell.loader.account;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The leases that the workers of a run hold, and the promises of a work queue that they show to be
+ * broken. Thread-safe.
+ *
+ * <p>A worker can't see when the broker began or ended a lease, so the account counts only what is
+ * certain. A lease is held from its pop's answer until its ack leaves, and no longer than a lease
+ * that began when the pop left. A count above 0 is therefore a fault of the broker on any machine.
+ */
+public final class Leases {
+  /** A broken promise, under its name in a run's record. */
+  public enum Breach {
+    HELD_TWICE("held by two workers at once"),
+    ACK_FORGOTTEN("delivered after an answered acknowledgement"),
+    OVER_CONCURRENCY("leased beyond their partition's concurrency"),
+    OVER_RATE("delivered beyond their partition's rate");
+
+    private final String charge;
+
+    Breach(String charge) {
+      this.charge = charge;
+    }
+  }
+
+  /** The limits of each partition; 0 is no limit. */
+  public record Limits(int concurrency, int rate, long rateWindowNanos) {}
+
+  public final Tally<Breach> breaches = new Tally<>(Breach.class);
+  private final Map<Key, Partition> partitions = new ConcurrentHashMap<>();
+  private final Limits limits;
+  private final LongSupplier nanoTime;
+
+  private record Key(int tenant, int partition) {}
+
+  public Leases(Limits limits, LongSupplier nanoTime) {
+    this.limits = limits;
+    this.nanoTime = nanoTime;
+  }
+
+  /**
+   * Judges a delivery that has just been answered.
+   *
+   * @param notBeforeNanos an instant that the delivery did not precede
+   * @param leaseNanos the lease's length
+   */
+  public Lease take(int tenant, int partition, long offset, long notBeforeNanos, long leaseNanos) {
+    var account = partitions.computeIfAbsent(new Key(tenant, partition), _ -> new Partition());
+    var lease = new Lease(account, offset, notBeforeNanos + leaseNanos);
+    account.take(lease, notBeforeNanos);
+    return lease;
+  }
+
+  /** Why the run fails, in words; empty when no promise was broken. */
+  public List<String> charges() {
+    return Stream.of(Breach.values())
+        .filter(breach -> breaches.get(breach) > 0)
+        .map(breach -> breaches.get(breach) + " " + breach.charge)
+        .toList();
+  }
+
+  /** One worker's lease on one message. */
+  public static final class Lease {
+    private final Partition partition;
+    private final long offset;
+    private volatile long untilNanos;
+
+    private Lease(Partition partition, long offset, long untilNanos) {
+      this.partition = partition;
+      this.offset = offset;
+      this.untilNanos = untilNanos;
+    }
+
+    /** The broker has answered a renewal, which keeps the lease at least until then. */
+    public void renewed(long newUntilNanos) {
+      untilNanos = newUntilNanos;
+    }
+
+    /** Whether the lease certainly lasts at this instant. */
+    private boolean isLiveAt(long nanoTime) {
+      return nanoTime - untilNanos < 0;
+    }
+
+    /** The worker is about to send an ack. */
+    public void release() {
+      synchronized (partition) {
+        partition.held.remove(offset, this);
+      }
+    }
+
+    /** The broker has answered that the message is completed. */
+    public void completed() {
+      synchronized (partition) {
+        partition.completed.add(offset);
+      }
+    }
+  }
+
+  /** Deliveries in the order of their answers, and an instant that none of them preceded. */
+  private final class Deliveries {
+    private long count;
+    private long notBeforeNanos;
+
+    /** Adds one; true when that many don't fit into the time that has passed. */
+    boolean addExceeds(long ownNotBeforeNanos, long nowNanos) {
+      if (count == 0 || ownNotBeforeNanos - notBeforeNanos < 0) {
+        notBeforeNanos = ownNotBeforeNanos;
+      }
+      long windowsNeeded = count++ / limits.rate();
+      return (nowNanos - notBeforeNanos) / limits.rateWindowNanos() < windowsNeeded;
+    }
+  }
+
+  private final class Partition {
+    private final Map<Long, Lease> held = new HashMap<>();
+    private final SequenceSet completed = new SequenceSet();
+
+    /** All deliveries show a rate that is too high for long, the recent ones a burst. */
+    private final Deliveries all = new Deliveries();
+
+    private Deliveries recent = new Deliveries();
+
+    synchronized void take(Lease lease, long notBeforeNanos) {
+      long now = nanoTime.getAsLong();
+      if (limits.rate() > 0) {
+        judgeRate(notBeforeNanos, now);
+      }
+      if (!lease.isLiveAt(now)) {
+        return;
+      }
+      var other = held.put(lease.offset, lease);
+      count(Breach.HELD_TWICE, other != null && other.isLiveAt(now));
+      count(Breach.ACK_FORGOTTEN, completed.contains(lease.offset));
+      if (limits.concurrency() > 0 && held.size() > limits.concurrency()) {
+        held.values().removeIf(each -> !each.isLiveAt(now));
+        count(Breach.OVER_CONCURRENCY, held.size() > limits.concurrency());
+      }
+    }
+
+    private void judgeRate(long notBeforeNanos, long nowNanos) {
+      boolean forLong = all.addExceeds(notBeforeNanos, nowNanos);
+      boolean inBurst = recent.addExceeds(notBeforeNanos, nowNanos);
+      count(Breach.OVER_RATE, forLong || inBurst);
+      if (recent.count > limits.rate()) {
+        recent = new Deliveries();
+      }
+    }
+
+    private void count(Breach breach, boolean happened) {
+      breaches.add(breach, happened ? 1 : 0);
+    }
+  }
+}

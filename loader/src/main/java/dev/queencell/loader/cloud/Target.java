@@ -1,0 +1,102 @@
+package dev.queencell.loader.cloud;
+
+import dev.queencell.cell.home.CertificateFile;
+import dev.queencell.client.Caller;
+import dev.queencell.client.QueenTransport;
+import dev.queencell.loader.options.Options;
+import dev.queencell.loader.provision.BenchTenant;
+import dev.queencell.loader.provision.TenantPlans;
+import dev.queencell.loader.provision.TenantsFile;
+import dev.queencell.loader.run.RunFrame;
+import dev.queencell.loader.run.RunOptions;
+import dev.queencell.loader.run.SetupException;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.util.List;
+
+/** Where a load of tenants goes, a proxy or a broker, and who its tenants are there. */
+final class Target {
+  private static final String HOST_SUFFIX = ".queencell.localhost";
+
+  final boolean toProxy;
+  private final RunFrame frame;
+  private final Options options;
+  private final URI url;
+
+  Target(RunFrame frame) {
+    this.frame = frame;
+    options = frame.options;
+    toProxy = options.get(RunOptions.TARGET).equals("proxy");
+    var proxy = frame.home.get("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711");
+    var broker = frame.home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
+    url = URI.create(options.get(CloudOptions.URL, toProxy ? proxy : broker));
+  }
+
+  /** The tenants that take part. */
+  List<BenchTenant> tenants() throws IOException {
+    var file = frame.home.tenantsFile(options, CloudOptions.TENANTS_FILE);
+    var held = TenantsFile.read(file);
+    int wanted = options.get(CloudOptions.TENANTS);
+    if (held.isEmpty() || held.size() < wanted) {
+      throw new SetupException(
+          "%s holds %d tenants; -mode provision -tenants %d makes them"
+              .formatted(file, held.size(), Math.max(1, wanted)));
+    }
+    return wanted == 0 ? held : held.subList(0, wanted);
+  }
+
+  /** Records the tenants' plans, and opens the run's connections. */
+  QueenTransport open(List<BenchTenant> tenants, int connections)
+      throws IOException, InterruptedException {
+    frame.recordPlans(TenantPlans.count(frame.home, tenants));
+    var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
+    return frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
+  }
+
+  Caller caller(BenchTenant tenant) {
+    if (toProxy) {
+      return Caller.withApiKey(tenant.apiKey())
+          .atHost(tenant.cluster() + HOST_SUFFIX + (url.getPort() < 0 ? "" : ":" + url.getPort()));
+    }
+    return options.get(CloudOptions.BROKER_TENANT_HEADER)
+        ? Caller.withTenant(tenant.brokerTenantUuid())
+        : Caller.ANONYMOUS;
+  }
+
+  private List<Certificate> trusted() throws IOException {
+    var file = options.get(CloudOptions.TLS_CERT);
+    if (file == null && toProxy && !options.isGiven(CloudOptions.URL)) {
+      file = frame.home.get("QUEENCELL_TLS_CERT", null);
+    }
+    if (file == null) {
+      return List.of();
+    }
+    try {
+      var certificates = CertificateFile.read(Path.of(file));
+      if (certificates.isEmpty()) {
+        throw new CertificateException("it is empty");
+      }
+      return List.copyOf(certificates);
+    } catch (CertificateException e) {
+      throw new SetupException(
+          "%s is no file of certificates in PEM: %s".formatted(file, e.getMessage()));
+    }
+  }
+
+  /**
+   * Where the proxy answers about itself: its admin listener, on the port above the tenants' unless
+   * the home says otherwise. Null when it isn't in the path.
+   */
+  private String proxyUrl() {
+    if (!toProxy || url.getPort() < 0) {
+      return null;
+    }
+    var next = Integer.toString(url.getPort() + 1);
+    return options.isGiven(CloudOptions.URL)
+        ? "http://" + url.getHost() + ":" + next
+        : "http://127.0.0.1:" + frame.home.get("QUEENCELL_PORT_PROXY_ADMIN", next);
+  }
+}
