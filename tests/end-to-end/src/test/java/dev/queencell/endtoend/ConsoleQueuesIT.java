@@ -15,6 +15,43 @@ import org.junit.jupiter.api.Test;
 /** Overview, queues and groups. */
 class ConsoleQueuesIT extends ConsoleFixture {
   @Test
+  void anAdminMakesAWorkQueueAndSeesWhatIsInFlightWaitingAndDelayed() {
+    open(ADMIN, "queues");
+    press("Create a queue");
+    field("Name").fill("jobs");
+    field("Mode of delivery").selectOption("shared");
+    press("Create");
+    assertThat(field("Gather a partition for, seconds")).isDisabled();
+    field("In flight in a partition, 0 for any").fill("2");
+    field("Rest before a retry, ms").fill("3600000");
+    press("Save changes");
+    sees("Saved partitionConcurrency, retryDelay");
+    List.of(0, 1, 2, 3, 4, 5).forEach(job -> cluster.push("jobs", "acme", job));
+    var failing = Json.mapper().createArrayNode().add(cluster.pop("jobs", "workers").get(1));
+    cluster.ack("workers", failing, "failed", "no such image");
+    cluster.pop("jobs", "workers");
+
+    page.reload();
+    sees("shared delivery");
+    sees("Fixed, because the queue has a group.");
+    look("work-queue-settings");
+    follow("Now");
+    follow("Open group");
+    assertThat(named(AriaRole.GROUP, "In flight")).containsText("2 under lease");
+    assertThat(named(AriaRole.GROUP, "Waiting")).containsText("3 for a worker");
+    assertThat(named(AriaRole.GROUP, "Delayed")).containsText("1 until a retry");
+    look("work-queue-group");
+    pressIn("acme", "Send to the dead letters");
+    sees("Other leases stay.");
+    confirm("Send it");
+    assertThat(named(AriaRole.GROUP, "In flight")).containsText("1 under lease");
+    follow("acme");
+    assertThat(row("Under lease")).hasCount(1);
+    assertThat(row("Dead letter")).hasCount(1);
+    assertThat(row("Pending")).hasCount(4);
+  }
+
+  @Test
   void aViewerLearnsWhyEachConsumerStandsStill() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000, "leaseTime", 3_600));
     cluster.configure("reminders", Map.of("delayedProcessing", 3_600));

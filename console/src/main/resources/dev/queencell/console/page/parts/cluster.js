@@ -2,6 +2,7 @@
 // The queues and groups of the cluster as they are now, worst first. The broker answers both lists
 // from its cursors, so that polling them scans no messages.
 import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
+import { keepsOrder } from "./delivery.js";
 import { severity, standingOf } from "./standing.js";
 
 export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
@@ -17,7 +18,7 @@ function standingOfQueue({ paused, messages }, [worst]) {
 /** The messages that need a person: dead letters, and those behind a failing or long-held one. */
 function stuck({ messages, groups }) {
   const held = groups.filter(({ standing }) => standing.isStuck && severity(standing) > 1);
-  return messages.deadLetter + sum(held, (group) => group.totalLag);
+  return messages.deadLetter + sum(held, (group) => (keepsOrder(group) ? group.totalLag : 1));
 }
 
 async function loadCluster() {

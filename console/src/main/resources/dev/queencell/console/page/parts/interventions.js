@@ -1,5 +1,6 @@
 // Getting a group past one message: send the message to the dead letters, or end its lease.
 import { Dialog, Loaded, Opens, call, html, post, route, session, useLoad } from "../kit.js";
+import { isWorkQueue } from "./delivery.js";
 import { preview } from "./payload.js";
 
 /** @typedef {{ name: string | null, address: string | null, userAgent: string | null }} Caller */
@@ -14,7 +15,7 @@ import { preview } from "./payload.js";
  * @property {{ message: string, offset: number } | null} lastError
  */
 
-/** @typedef {{ group: { name: string, queueName: string, conflation: boolean }, head: Head }} Place */
+/** @typedef {{ group: { name: string, queueName: string, conflation: boolean, delivery?: string }, head: Head }} Place */
 
 /**
  * "billing at 10.0.0.7 (curl/8.5)", of the parts that are known.
@@ -40,6 +41,9 @@ function SendToDeadLetters(place) {
   /** @param {{ entries: { records?: { payload: unknown }[] }[] }} answer */
   const show = ({ entries: [{ records }] }) =>
     records?.[0] && html`<div class="code">${preview(records[0].payload)}</div>`;
+  const leaseEffect = isWorkQueue(group)
+    ? "This message's lease ends, so its acknowledgement is refused. Other leases stay."
+    : "The partition's lease ends, so acknowledgements of work under way are refused.";
   async function send() {
     await post(`${pathOf(place)}/dead-letter`, { offset });
     return `Sent message #${offset} to the dead letters.`;
@@ -51,7 +55,7 @@ function SendToDeadLetters(place) {
         This group goes on with the next message of partition ${head.partition} of ${group.queueName}.
         Other groups are not affected. You can replay the dead letter later.
       </p>
-      ${head.workerId && html`<p>The partition's lease ends, so acknowledgements of work under way are refused.</p>`}
+      ${head.workerId && html`<p>${leaseEffect}</p>`}
     <//>`;
 }
 
@@ -68,6 +72,7 @@ function EndLease(place) {
       <p>
         The next consumer gets the leased messages at once. If the holder still works on them, they
         are handled twice, and its acknowledgement is refused.
+        ${isWorkQueue(place.group) && "Other workers of the partition keep their leases."}
       </p>
     <//>`;
 }

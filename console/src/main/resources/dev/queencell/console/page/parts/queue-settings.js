@@ -11,7 +11,9 @@ import {
   route,
   session,
   useLoad,
+  useState,
 } from "../kit.js";
+import { DELIVERIES, isWorkQueue } from "./delivery.js";
 import { configure } from "./queue-actions.js";
 
 /** Options that are off until somebody gives them a value. */
@@ -19,6 +21,12 @@ const OFF = null;
 
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
+  "Work queue": [
+    ["delivery", "Mode of delivery", "span", DELIVERIES],
+    ["partitionConcurrency", "In flight in a partition, 0 for any", 0],
+    ["partitionRate", "Rate of a partition, 0 for any", 0],
+    ["partitionRateSeconds", "Window of that rate, seconds", 1],
+  ],
   Delivery: [
     ["leaseTime", "Lease, seconds", 300],
     ["delayedProcessing", "Delay, seconds", 0],
@@ -30,6 +38,7 @@ const OPTIONS = {
   Failures: [
     ["retryLimit", "Retries", 3],
     ["retryDelay", "Rest before a retry, ms", OFF],
+    ["retryDelayMax", "Double the rest up to, ms", 0],
     ["retryLimitCounts", "What counts as a retry", "", [["", "not set"], "failures", "deliveries"]],
     ["deadLetterQueue", "Keep dead letters", true],
     ["dlqAfterMaxRetries", "Dead letter after the last retry", true],
@@ -40,6 +49,7 @@ const OPTIONS = {
     ["completedRetentionSeconds", "Retain completed ones, seconds", 0],
     ["maxWaitTimeSeconds", "Evict after, seconds", 0],
     ["ttl", "Skip when overdue by, seconds", OFF],
+    ["emptyPartitionSeconds", "Remove an empty partition after, seconds", 0],
   ],
   Pushes: [
     ["maxSize", "Largest backlog, 0 for any", 0],
@@ -57,7 +67,18 @@ const YES_NO = [
 ];
 const inWords = (value) => ({ true: "yes", false: "no", null: "off", "": "none" })[value] ?? value;
 
-function Options({ name: queue, options, enforced }) {
+const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRateSeconds"];
+const FOR_SPAN = ["windowBuffer", "leaseDurability"];
+
+/** Why an option can't be changed in a queue of this mode; null when it can. */
+function obstacle(name, delivery, hasGroups) {
+  if (name === "delivery") return hasGroups ? "Fixed, because the queue has a group." : null;
+  if (isWorkQueue({ delivery })) return FOR_SPAN.includes(name) ? "Only in the mode span." : null;
+  return FOR_WORK_QUEUES.includes(name) ? "Only in the modes shared and ordered." : null;
+}
+
+function Options({ name: queue, options, enforced, hasGroups }) {
+  const [{ delivery = options.delivery }, setTexts] = useState({});
   const textOf = (name, fallback) =>
     fallback === OFF && !enforced.includes(name) ? "" : String(options[name] ?? fallback);
   function valueOf(text, fallback) {
@@ -68,29 +89,33 @@ function Options({ name: queue, options, enforced }) {
   async function save(texts) {
     const changes = Object.values(OPTIONS)
       .flat()
-      .filter(([name, , fallback]) => texts[name] !== textOf(name, fallback))
+      .filter(([name, , fallback]) => name in texts && texts[name] !== textOf(name, fallback))
       .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
     if (changes.length === 0) return notify("Nothing was changed.");
     await configure(queue, Object.fromEntries(changes));
     notify(`Saved ${changes.map(([name]) => name).join(", ")}.`);
     refresh();
   }
+  // A value that the chosen mode refuses stays open, so that it can be reset in the same call.
+  const isLocked = (name, fallback) =>
+    obstacle(name, delivery, hasGroups) !== null &&
+    (name === "delivery" || textOf(name, fallback) === String(fallback));
   const field = ([name, label, fallback, choices]) => html`
     <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint="${name}, default ${inWords(fallback)}"
+      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${inWords(fallback)}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
       type=${typeof (fallback ?? 0) === "number" ? "number" : null}
-      disabled=${!session.may("admin")} />`;
+      disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
   const cards = Object.entries(OPTIONS).map(
     ([title, own]) => html`
       <section class="card stack"><h2>${title}</h2><div class="fields">${own.map(field)}</div></section>`,
   );
   return session.may("admin")
-    ? html`<${Form} action="Save changes" onSubmit=${save}>${cards}<//>`
+    ? html`<${Form} action="Save changes" onSubmit=${save} onInput=${setTexts}>${cards}<//>`
     : cards;
 }
 
 export function Settings({ queue }) {
   const detail = useLoad(() => get(route`/api/v1/resources/queues/${queue.name}`), [queue.name]);
-  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} />`}<//>`;
+  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} />`}<//>`;
 }

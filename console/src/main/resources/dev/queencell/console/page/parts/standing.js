@@ -1,6 +1,7 @@
 // @ts-nocheck
 // Why a group stands still, in a sentence, and what to do about it.
 import { Badge, Strip, duration, html, link, relative, session, some } from "../kit.js";
+import { keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 
 export const QUEUE_MODE = "__QUEUE_MODE__";
@@ -10,7 +11,8 @@ export const groupName = (name) => (name === QUEUE_MODE ? "(no group)" : name);
 const SLOW_SECONDS = 60;
 
 const times = (n) => (n === 1 ? "once" : some(n, "time"));
-const headOf = ({ head }) => `the first message of partition ${head.partition}`;
+const headOf = (group) =>
+  `${keepsOrder(group) ? "the first message" : `message #${group.head.offset}`} of partition ${group.head.partition}`;
 const behind = (group) =>
   `The backlog is ${some(group.totalLag, "message")}; the oldest has waited ${duration(group.maxTimeLag)}.`;
 
@@ -25,24 +27,26 @@ function consuming(group) {
     tone: "warn",
     word: "Behind",
     why: `Consumers take messages, and have not caught up. ${behind(group)}`,
-    advice: "Pop larger batches, or add consumers: each partition keeps one consumer busy.",
+    advice: keepsOrder(group)
+      ? "Pop larger batches, or add consumers: each partition keeps one consumer busy."
+      : "Add workers: any number of them can share a partition.",
   };
 }
 
 function retrying(group) {
   const { attempts, failures, retryAt, holder } = group.head;
   const why = [
-    `Consumers do not complete ${headOf(group)}, and the rest waits behind it.`,
+    `Consumers do not complete ${headOf(group)}, ${keepsOrder(group) ? "and the rest waits behind it" : "which holds up no other"}.`,
     failures > 0 ? `It failed ${times(failures)}.` : `It was delivered ${times(attempts)}.`,
     retryAt ? `The next attempt is ${relative(retryAt)}.` : "",
     holder ? `Now ${callerText(holder)} holds it.` : "",
   ].join(" ");
   const advice =
     failures > 0
-      ? "The partition goes on at the queue's retry limit."
+      ? `The ${keepsOrder(group) ? "partition goes on" : "group gives the message up"} at the queue's retry limit.`
       : "The consumer may crash on it, or need a longer lease.";
   return {
-    tone: "bad",
+    tone: keepsOrder(group) ? "bad" : "warn",
     word: "Failing",
     why,
     advice: group.lastError ? advice : `${advice} No error text is known: read the consumer's log.`,
@@ -57,12 +61,15 @@ function leased(group) {
   const { holder } = group.head;
   const isSlow = group.maxTimeLag >= SLOW_SECONDS;
   if (acknowledges && !isSlow) return consuming(group);
+  const kept = keepsOrder(group)
+    ? "Nobody else gets this partition until the lease ends"
+    : "Other messages do not wait for it. The lease ends";
   return {
     tone: isSlow ? "warn" : "",
     word: "Held",
-    why: `A consumer holds ${headOf(group)} and has not acknowledged it. Nobody else gets this partition until the lease ends ${relative(group.head.leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`,
+    why: `A consumer holds ${headOf(group)} and has not acknowledged it. ${kept} ${relative(group.head.leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`,
     advice: acknowledges
-      ? "Other messages are acknowledged. If this partition stays here, its consumer hangs; otherwise the consumers are too slow."
+      ? `Other messages are acknowledged. If this ${keepsOrder(group) ? "partition" : "message"} stays here, its consumer hangs; otherwise the consumers are too slow.`
       : "Check whether that consumer hangs, has died, or forgets to acknowledge.",
     showsHead: true,
     isStuck: true,
@@ -106,6 +113,14 @@ const BY_REASON = {
         ? `Nothing is due: ${headOf(group)} is delayed, and comes ${relative(group.head.dueAt)}.`
         : `The setting windowBuffer holds ${headOf(group)} back, to gather more.`,
     advice: "Wait. The delay comes from the push or from the queue's settings.",
+    showsHead: true,
+  }),
+  limited: (group) => ({
+    tone: group.maxTimeLag >= SLOW_SECONDS ? "warn" : "",
+    word: "Limited",
+    why: `Partition ${group.head.partition} is at a limit, with ${some(group.leasedMessages, "message")} in flight in the whole group. ${behind(group)}`,
+    advice:
+      "More workers do not help. The queue's settings have the limits of a partition; a group also has a bound on its open messages.",
     showsHead: true,
   }),
   no_consumer: (group) => ({

@@ -30,6 +30,7 @@ import {
   useState,
 } from "../kit.js";
 import { QueueLink, useCluster } from "../parts/cluster.js";
+import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";
 import { Standing, groupName } from "../parts/standing.js";
 
@@ -90,6 +91,7 @@ function Partitions({ group }) {
   const columns = [
     { title: "Partition", by: (row) => row.partition, cell: name },
     numbers("Backlog", (row) => row.offsetLag),
+    isWorkQueue(group) && numbers("In flight", (row) => row.leasedMessages),
     numbers("Oldest unread", (row) => row.timeLagSeconds, duration),
     numbers("Deliveries", (row) => row.attempts),
     numbers("Failures", (row) => row.failures),
@@ -107,6 +109,7 @@ function Partitions({ group }) {
   }
   return html`
     <${Section} title="Partitions with a backlog" actions=${html`<${Refresh} />`}>
+      ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and buttons concern each partition's oldest open message.</p>`}
       <${Loaded} from=${detail}>${show}<//>
     <//>`;
 }
@@ -129,7 +132,11 @@ export default function Group({ query }) {
         <${Tiles}>
           <${Tile} label="Backlog" value=${count(group.totalLag)} />
           <${Tile} label="Oldest unread" value=${duration(group.maxTimeLag)} />
-          <${Tile} label="Leased partitions" value=${count(group.leasedPartitions)} />
+          ${
+            isWorkQueue(group)
+              ? html`<${BacklogTiles} group=${group} />`
+              : html`<${Tile} label="Leased partitions" value=${count(group.leasedPartitions)} />`
+          }
           <${Tile} label="Waiting consumers" value=${count(group.waitingConsumers)} />
           <${Tile} label="Last pop" value=${relative(group.lastPopAt)} />
           <${Tile} label="Last ack" value=${relative(group.lastAckAt)} />

@@ -21,6 +21,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { matches, useCluster } from "../parts/cluster.js";
+import { isWorkQueue } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
 import { Settings } from "../parts/queue-settings.js";
@@ -96,6 +97,7 @@ function Found({ queue, query }) {
     current: tab === chosen.tab,
   }));
   const about = [
+    ...(isWorkQueue(queue) ? [`${queue.delivery} delivery`] : []),
     some(queue.partitions, "partition"),
     some(queue.groups.length, "group"),
     some(queue.messages.total, "stored message"),

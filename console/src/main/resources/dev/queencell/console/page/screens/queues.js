@@ -14,21 +14,24 @@ import {
   setQuery,
 } from "../kit.js";
 import { NoQueues, loadQueues, matches, useCluster } from "../parts/cluster.js";
+import { DELIVERIES } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { QueueTable } from "../parts/queue-table.js";
 
 function Create() {
-  async function create({ queue }) {
+  async function create({ queue, delivery }) {
     if ((await loadQueues()).some(({ name }) => name === queue)) {
       throw new Error(`The queue ${queue} exists already.`);
     }
-    await post("/api/v1/configure", { queue, options: {} });
+    await post("/api/v1/configure", { queue, options: { delivery } });
     go(link("queue", { queue, tab: "settings" }));
     return `Created the queue ${queue}.`;
   }
   return html`
     <${Dialog} title="Create a queue" action="Create" onSubmit=${create}>
       <${Field} label="Name" name="queue" required hint="You see its settings next." />
+      <${Field} label="Mode of delivery" name="delivery" options=${DELIVERIES}
+        hint="Choose shared for a list of jobs. The first pop fixes the mode." />
     <//>`;
 }
 

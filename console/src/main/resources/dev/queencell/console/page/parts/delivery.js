@@ -1,0 +1,30 @@
+// The modes in which a queue leases its messages, and the figures of a work queue.
+import { Tile, count, html } from "../kit.js";
+
+/** The values of the option `delivery`, each with its text in a form. */
+export const DELIVERIES = [
+  ["span", "span: in order, one consumer a partition"],
+  ["shared", "shared: any order, many workers"],
+  ["ordered", "ordered: in order, a lease for each message"],
+];
+
+/**
+ * Whether the queue, or the group's queue, has a lease for each message.
+ * @param {{ delivery?: string }} queueOrGroup
+ */
+export const isWorkQueue = ({ delivery = "span" }) => delivery !== "span";
+
+/**
+ * Whether a message that is held, failing or delayed keeps the rest of its partition waiting.
+ * @param {{ delivery?: string }} queueOrGroup
+ */
+export const keepsOrder = ({ delivery }) => delivery !== "shared";
+
+/**
+ * The three parts of a group's backlog on a work queue.
+ * @param {{ group: { totalLag: number, leasedMessages: number, waitingMessages: number } }} props
+ */
+export const BacklogTiles = ({ group: { totalLag, leasedMessages, waitingMessages } }) => html`
+  <${Tile} label="In flight" value=${count(leasedMessages)} note="under lease" />
+  <${Tile} label="Waiting" value=${count(totalLag - leasedMessages - waitingMessages)} note="for a worker" />
+  <${Tile} label="Delayed" value=${count(waitingMessages)} note="until a retry or a due time" />`;
