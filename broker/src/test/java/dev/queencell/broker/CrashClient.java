@@ -123,7 +123,11 @@ record CrashClient(HttpClient http, Supplier<URI> url, UUID tenant) {
 
   /** The same for the first message of a batch. */
   String leasedAck(String queue, String status, int batch) {
-    var message = popped(pop(queue, "leaseSeconds=600&batch=" + batch)).getFirst();
+    return ack(popped(pop(queue, "leaseSeconds=600&batch=" + batch)).getFirst(), status);
+  }
+
+  /** The body of a message's acknowledgement. */
+  static String ack(JsonNode message, String status) {
     return Json.object()
         .put("transactionId", message.get("transactionId").stringValue())
         .put("partitionId", message.get("partitionId").stringValue())

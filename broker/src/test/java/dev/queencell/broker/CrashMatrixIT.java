@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -65,10 +66,6 @@ class CrashMatrixIT {
   /** Each operation writes to one of these; checkpoints, which the clock writes, to none. */
   private static final String WRITTEN_TABLES =
       "queen.queues, queen.groups, queen.dead_letters, queen.segments, queen.cursors, queen.entries";
-
-  /** Written last by whatever writes to several tables. */
-  private static final String TABLES_WRITTEN_LAST =
-      "queen.segments, queen.cursors, queen.queue_reclaims, queen.group_reclaims, queen.entry_marks";
 
   @TempDir static Path spool;
   @TempDir static Path holds;
@@ -254,16 +251,16 @@ class CrashMatrixIT {
       case BEFORE_SEND -> killHeld(CommitHold.BEFORE_SEND, crashed);
       case DURABLE -> killHeld(CommitHold.DURABLE, crashed);
       case SENT -> {
-        killWaiting(WRITTEN_TABLES, crashed);
+        killWaiting(_ -> WRITTEN_TABLES, crashed);
         launch();
       }
       case SENT_IN_PART -> {
-        killWaiting(TABLES_WRITTEN_LAST, crashed);
+        killWaiting(commit -> commit.tableWrittenLast, crashed);
         launch();
       }
       case SENT_AND_FENCED -> {
         var answers = gather(crashed);
-        try (var _ = lock(WRITTEN_TABLES)) {
+        try (var _ = lock(_ -> WRITTEN_TABLES)) {
           killWaiting(answers);
           launch();
           Await.until("the former sessions have ended", () -> waitingCommits() == 0);
@@ -295,7 +292,8 @@ class CrashMatrixIT {
   }
 
   /** PostgreSQL goes on with the commits as soon as the broker is dead. */
-  private void killWaiting(String tables, List<Crashed> crashed) throws Exception {
+  private void killWaiting(Function<Commit, String> tables, List<Crashed> crashed)
+      throws Exception {
     var answers = gather(crashed);
     try (var _ = lock(tables)) {
       killWaiting(answers);
@@ -303,14 +301,14 @@ class CrashMatrixIT {
   }
 
   /** Has all who write to these tables wait until it is closed. */
-  private static Locks lock(String tables) throws SQLException {
+  private static Locks lock(Function<Commit, String> tables) throws SQLException {
     var sessions = new ArrayList<Connection>();
     for (var cell : CELLS) {
       var session = cell.connect();
       sessions.add(session);
       session.setAutoCommit(false);
       try (var statement = session.createStatement()) {
-        statement.execute("LOCK TABLE " + tables + " IN EXCLUSIVE MODE");
+        statement.execute("LOCK TABLE " + tables.apply(cell.commit) + " IN EXCLUSIVE MODE");
       }
     }
     return new Locks(sessions);
@@ -406,8 +404,8 @@ class CrashMatrixIT {
         CrashClient.pop(
             one.queue(), "batch=100&autoAck=true&subscriptionMode=all&consumerGroup=" + group);
     assertEquals(
-        view(one).deliverable(group),
-        CrashClient.texts(client.popped(drain)),
+        operation.left == null ? view(one).deliverable(group).toString() : operation.left,
+        CrashClient.texts(client.popped(drain)).toString(),
         operation + ": what is left to deliver");
     assertEquals(List.of("n"), neighbour.stored(one.queue()), operation + ": the neighbour's");
     assertEquals(

@@ -7,6 +7,7 @@ import dev.queencell.broker.CrashClient.Request;
 import dev.queencell.http.Json;
 import java.util.List;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * What a broker is killed at, each with what a queue shows before and after it (see {@link
@@ -93,6 +94,94 @@ enum CrashOperation {
     @Override
     Request prepare(CrashClient client, String queue, String other) {
       return transaction(client, queue, other, 1);
+    }
+  },
+
+  SHARED_POP_UP_TO_THE_CONCURRENCY(
+      "[a, b, c] to 0 {a leased}", "[a, b, c] to 1 {a leased, b leased}", "[]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      workQueue(client, queue, "'delivery':'shared','partitionConcurrency':2", 1);
+      return pop(queue, "batch=10&leaseSeconds=600");
+    }
+  },
+  SHARED_POP_UP_TO_THE_RATE(
+      "[a, b, c] to 0 {a leased}", "[a, b, c] to 1 {a leased, b leased}", "[]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      workQueue(
+          client, queue, "'delivery':'shared','partitionRate':2,'partitionRateSeconds':3600", 1);
+      return pop(queue, "batch=10&leaseSeconds=600");
+    }
+  },
+  SHARED_POP_OF_A_FAILED_MESSAGE(
+      "[a, b, c] to 2 {a leased, b leased, c failures=1}",
+      "[a, b, c] to 2 {a leased, b leased, c leased deliveries=2 failures=1}",
+      "[z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      client.json(ack(workQueue(client, queue, SHARED, 3).getLast(), "failed"));
+      return pop(queue, "batch=10&leaseSeconds=600");
+    }
+  },
+  SHARED_ACK_COMPLETED(
+      "[a, b, c] to 1 {a leased, b leased}", "[a, b, c] to 1 {a leased}", "[c, z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return ack(workQueue(client, queue, SHARED, 2).getLast(), "completed");
+    }
+  },
+  SHARED_ACK_FAILED(
+      "[a, b, c] to 1 {a leased, b leased}",
+      "[a, b, c] to 1 {a leased, b waits failures=1}",
+      "[c, z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return ack(workQueue(client, queue, SHARED + ",'retryDelay':3600000", 2).getLast(), "failed");
+    }
+  },
+  SHARED_ACK_DLQ(
+      "[a, b, c] to 1 {a leased, b leased}", "[a, b, c] to 1 {a leased} letters=1", "[c, z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return ack(workQueue(client, queue, SHARED, 2).getLast(), "dlq");
+    }
+  },
+  SHARED_LEASE_EXTEND(
+      "[a, b, c] to 1 {a leased, b leased}",
+      "[a, b, c] to 1 {a leased long, b leased long}",
+      "[c, z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      var lease = workQueue(client, queue, SHARED, 2).getLast().get("leaseId").stringValue();
+      return post("/api/v1/lease/" + lease + "/extend", "{'seconds':50000}");
+    }
+  },
+  SHARED_TRANSACTION(
+      "[a, b, c] to 1 {a leased, b leased}", "[a, b, c] to 1 {a leased} other=[o]", "[c, z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return transaction(
+          ack(workQueue(client, queue, SHARED, 2).getLast(), "completed").body(), other);
+    }
+  },
+  ORDERED_POP("[a, b, c] to 0 {}", "[a, b, c] to 1 {b leased}", "[]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      client.json(ack(workQueue(client, queue, ORDERED, 1).getFirst(), "completed"));
+      return pop(queue, "batch=1&leaseSeconds=600");
+    }
+  },
+  ORDERED_ACK_COMPLETED("[a, b, c] to 1 {a leased, b leased}", "[a, b, c] to 1 {b leased}", "[]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return ack(workQueue(client, queue, ORDERED, 2).getFirst(), "completed");
+    }
+  },
+  ORDERED_ACK_FAILED("[a, b, c] to 0 {a leased}", "[a, b, c] to 0 {a failures=1}", "[a, b, c, z]") {
+    @Override
+    Request prepare(CrashClient client, String queue, String other) {
+      return ack(workQueue(client, queue, ORDERED, 1).getFirst(), "failed");
     }
   },
 
@@ -212,26 +301,43 @@ enum CrashOperation {
   /** The kinds of commit that the broker writes; operations of one kind are killed in one. */
   enum Commit {
     /** One compound statement. */
-    HOT,
+    HOT("queen.open_messages"),
     /** An explicit transaction. */
-    RARE,
+    RARE("queen.open_messages"),
     /** A deletion commits what was decided before it, and then itself alone. */
-    OF_QUEUE_DELETION,
-    OF_GROUP_DELETION,
+    OF_QUEUE_DELETION("queen.queue_reclaims"),
+    OF_GROUP_DELETION("queen.group_reclaims"),
     /** A seek comes to the writer twice, and commits the second time. */
-    OF_SEEK;
+    OF_SEEK("queen.cursors");
+
+    final String tableWrittenLast;
+
+    Commit(String tableWrittenLast) {
+      this.tableWrittenLast = tableWrittenLast;
+    }
 
     List<CrashOperation> operations() {
       return Stream.of(CrashOperation.values()).filter(each -> each.commit() == this).toList();
     }
   }
 
+  private static final String SHARED = "'delivery':'shared'";
+  private static final String ORDERED = "'delivery':'ordered'";
+
   final String before;
   final String after;
 
+  /** What a work queue delivers after the operation and a push of z; null for other queues. */
+  final String left;
+
   CrashOperation(String before, String after) {
+    this(before, after, null);
+  }
+
+  CrashOperation(String before, String after, String left) {
     this.before = before;
     this.after = after;
+    this.left = left;
   }
 
   /** Brings a queue to where the operation begins; the operation's request. */
@@ -245,7 +351,8 @@ enum CrashOperation {
           Commit.HOT;
       case KV_INCR, TIMER_SCHEDULE, TIMER_CANCEL -> Commit.HOT;
       case SEEK -> Commit.OF_SEEK;
-      default -> Commit.RARE;
+      case SHARED_ACK_DLQ, SHARED_TRANSACTION -> Commit.RARE;
+      default -> left == null ? Commit.RARE : Commit.HOT;
     };
   }
 
@@ -268,12 +375,31 @@ enum CrashOperation {
     return Request.post("/api/v1/ack", client.leasedAck(queue, status));
   }
 
+  private static Request ack(JsonNode message, String status) {
+    return Request.post("/api/v1/ack", CrashClient.ack(message, status));
+  }
+
+  /** Makes a queue of a, b and c, and leases its first messages. */
+  private static List<JsonNode> workQueue(
+      CrashClient client, String queue, String options, int leased) {
+    client.json(
+        post(
+            "/api/v1/configure",
+            "{'queue':'%s','options':{'leaseTime':60,%s}}".formatted(queue, options)));
+    client.pushNew(queue, "a", "b", "c");
+    return client.popped(pop(queue, "leaseSeconds=600&batch=" + leased));
+  }
+
   private static Request transaction(CrashClient client, String queue, String other, int batch) {
     client.pushNew(queue, "a", "b");
-    return Request.post(
+    return transaction(client.leasedAck(queue, "completed", batch), other);
+  }
+
+  private static Request transaction(String ack, String other) {
+    return post(
         "/api/v1/transaction",
-        "{\"operations\":[{\"type\":\"ack\",%s,{\"type\":\"push\",\"queue\":\"%s\",\"payload\":\"o\"}]}"
-            .formatted(client.leasedAck(queue, "completed", batch).substring(1), other));
+        "{'operations':[{'type':'ack',%s,{'type':'push','queue':'%s','payload':'o'}]}"
+            .formatted(ack.substring(1), other));
   }
 
   /** Has the writer read the queue's key and timer: an operation that reads misses the commit. */

@@ -20,10 +20,18 @@ record CrashView(
     List<String> other,
     List<String> entries) {
 
-  /** Where a group stands; {@code lease} is empty without one. */
-  record Place(String group, long committed, int retries, String lease) {
+  /**
+   * Where a group stands.
+   *
+   * @param lease empty without one
+   * @param open in a work queue, the highest offset handed out and the open messages; else null
+   */
+  record Place(String group, long committed, int retries, String lease, String open) {
     @Override
     public String toString() {
+      if (open != null) {
+        return open;
+      }
       return (group.equals("__QUEUE_MODE__") ? "" : group)
           + "@"
           + committed
@@ -68,7 +76,16 @@ record CrashView(
             """
             SELECT g.name, c.committed, c.retries,
                    CASE WHEN c.lease_until > now() + interval '10000 s' THEN 'leased long'
-                        WHEN c.lease_until > now() THEN 'leased' ELSE '' END
+                        WHEN c.lease_until > now() THEN 'leased' ELSE '' END,
+                   CASE WHEN q.options->>'delivery' IN ('shared', 'ordered') THEN
+                     'to ' || c.lease_end || ' {' || array_to_string(ARRAY(
+                       SELECT concat_ws(' ', chr(ascii('a') + message_offset::int),
+                         CASE WHEN leased THEN 'leased' WHEN due > now() THEN 'waits' END,
+                         CASE WHEN due > now() + interval '10000 s' THEN 'long' END,
+                         'deliveries=' || nullif(deliveries, 1), 'failures=' || nullif(failures, 0))
+                       FROM queen.open_messages o, to_timestamp(due_at_micros / 1e6) due
+                       WHERE (o.partition_id, o.group_id) = (c.partition_id, c.group_id)
+                       ORDER BY message_offset), ', ') || '}' END
             FROM queen.cursors c JOIN queen.groups g ON g.id = c.group_id
             JOIN queen.queues q ON q.id = g.queue_id
             WHERE q.tenant = ? AND q.name = ? ORDER BY g.name
@@ -78,7 +95,13 @@ record CrashView(
       var places = new ArrayList<Place>();
       try (var row = query.executeQuery()) {
         while (row.next()) {
-          places.add(new Place(row.getString(1), row.getLong(2), row.getInt(3), row.getString(4)));
+          places.add(
+              new Place(
+                  row.getString(1),
+                  row.getLong(2),
+                  row.getInt(3),
+                  row.getString(4),
+                  row.getString(5)));
         }
       }
       return places;

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -34,8 +35,9 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Many clients of two tenants with the same names push, pop, acknowledge and renew at once, while
  * every database session of the broker is cut now and then; what each was answered is judged by
- * {@link PartitionHistory}. A failure names its seed; {@code -Dqueencell.seed=N} runs that one,
- * though the threads take their own turns.
+ * {@link PartitionHistory}. Workers on a {@code shared} and an {@code ordered} queue go through the
+ * same cuts, and are judged by {@link WorkQueueHistory}. A failure names its seed; {@code
+ * -Dqueencell.seed=N} runs that one, though the threads take their own turns.
  */
 @Timeout(180)
 class PartitionHistoryIT {
@@ -43,7 +45,7 @@ class PartitionHistoryIT {
   private static final List<String> GROUPS = List.of("readers", "writers");
   private static final String AT_MOST_ONCE = "once";
   private static final int CLIENTS_PER_TENANT = 4;
-  private static final int STEPS = 500;
+  private static final int STEPS = 400;
   private static final int CUTS = 3;
   private static final int LEASE_SECONDS = 1;
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -95,6 +97,7 @@ class PartitionHistoryIT {
       }
     }
     for (var each : tenants) {
+      each.checkWorkQueues();
       each.drain();
       each.checkRiders();
       System.out.println("PartitionHistoryIT: " + each.history.summary());
@@ -123,6 +126,7 @@ class PartitionHistoryIT {
     final UUID id;
     final PartitionHistory history = new PartitionHistory();
     private final AtomicInteger ids = new AtomicInteger();
+    private final List<WorkQueueClients> workQueues;
     private final List<Pop> held = new ArrayList<>();
     private final Map<String, String> partitionIds = new ConcurrentHashMap<>();
 
@@ -131,18 +135,21 @@ class PartitionHistoryIT {
 
     Tenant(UUID id) {
       this.id = id;
+      workQueues =
+          Stream.of("shared", "ordered").map(mode -> new WorkQueueClients(api, id, mode)).toList();
     }
 
     void work(Random random) {
       for (int step = 0; step < STEPS; step++) {
-        switch (random.nextInt(20)) {
+        switch (random.nextInt(28)) {
           case 0, 1, 2, 3, 4 -> push(random);
           case 5, 6, 7, 8, 9, 10, 11 ->
               popSome(random, GROUPS.get(random.nextInt(2)), LEASE_SECONDS);
           case 12 -> popSome(random, AT_MOST_ONCE, 0);
           case 13 -> renew(random);
           case 14, 15 -> transact(random);
-          default -> ack(random);
+          case 16, 17, 18, 19 -> ack(random);
+          default -> workQueues.get(random.nextInt(2)).step(random);
         }
         steps.incrementAndGet();
       }
@@ -395,6 +402,14 @@ class PartitionHistoryIT {
           transacted.size(),
           api.getAs(id, "/api/v1/kv/n/count").json().path("value").asInt(0),
           "seed " + seed);
+    }
+
+    void checkWorkQueues() {
+      for (var workers : workQueues) {
+        assertEquals(List.of(), workers.drain(), "seed " + seed);
+        System.out.println("PartitionHistoryIT: " + workers.history.summary());
+        assertEquals(List.of(), workers.history.violations(), "seed " + seed);
+      }
     }
 
     /** Takes everything that is left for both groups, until nothing comes any more. */
