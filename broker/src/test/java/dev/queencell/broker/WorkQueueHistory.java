@@ -73,7 +73,7 @@ final class WorkQueueHistory {
         .formatted(deliveries.size(), acks.size(), renewals.size());
   }
 
-  /** Every broken rule in words; empty for a history that the contract allows. */
+  /** Every broken rule in words; empty for a history without fault. */
   List<String> violations() {
     var found = new ArrayList<String>();
     for (var own :

@@ -82,7 +82,9 @@ class CloudAgainstBrokerIT {
 
   private static String[] arguments(String runId, String options) {
     var mode =
-        options.contains("-mode") ? "" : "-mode cloud -producers-per-tenant 2 -consumers-per-tenant 2 ";
+        options.contains("-mode")
+            ? ""
+            : "-mode cloud -producers-per-tenant 2 -consumers-per-tenant 2 ";
     return ("-target broker -url %s -tenants-file %s -out %s -run-id %s -queue %s -rate 100"
             + " -partitions 3 -report 1 -drain 60 %s")
         .formatted(url, directory.resolve("tenants.json"), directory, runId, runId, mode + options)

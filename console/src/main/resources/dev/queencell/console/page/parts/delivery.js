@@ -3,9 +3,9 @@ import { Tile, count, html } from "../kit.js";
 
 /** The values of the option `delivery`, each with its text in a form. */
 export const DELIVERIES = [
-  ["span", "span: in order, one consumer a partition"],
-  ["shared", "shared: any order, many workers"],
-  ["ordered", "ordered: in order, a lease for each message"],
+  ["span", "span: a stream in order"],
+  ["shared", "shared: jobs, any order"],
+  ["ordered", "ordered: jobs in order"],
 ];
 
 /**
