@@ -23,7 +23,9 @@ import host
 import servers
 import table
 
-ROWS = ["proxy", "broker", *servers.PEERS]
+# SQS takes batches of at most ten, so its rows are measured apart.
+EXTRA_ROWS = ["ordered", "sqs", "elasticmq"]
+ROWS = [row for row in ("proxy", "broker", *servers.PEERS) if row not in EXTRA_ROWS]
 PORTS = 6
 
 
@@ -51,7 +53,7 @@ def parse_options():
         parser.add_argument(name, metavar=metavar, default=default, help=text + (f" (default: {shown})" if shown else ""), **more)
 
     parser.add_argument("command", choices=["run", "syncs", "install", "table"])
-    option("--rows", "ROW", "rows to measure; there is also 'ordered'", ROWS, nargs="+", choices=[*ROWS, "ordered"])
+    option("--rows", "ROW", "rows to measure; there are also " + ", ".join(EXTRA_ROWS), ROWS, nargs="+", choices=ROWS + EXTRA_ROWS)
     option("--batches", "N", "batch sizes", [1, 100], nargs="+", type=whole(1, 1000))
     option("--cells", "LABEL=DIR", "built checkouts to measure instead of this one", nargs="+", type=checkout)
     option("--pgmq-sql", "FILE", "pgmq-extension/sql/pgmq.sql from pgmq's sources", type=Path)

@@ -18,6 +18,7 @@ import host
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 NATS, RABBITMQ, KAFKA = "2.15.3", "4.1.3", "4.1.1"
+ELASTICMQ = "1.7.1"
 PASSWORD = secrets.token_hex(16)
 GO_ENV = os.environ | {"CGO_ENABLED": "0"}
 
@@ -40,6 +41,7 @@ class Cell:
             "proxy": ("through the proxy", "-system", "proxy"),
             "broker": ("at the broker", "-system", "broker"),
             "ordered": ("through the proxy, in order", "-system", "proxy", "-ordered"),
+            "sqs": ("as SQS through the proxy", "-system", "sqs"),
         }
         # -keep: a cell deletes a queue in the background, which would slow the next search.
         self.rows = {
@@ -209,10 +211,38 @@ class Kafka(Peer):
                 "-XX:InitiatingHeapOccupancyPercent=35", "kafka.Kafka", settings)
 
 
+class ElasticMq(Peer):
+    syncs, warms_up = False, True
+
+    def __init__(self, options):
+        super().__init__(options, f"ElasticMQ {ELASTICMQ}, with its message storage", "sqs", "-keep")
+        self.prefix = self.work / f"elasticmq-{ELASTICMQ}"
+
+    def install(self):
+        if not (self.prefix / "installed").exists():
+            self.prefix.mkdir(exist_ok=True)
+            shutil.copy(HERE / "elasticmq.xml", self.prefix / "pom.xml")
+            host.run("mvn", "-q", "-B", "dependency:copy-dependencies", f"-Delasticmq.version={ELASTICMQ}",
+                     "-DoutputDirectory=lib", "-DincludeScope=runtime", cwd=self.prefix)
+            (self.prefix / "installed").touch()
+
+    def configure(self):
+        settings = self.write(
+            "elasticmq.conf", 'include classpath("application.conf")',
+            f'node-address {{ host = "127.0.0.1", port = {self.port} }}',
+            f'rest-sqs {{ bind-hostname = "127.0.0.1", bind-port = {self.port} }}',
+            f'messages-storage {{ enabled = true, uri = "jdbc:h2:{self.folder}/data" }}',
+            "pekko.http.server { max-connections = 4096, backlog = 4096 }")
+        logging = self.write("logback.xml", '<configuration><root level="WARN"/></configuration>')
+        return (java(), "-Xms2G", "-Xmx2G", f"-Dconfig.file={settings}", f"-Dlogback.configurationFile={logging}",
+                "-cp", self.prefix / "lib/*", "org.elasticmq.server.Main")
+
+
 PEERS = {
     "rabbitmq": RabbitMq,
     "nats-sync": functools.partial(Nats, syncs=True),
     "pgmq": Pgmq,
     "nats": functools.partial(Nats, syncs=False),
     "kafka": Kafka,
+    "elasticmq": ElasticMq,
 }

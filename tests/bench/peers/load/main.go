@@ -38,12 +38,12 @@ type driver interface {
 
 var drivers = map[string]func(*options, *ledger) (driver, error){
 	"proxy": openQueen, "broker": openQueen,
-	"rabbitmq": openRabbit, "nats": openNats, "pgmq": openPgmq, "kafka": openKafka,
+	"rabbitmq": openRabbit, "nats": openNats, "pgmq": openPgmq, "kafka": openKafka, "sqs": openSQS,
 }
 
 func parseOptions() (*options, error) {
 	o := &options{runID: strconv.FormatInt(time.Now().UnixMilli(), 36)}
-	flag.StringVar(&o.system, "system", "", "proxy or broker (of a cell), rabbitmq, nats, pgmq or kafka")
+	flag.StringVar(&o.system, "system", "", "proxy or broker (of a cell), rabbitmq, nats, pgmq, kafka, or sqs (a cell or ElasticMQ)")
 	flag.StringVar(&o.home, "home", "", "the home of a running cell with 4 provisioned tenants")
 	flag.StringVar(&o.address, "address", "", "a peer's HOST:PORT; PEERS_PASSWORD holds the password of the user peers")
 	flag.StringVar(&o.cgroup, "cgroup", "", "a peer's control group, for its CPU time")
@@ -54,7 +54,7 @@ func parseOptions() (*options, error) {
 	flag.Float64Var(&o.seconds, "seconds", 10, "measured seconds of a point")
 	flag.IntVar(&o.batch, "batch", 1, "messages that are sent together to one partition")
 	flag.IntVar(&o.take, "take", 1000, "most messages that a consumer takes and acknowledges at once")
-	flag.IntVar(&o.connections, "connections", 0, "cell: producers' connections a tenant (default 128; 16 for batches)")
+	flag.IntVar(&o.connections, "connections", 0, "cell: producers' connections a tenant (default 128, sqs 32; 16 for batches)")
 	flag.IntVar(&o.consumers, "consumers", 2, "cell: consumers a tenant; a pop takes their share of its 8 partitions")
 	flag.BoolVar(&o.ordered, "ordered", false, "cell: only one push to a partition is under way")
 	flag.BoolVar(&o.atomic, "atomic", false, "nats: publish a batch atomically, with one answer")

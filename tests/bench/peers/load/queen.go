@@ -153,6 +153,7 @@ func (q *queen) removeQueues() error {
 // A connection carries one request at a time, without the two extra goroutines of http.Client.
 type connection struct {
 	address, headers string
+	contentType      string
 	socket           net.Conn
 	reader           *bufio.Reader
 	usedAt           time.Time
@@ -180,8 +181,8 @@ func (c *connection) call(route string, body []byte) (answer []byte, err error) 
 	c.usedAt = time.Now()
 	c.socket.SetDeadline(c.usedAt.Add(drainDeadline))
 	c.buffer.Reset()
-	fmt.Fprintf(&c.buffer, "%s HTTP/1.1\r\n%s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n",
-		route, c.headers, len(body))
+	fmt.Fprintf(&c.buffer, "%s HTTP/1.1\r\n%s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n",
+		route, c.headers, cmp.Or(c.contentType, "application/json"), len(body))
 	c.buffer.Write(body)
 	if _, err = c.buffer.WriteTo(c.socket); err != nil {
 		return nil, err
