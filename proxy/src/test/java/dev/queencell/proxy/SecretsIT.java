@@ -1,5 +1,6 @@
 package dev.queencell.proxy;
 
+import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -84,6 +85,15 @@ class SecretsIT {
               .header("x-queen-act-cluster", key));
       refuse(client().post("/auth/login").host(tenant.host()).body(key));
     }
+    var pair = SqsRequest.Pair.of(client(), tenant.key());
+    var signatures = new ArrayList<String>();
+    var presigned =
+        SqsRequest.get("http://127.0.0.1:6711/?Action=Fly")
+            .presignedFor(Duration.ofMinutes(1))
+            .afterSigning(r -> signatures.addAll(r.rawQueryParameters().get("X-Amz-Signature")));
+    refuse(presigned.signed(client(), pair));
+    refuse(presigned.signed(client(), new SqsRequest.Pair(pair.secret(), pair.id())));
+    refuse(presigned.host(other.slug() + ".queen.test").signed(client(), pair));
     bench.state.process().pause();
     assertEquals(201, call("POST", "/api/v1/push", tenant).body("{}").send().status());
     Await.until("there is a snapshot", () -> Files.exists(folder.resolve("directory.snapshot")));
@@ -95,6 +105,8 @@ class SecretsIT {
     hidden.put("key", tenant.key());
     hidden.put("hash of a key", Sha256.hex(tenant.key()));
     hidden.put("unknown key", unknown);
+    hidden.put("secret of a pair", pair.secret());
+    signatures.forEach(signature -> hidden.put("signature " + signature, signature));
     hidden.put("edge token", TenantState.EDGE_TOKEN);
     hidden.put("cell secret", TenantState.CELL_SECRET);
     var logged = new ArrayList<>(log.list).toString();

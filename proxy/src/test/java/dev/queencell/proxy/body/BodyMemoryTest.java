@@ -40,6 +40,22 @@ class BodyMemoryTest {
   }
 
   @Test
+  void aBodyThatIsPassedOnCountsForItsNewTenant() {
+    long modest = BYTES / 16;
+    try (var large = memory.share("large");
+        var passed = memory.share("unverified");
+        var next = memory.share("unverified");
+        var own = memory.share("a")) {
+      assertTrue(large.tryTake(BYTES * 3 / 4) && passed.tryTake(modest));
+      assertFalse(next.tryTake(modest));
+      passed.passTo("a");
+      assertFalse(own.tryTake(modest));
+      assertTrue(next.tryTake(modest));
+    }
+    assertEquals(BYTES, memory.freeBytes());
+  }
+
+  @Test
   void aBodyThatWasNotAnnouncedHoldsNoMoreThanItsLength() throws Exception {
     var large = new BodyMemory(8 * BYTES);
     try (var share = large.share("a")) {

@@ -1,5 +1,6 @@
 package dev.queencell.endtoend;
 
+import java.util.regex.Pattern;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -123,6 +124,10 @@ class ConsoleAccountIT extends ConsoleFixture {
 
   private String takeKey() {
     var key = front().locator("pre").first().textContent();
+    assertThat(front().locator("pre").last())
+        .containsText(
+            Pattern.compile(
+                "AWS_ACCESS_KEY_ID=QK[0-9A-F]{32}\\s+export AWS_SECRET_ACCESS_KEY=[0-9a-f]{64}\\s+aws sqs .* 'http://"));
     press("Close");
     return key;
   }

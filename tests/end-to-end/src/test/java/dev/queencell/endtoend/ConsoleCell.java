@@ -55,6 +55,8 @@ final class ConsoleCell implements AutoCloseable {
                 "1000",
                 "QUEENCELL_STATE_POINTS_DIR",
                 folder.resolve("points").toString(),
+                "QUEENCELL_SQS_SECRET",
+                "sqs-secret-of-a-test-that-nobody-else-uses",
                 "QUEEN_PROXY_JWT_SECRET",
                 "session-secret-of-a-test-that-nobody-else-uses"));
     control("PUT", "/operators/first", Map.of("email", OPERATOR, "password", PASSWORD));
