@@ -1,0 +1,145 @@
+#!/usr/bin/env bats
+# Published clients of Amazon SQS through the proxy of one cell, with the examples of docs/sqs.md. The clients come
+# from their registries; QUEENCELL_SQS_CLIENTS names a folder that keeps them between runs. The plan `free` lets
+# Celery's 1,000 tasks take about four minutes, so that worker starts first, and the other tests run beside it.
+
+load kit
+load cells
+
+TASKS=${QUEENCELL_SQS_TASKS:-1000}
+
+setup_file() {
+  load kit
+  load cells
+  need_jars_built
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  export CELL_HOME=$FOLDER/home CLIENTS=${QUEENCELL_SQS_CLIENTS:-$BATS_FILE_TMPDIR/clients} FILES=$BATS_TEST_DIRNAME/sqs
+  # No client may find an account, an endpoint or a metadata service of AWS.
+  unset "${!AWS_@}"
+  export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
+  export PYTHONDONTWRITEBYTECODE=1 PATH=$CLIENTS/cli/bin:$PATH
+  install_python celery boto3==1.45.8 'celery[sqs]==5.7.0'
+  QUEENCELL_AOT=0 kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1
+  ADDRESS=127.0.0.1:$(setting QUEENCELL_PORT_PROXY)
+  export ADDRESS AWS_ENDPOINT_URL=http://$ADDRESS
+  (start_tasks_and_kill_the_broker)
+}
+
+teardown_file() {
+  if [[ -s $BATS_FILE_TMPDIR/worker.pid ]]; then kill -s KILL -- "-$(<"$BATS_FILE_TMPDIR/worker.pid")" 2>/dev/null || true; fi
+  kit down --purge
+}
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+
+teardown() { if [[ -n ${CLIENT:-} ]]; then kill -s KILL -- "-$CLIENT" 2>/dev/null || true; fi; }
+
+# install_python NAME PACKAGE…: an environment each, since the CLI and boto3 need different versions of botocore.
+install_python() {
+  if [[ -e $CLIENTS/$1/installed ]]; then return 0; fi
+  "${QUEENCELL_PYTHON:-python3}" -m venv "$CLIENTS/$1"
+  "$CLIENTS/$1/bin/pip" --disable-pip-version-check -q install --no-compile "${@:2}"
+  touch "$CLIENTS/$1/installed"
+}
+
+tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
+
+# become SLUG: makes a tenant, and exports its pair with the lines that were printed.
+become() {
+  tenant create "$1" --plan bench >printed
+  eval "$(grep '^  export AWS_' printed)"
+}
+
+# example LANGUAGE: the page's code in that language, with this cell's address.
+example() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$ROOT/docs/sqs.md" | sed "s/127.0.0.1:6711/$ADDRESS/"; }
+
+# start_client LOG COMMAND…: in a process group of its own, whose number is then in CLIENT.
+start_client() {
+  setsid "${@:2}" >"$1" 2>&1 3>&- &
+  CLIENT=$!
+}
+
+# logs LOG TEXT: waits for the text, and shows the log if it does not come.
+logs() { eventually 60 grep -qE -- "$2" "$1" || { tail -n 40 "$1" >&2 && return 1; }; }
+
+# tasks_done COUNT: is asked for minutes, so a no takes a second.
+tasks_done() { (($(sort -u "$BATS_FILE_TMPDIR/done" | wc -l) >= $1)) || { sleep 1 && false; }; }
+
+# The tasks are sent before the plan changes: 1,000 sends under `free` would double the time.
+start_tasks_and_kill_the_broker() {
+  local broker
+  cd "$BATS_FILE_TMPDIR" || return
+  become busy
+  example python >tasks.py
+  cp "$FILES/numbered_tasks.py" .
+  : >"done"
+  "$CLIENTS/celery/bin/python" numbered_tasks.py "$TASKS"
+  tenant plan busy free
+  start_client worker.log "$CLIENTS/celery/bin/celery" -A numbered_tasks worker --concurrency 2
+  echo "$CLIENT" >worker.pid
+  eventually 60 tasks_done 30 || { tail -n 40 worker.log >&2 && return 1; }
+  broker=$(pid_of broker)
+  kill -s KILL "$broker"
+  eventually 60 pid_changed broker "$broker"
+  eventually 60 all_well
+}
+
+@test "the AWS CLI works with the lines that tenant.sh prints, and with those of the page" {
+  install_python cli awscli==1.45.11
+  become of-cli
+  example bash >page.sh
+  bash -e page.sh
+  # The printed lines alone, without this file's endpoint.
+  run env -u AWS_ENDPOINT_URL -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY bash -e -c "$(tail -n 3 printed)"
+  exits 0
+  has "http://$ADDRESS/000000000000/hello"
+  lacks celery
+}
+
+@test "boto3 works with standard, FIFO and dead-letter queues, and raises the errors of SQS" {
+  become of-boto
+  "$CLIENTS/celery/bin/python" "$FILES/boto3_calls.py"
+}
+
+@test "the page's Celery task is done" {
+  become of-celery
+  example python >tasks.py
+  "$CLIENTS/celery/bin/celery" -A tasks call tasks.add --args '[2, 3]'
+  start_client worker.log "$CLIENTS/celery/bin/celery" -A tasks worker --loglevel info --concurrency 1
+  logs worker.log 'tasks.add.* succeeded in .*: 5$'
+}
+
+@test "the JavaScript SDK sends, and sqs-consumer handles every message, a failed one again" {
+  if [[ ! -d $CLIENTS/js/node_modules/sqs-consumer ]]; then
+    npm install --prefix "$CLIENTS/js" --silent --no-audit --no-fund --ignore-scripts @aws-sdk/client-sqs@3.1193.0 sqs-consumer@14.2.8
+  fi
+  become of-js
+  cp "$FILES/consumer.mjs" "$CLIENTS/js"
+  timeout 120 node "$CLIENTS/js/consumer.mjs"
+}
+
+@test "the page's Spring listener gets its message" {
+  local jdk
+  jdk=$(setting QUEENCELL_JDK)
+  if [[ ! -s $CLIENTS/spring.classpath ]]; then
+    mvn -B -q -f "$FILES/spring.xml" dependency:build-classpath -Dmdep.outputFile="$CLIENTS/spring.classpath"
+  fi
+  become of-spring
+  example properties >application.properties
+  example java >Shop.java
+  "$jdk/bin/javac" -parameters --release 21 -d classes -cp "$(<"$CLIENTS/spring.classpath")" Shop.java
+  start_client shop.log "$jdk/bin/java" -XX:TieredStopAtLevel=1 -cp "classes:$(<"$CLIENTS/spring.classpath")" shop.Shop
+  logs shop.log 'received Order\[number=7\]'
+}
+
+@test "a Celery worker does 1,000 tasks under the plan free, through a kill of the broker, and loses none" {
+  local count
+  cd "$BATS_FILE_TMPDIR"
+  # A worker that was refused once lives on without consuming, so each step has its own deadline.
+  for ((count = 100; count <= TASKS; count += 100)); do
+    eventually 90 tasks_done "$count" || { tail -n 40 worker.log >&2 && return 1; }
+  done
+  diff <(seq "$TASKS") <(sort -nu "done")
+  # The plan did hold the worker back.
+  tenant --json usage busy | jq -e '.clusters[0].refusals.requests > 0'
+}
