@@ -2,6 +2,7 @@
 # Published clients of Amazon SQS through the proxy of one cell, with the examples of docs/sqs.md. The clients come
 # from their registries; QUEENCELL_SQS_CLIENTS names a folder that keeps them between runs. The plan `free` lets
 # Celery's 1,000 tasks take about four minutes, so that worker starts first, and the other tests run beside it.
+# QUEENCELL_SQS_TASKS sets another number of hundreds of tasks, such as 200.
 
 load kit
 load cells
@@ -21,7 +22,7 @@ setup_file() {
   install_python celery boto3==1.45.8 'celery[sqs]==5.7.0'
   QUEENCELL_AOT=0 kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1
   ADDRESS=127.0.0.1:$(setting QUEENCELL_PORT_PROXY)
-  export ADDRESS AWS_ENDPOINT_URL=http://$ADDRESS
+  export ADDRESS SQS_ENDPOINT=http://$ADDRESS
   (start_tasks_and_kill_the_broker)
 }
 
@@ -57,6 +58,7 @@ example() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$ROOT/docs/sqs.md" 
 start_client() {
   setsid "${@:2}" >"$1" 2>&1 3>&- &
   CLIENT=$!
+  disown
 }
 
 # logs LOG TEXT: waits for the text, and shows the log if it does not come.
@@ -88,9 +90,11 @@ start_tasks_and_kill_the_broker() {
   install_python cli awscli==1.45.11
   become of-cli
   example bash >page.sh
+  # Without this option the CLI would call AWS, whatever the environment says.
+  run grep -vE -- "--endpoint-url '?http://$ADDRESS" <(grep -h 'aws ' page.sh printed)
+  exits 1
   bash -e page.sh
-  # The printed lines alone, without this file's endpoint.
-  run env -u AWS_ENDPOINT_URL -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY bash -e -c "$(tail -n 3 printed)"
+  run env -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY bash -e -c "$(tail -n 3 printed)"
   exits 0
   has "http://$ADDRESS/000000000000/hello"
   lacks celery
@@ -141,5 +145,5 @@ start_tasks_and_kill_the_broker() {
   done
   diff <(seq "$TASKS") <(sort -nu "done")
   # The plan did hold the worker back.
-  tenant --json usage busy | jq -e '.clusters[0].refusals.requests > 0'
+  tenant --json usage busy | jq -e '.clusters[0].refusals_by_limit.requests > 0'
 }

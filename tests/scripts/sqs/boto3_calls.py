@@ -9,7 +9,7 @@ from botocore.auth import SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.exceptions import ClientError
 
-ENDPOINT = os.environ["AWS_ENDPOINT_URL"]
+ENDPOINT = os.environ["SQS_ENDPOINT"]
 session = boto3.Session(region_name="eu-west-1")
 sqs = session.client("sqs", endpoint_url=ENDPOINT)
 

@@ -5,7 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SQS } from "@aws-sdk/client-sqs";
 import { Consumer } from "sqs-consumer";
 
-const sqs = new SQS({ endpoint: process.env.AWS_ENDPOINT_URL, region: "us-east-1" });
+assert.ok(process.env.SQS_ENDPOINT);
+const sqs = new SQS({ endpoint: process.env.SQS_ENDPOINT, region: "us-east-1" });
 const { QueueUrl } = await sqs.createQueue({ QueueName: "jobs" });
 const bodies = Array.from({ length: 20 }, (_, i) => `job ${i} ✓`);
 for (const ten of [bodies.slice(0, 10), bodies.slice(10)]) {
