@@ -68,7 +68,8 @@ class SqsPlanIT extends EdgeFixture {
   @Test
   void usageCountsStoredAndDeliveredMessagesAndAMoveTaskButNoDuplicateAndNoRedrive() {
     var redrive = "{\\'deadLetterTargetArn\\':\\'%sq\\',\\'maxReceiveCount\\':1}".formatted(ARN);
-    served("CreateQueue", "{'QueueName':'r','Attributes':{'RedrivePolicy':'%s'}}".formatted(redrive));
+    served(
+        "CreateQueue", "{'QueueName':'r','Attributes':{'RedrivePolicy':'%s'}}".formatted(redrive));
     served("CreateQueue", "{'QueueName':'f.fifo',%s}".formatted(FIFO));
     assertServed(sendToGroup("g"));
     assertServed(sendToGroup("g"));
@@ -172,7 +173,8 @@ class SqsPlanIT extends EdgeFixture {
 
     var attributes = served("GetQueueAttributes", "{'QueueUrl':'f.fifo','AttributeNames':['All']}");
     assertEquals("262144", attributes.at("/Attributes/MaximumMessageSize").stringValue());
-    for (var beyond : List.of("'MaximumMessageSize':'262145'", "'MessageRetentionPeriod':'604801'")) {
+    for (var beyond :
+        List.of("'MaximumMessageSize':'262145'", "'MessageRetentionPeriod':'604801'")) {
       var change = "{'QueueUrl':'q','Attributes':{%s}}".formatted(beyond);
       assertError(INVALID_ATTRIBUTE_VALUE, json("SetQueueAttributes", change));
     }
@@ -183,6 +185,7 @@ class SqsPlanIT extends EdgeFixture {
       assertServed(sendToGroup("g" + group));
     }
     assertError(OVER_LIMIT, sendToGroup("eleventh"));
+    Await.until("the refusal counts", () -> refusals("message_groups") == 1);
   }
 
   @Test
@@ -223,7 +226,8 @@ class SqsPlanIT extends EdgeFixture {
     send("stays");
     var reader = state.key(tenant, "read");
     for (var method : List.of("GET", "HEAD", "POST")) {
-      for (var path : List.of("/", "//", "/000000000000/q", "/%3000000000000/q", "//000000000000/q")) {
+      for (var path :
+          List.of("/", "//", "/000000000000/q", "/%3000000000000/q", "//000000000000/q")) {
         for (var name : List.of("Action", "%41ction")) {
           client
               .call(method, path + "?QueueUrl=q&" + name + "=PurgeQueue")
@@ -268,7 +272,8 @@ class SqsPlanIT extends EdgeFixture {
     assertServed(send.join());
     assertServed(waiting.join());
     // A slow start outlasts the waiting receive.
-    var messages = waiting.join().json().has("Messages") ? waiting.join().json().get("Messages") : receive();
+    var messages =
+        waiting.join().json().has("Messages") ? waiting.join().json().get("Messages") : receive();
     assertEquals("waited", messages.at("/0/Body").stringValue());
   }
 

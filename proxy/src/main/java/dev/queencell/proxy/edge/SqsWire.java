@@ -161,7 +161,8 @@ final class SqsWire implements Wire {
     if (limit != null) {
       boolean ofQueues = limit.equals("queues");
       edge.notes.blocked(exchange.cluster(), ofQueues ? "queues" : "message_groups");
-      meter(exchange, ofQueues ? UsageClass.REFUSED_QUEUES : UsageClass.REFUSED_PARTITIONS, 1, 0);
+      meter(
+          exchange, ofQueues ? UsageClass.REFUSED_QUEUES : UsageClass.REFUSED_MESSAGE_GROUPS, 1, 0);
     }
     exchange.http.answerHeaders(
         answer, name -> name.startsWith("x-amzn-") || name.equals("content-length"));

@@ -24,7 +24,8 @@ public enum UsageClass {
   REFUSED_STORAGE(14),
   REFUSED_SIZE(15),
   REFUSED_MONTHLY(16),
-  REFUSED_SHARE(17);
+  REFUSED_SHARE(17),
+  REFUSED_MESSAGE_GROUPS(18);
 
   private final long code;
 

@@ -29,6 +29,7 @@ public final class Tallies {
           REFUSED + "parked_pops",
           REFUSED + "queues",
           REFUSED + "partitions",
+          REFUSED + "message_groups",
           REFUSED + "retention",
           REFUSED + "storage",
           REFUSED + "size",

@@ -38,6 +38,7 @@ const REFUSED_FOR = {
   parked_pops: "max_parked_pops",
   queues: "max_queues",
   partitions: "max_partitions_per_queue",
+  message_groups: "max_message_groups",
   retention: "max_retention_seconds",
   storage: "max_retained_bytes",
   monthly: "monthly_msgs_quota",
