@@ -54,7 +54,6 @@ final class OwnerLoop implements Runnable {
   private final EngineConfig config;
   private final UUID holder = UUID.randomUUID();
   private final CountDownLatch closing = new CountDownLatch(1);
-  private boolean migrated;
   private volatile NewerSchemaException newerSchema;
   private int predecessorPolls;
   private volatile Term serving;
@@ -125,10 +124,7 @@ final class OwnerLoop implements Runnable {
 
   private void contend() throws SQLException, InterruptedException {
     try (var control = database.open("owner", CONTROL_TIMEOUT_SECONDS)) {
-      if (!migrated) {
-        database.migrate();
-        migrated = true;
-      }
+      database.migrate();
       while (!isClosing(0)) {
         database.beginTakeOver();
         database.primary().inspect(control);

@@ -39,6 +39,7 @@ public final class Database {
   private final DatabaseAddress address;
   private final Primary primary;
   private volatile long switchesAtTakeOver;
+  private volatile boolean migrated;
 
   public Database(DatabaseAddress address) {
     this.address = address;
@@ -84,9 +85,13 @@ public final class Database {
   }
 
   /**
-   * Brings the schema up to date; several brokers may do it at once, PostgreSQL lets one through.
+   * Brings the schema up to date, once; several brokers may do it at once, PostgreSQL lets one
+   * through.
    */
   public void migrate() {
+    if (migrated) {
+      return;
+    }
     var flyway =
         Flyway.configure(Database.class.getClassLoader())
             .dataSource(primary.dataSource("migration", Primary.NO_TIMEOUT))
@@ -98,6 +103,7 @@ public final class Database {
             .load();
     try {
       flyway.migrate();
+      migrated = true;
     } catch (FlywayValidateException e) {
       var last = flyway.info().current();
       if (last != null && last.getState() == MigrationState.FUTURE_SUCCESS) {

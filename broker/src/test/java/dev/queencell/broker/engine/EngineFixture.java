@@ -42,6 +42,9 @@ final class EngineFixture implements AutoCloseable {
   Neighbour neighbour = new Neighbour(() -> this.engine);
   OwnerEngine engine;
 
+  /** Outlives a restart, which then need not check the migrations again. */
+  private Database sessions;
+
   EngineFixture(TestDatabase database, long tailCacheBytes) {
     this(database, tailCacheBytes, RetentionConfig.DEFAULTS);
   }
@@ -97,13 +100,12 @@ final class EngineFixture implements AutoCloseable {
   }
 
   void start() {
+    if (sessions == null) {
+      sessions = new Database(database.jdbcUrl(), database.user(), database.password());
+    }
     engine =
         OwnerEngine.open(
-            new EngineConfig(
-                    new Database(database.jdbcUrl(), database.user(), database.password()),
-                    "http://127.0.0.1:1",
-                    tailCacheBytes,
-                    dedupBytes)
+            new EngineConfig(sessions, "http://127.0.0.1:1", tailCacheBytes, dedupBytes)
                 .with(retention)
                 .with(host));
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
