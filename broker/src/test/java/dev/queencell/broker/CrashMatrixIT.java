@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(600)
 class CrashMatrixIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final UUID TENANT = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");
   private static final UUID NEIGHBOUR = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");

@@ -50,7 +50,7 @@ class PartitionHistoryIT {
   private static final int LEASE_SECONDS = 1;
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static OwnerEngine engine;
   private static ApiFixture api;

@@ -26,7 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @Timeout(120)
 class QueueScriptIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static OwnerEngine engine;
   private static ApiFixture api;

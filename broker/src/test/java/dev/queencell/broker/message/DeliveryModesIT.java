@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.WireNeighbour;
@@ -13,6 +14,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
@@ -34,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Queues with a lease for each message, over HTTP. The neighbour's queue leases spans. */
 @Timeout(120)
 class DeliveryModesIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String GROUP = "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE;
 
@@ -47,7 +49,7 @@ class DeliveryModesIT {
 
   @BeforeAll
   static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
+    engine = ApiFixture.engineOn(DATABASE, new SkippingHost());
     api = new ApiFixture(engine, true);
   }
 

@@ -2,6 +2,7 @@ package dev.queencell.broker.sqs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;
@@ -31,7 +32,7 @@ abstract class SqsCase {
   static final String MISSING = "400 MissingParameter";
   static final String NO_QUEUE = "400 ~NonExistentQueue";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   static SqsCell cell;
 
