@@ -10,6 +10,8 @@ make_quick_jdk() {
   mkdir -m 1777 -- "$draft/archives"
   ln -s -- "$real" "$draft/real"
   ln -s -- "$real"/{lib,release} "$draft/"
+  ln -s -- "$real"/bin/* "$draft/bin/"
+  rm -- "$draft/bin/java"
   install -m 0755 -- "$ROOT/tests/scripts/quick-java.sh" "$draft/bin/java"
   for module in cell state-db broker proxy loader measure; do
     if [[ -f $ROOT/$module/target/$module.jar ]]; then install -m 0644 -- "$ROOT/$module/target/$module.jar" "$draft/jars/"; fi
