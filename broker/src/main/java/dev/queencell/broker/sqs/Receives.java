@@ -109,8 +109,7 @@ final class Receives implements AutoCloseable {
       waitSeconds =
           parameters.number("WaitTimeSeconds", 0, Attribute.RECEIVE_WAIT_SECONDS.max, ABSENT);
       visibilitySeconds =
-          parameters.number(
-              "VisibilityTimeout", 0, Attribute.VISIBILITY_TIMEOUT.max, MessageTerms.QUEUE_LEASE);
+          parameters.number("VisibilityTimeout", 0, Attribute.VISIBILITY_TIMEOUT.max, ABSENT);
       attemptId = Sends.id(parameters, "ReceiveRequestAttemptId");
       attributeNames = names(parameters, ATTRIBUTE_NAMES);
       systemNames =
@@ -174,7 +173,7 @@ final class Receives implements AutoCloseable {
         var attempt = queueName + " " + attemptId;
         var attemptLease = UUID.nameUUIDFromBytes(attempt.getBytes(StandardCharsets.UTF_8));
         call.then(
-            calls.repeat(queue, attemptLease, visibilitySeconds, ATTEMPT_SECONDS),
+            calls.repeat(queue, attemptLease, leaseSeconds(queue), ATTEMPT_SECONDS),
             repeated -> {
               if (repeated.result().claims().isEmpty()) {
                 pop(queue, waitMs, repeated.leaseIdFree() ? attemptLease : leaseId);
@@ -186,6 +185,13 @@ final class Receives implements AutoCloseable {
       }
     }
 
+    /** Always named to the engine, whose own choice would hide a message for at least a second. */
+    private int leaseSeconds(SqsQueue queue) {
+      return visibilitySeconds == ABSENT
+          ? Attribute.VISIBILITY_TIMEOUT.numberOf(queue)
+          : visibilitySeconds;
+    }
+
     private void pop(SqsQueue queue, long waitMs, UUID leaseId) {
       if (over.get()) {
         return;
@@ -194,7 +200,7 @@ final class Receives implements AutoCloseable {
       long leftMs = Math.max(0, waitMs - elapsedMs());
       var terms =
           new MessageTerms(
-              call.limit(SqsHeaders.OPEN_MESSAGES_MAX), visibilitySeconds, false, redrive(queue));
+              call.limit(SqsHeaders.OPEN_MESSAGES_MAX), leaseSeconds(queue), false, redrive(queue));
       var caller = call.exchange.caller();
       var started =
           engine.pop(

@@ -98,6 +98,17 @@ class SqsFifoIT extends SqsCase {
   }
 
   @Test
+  void anAttemptIdWithoutATimeoutOfItsOwnHidesForTheQueues() {
+    send("a1");
+    var attempt = "'ReceiveRequestAttemptId':'try'";
+    sqs.call("SetQueueAttributes", sqs.setting(FIFO, "VisibilityTimeout", "600"));
+    var first = sqs.receive(FIFO, attempt);
+    assertEquals(first, sqs.receive(FIFO, attempt));
+    assertEquals("0 1 0", sqs.counts(FIFO));
+    assertEquals(OK, sqs.delete(FIFO, first.getFirst()));
+  }
+
+  @Test
   void anAttemptIdEndsWithAChangeOfVisibilityAndAfterFiveMinutes() {
     send("a1", "b1");
     var changed = atMost(1) + ",'ReceiveRequestAttemptId':'changed'";

@@ -167,6 +167,15 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
+  void aQueuesVisibilityTimeoutOfZeroHidesNothing() {
+    sqs.call("SetQueueAttributes", sqs.setting(Q, "VisibilityTimeout", "0"));
+    sendAndReceive("m", "");
+    assertEquals("1 0 0", sqs.counts(Q));
+    assertEquals(OK, sqs.delete(Q, sqs.receive(Q, "").getFirst()));
+    assertEquals("0 0 0", sqs.counts(Q));
+  }
+
+  @Test
   void aDeleteTakesItsMessageAloneAndMayBeRepeatedAfterARestart() {
     List.of("1", "2", "3").forEach(body -> sqs.send(Q, body, ""));
     var messages = sqs.receive(Q, LONG);
