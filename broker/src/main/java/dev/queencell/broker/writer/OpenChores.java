@@ -200,7 +200,10 @@ final class OpenChores {
     return !due.isEmpty();
   }
 
-  /** The queue of a redrive; null when it is missing or takes no messages. */
+  /**
+   * The queue of a redrive; null when it is missing or takes no messages. A native queue that has
+   * taken the name of a deleted SQS queue counts as missing, since SQS could not read it.
+   */
   private Queue target(MessageCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
     var sealing = delivery.commit.sealing;
@@ -208,6 +211,7 @@ final class OpenChores {
     boolean takes =
         queue != null
             && queue != source
+            && (queue.options.sqs() == null) == (source.options.sqs() == null)
             && !queue.options.paused().pushes()
             && sealing.refusal(queue.options) == null
             && sealing.refusal(source.options) == null;

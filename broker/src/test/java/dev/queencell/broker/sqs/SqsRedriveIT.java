@@ -91,6 +91,9 @@ class SqsRedriveIT extends SqsCase {
     for (int i = 0; i < 4; i++) {
       assertEquals(List.of("m"), sqs.bodies(Q, AT_ONCE));
     }
+    var made = cell.api.postAs(sqs.tenant(), "/api/v1/configure", "{\"queue\":\"dlq\"}");
+    assertEquals(200, made.status());
+    assertEquals(List.of("m"), sqs.bodies(Q, AT_ONCE), "a native queue has taken the name");
   }
 
   @Test
