@@ -43,7 +43,8 @@ public record SqsCall(SqsAction action, int messages, int waitSeconds) {
       try (var parser = Json.mapper().createParser(body)) {
         said.read(parser);
       } catch (JacksonException e) {
-        // The broker refuses the body, and says where it is wrong.
+        // The broker says what is wrong, or reads what is only beyond this parser's bounds.
+        said.entries = BATCH_MAX;
       }
     }
     return said.call(action);

@@ -48,6 +48,12 @@ class SqsCallTest {
   }
 
   @Test
+  void aBatchThatCannotBeReadHereCountsAsAFullOne() {
+    var beyondTheParser = "{'A':" + "1".repeat(5_000) + ",'Entries':[{}]}";
+    assertEquals(10, json("SendMessageBatch", beyondTheParser).messages());
+  }
+
+  @Test
   void onlyTheSignatureIsTakenOutOfAQuery() {
     assertEquals("a=%20+&b", SqsCall.withoutSignature("X-Amz-Date=1&a=%20+&X%2DAmz-Signature=2&b"));
     assertNull(SqsCall.withoutSignature("X-Amz-Date=1"));
