@@ -22,6 +22,8 @@ import java.util.function.Function;
 final class Batch<T> {
   static final int ENTRIES_MAX = 10;
 
+  private static final String ENTRIES = "Entries";
+  private static final String ENTRY_SUFFIX = "RequestEntry";
   private static final int ID_CHARS_MAX = 80;
   private static final Plural FAILED = Plural.list("Failed", "BatchResultErrorEntry");
 
@@ -44,18 +46,27 @@ final class Batch<T> {
     return action.wireName().endsWith("Batch");
   }
 
+  /** Whether a parameter of a request is the list of a batch's entries, in either protocol. */
+  static boolean namesEntries(String parameter) {
+    return parameter.equals(ENTRIES) || parameter.endsWith(ENTRY_SUFFIX);
+  }
+
+  static SqsException tooManyEntries() {
+    return TOO_MANY_ENTRIES_IN_BATCH_REQUEST.because(
+        "A batch has at most " + ENTRIES_MAX + " entries.");
+  }
+
   /** The parameters of each entry; refuses a batch whose size or ids are wrong. */
   static List<Parameters> entries(SqsAction action, Parameters parameters) {
     if (!isBatch(action)) {
       return List.of(parameters);
     }
-    var entries = parameters.structures(Plural.list("Entries", action.wireName() + "RequestEntry"));
+    var entries = parameters.structures(Plural.list(ENTRIES, action.wireName() + ENTRY_SUFFIX));
     if (entries.isEmpty()) {
       throw EMPTY_BATCH_REQUEST.because("A batch needs at least one entry.");
     }
     if (entries.size() > ENTRIES_MAX) {
-      throw TOO_MANY_ENTRIES_IN_BATCH_REQUEST.because(
-          "A batch has at most %d entries, not %d.".formatted(ENTRIES_MAX, entries.size()));
+      throw tooManyEntries();
     }
     var ids = new ArrayList<String>(entries.size());
     for (var entry : entries) {

@@ -55,6 +55,7 @@ final class JsonReader {
         }
       }
       case ARRAY -> {
+        into.markAsArray();
         scan.open();
         for (int number = 1; scan.nextElement(); number++) {
           if (!scan.skipNull()) {

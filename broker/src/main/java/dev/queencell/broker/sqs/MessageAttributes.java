@@ -108,7 +108,8 @@ record MessageAttributes(SortedMap<String, Value> byName) {
   }
 
   private static boolean isNumber(Slice text) {
-    if (text.length() > NUMBER_CHARS_MAX) {
+    // BigDecimal would take the digits of any script.
+    if (text.length() > NUMBER_CHARS_MAX || text.text().chars().anyMatch(c -> c > '~')) {
       return false;
     }
     try {

@@ -32,7 +32,11 @@ final class Parameters {
 
   private final Tree tree;
   private final int depth;
+  private final boolean listsEntries;
   private Slice value;
+
+  /** JSON has spelled the members as an array. */
+  private boolean isArray;
 
   /** The elements of a list stand under their numbers. Null until there is a member. */
   private Map<String, Parameters> members;
@@ -41,6 +45,9 @@ final class Parameters {
     final SqsProtocol protocol;
     int nodes;
 
+    /** The list of a batch's entries has more elements than a batch may have. */
+    boolean hasTooManyEntries;
+
     Tree(SqsProtocol protocol) {
       this.protocol = protocol;
     }
@@ -48,12 +55,13 @@ final class Parameters {
 
   /** The root of a request, without parameters yet. */
   Parameters(SqsProtocol protocol) {
-    this(new Tree(protocol), 0);
+    this(new Tree(protocol), 0, false);
   }
 
-  private Parameters(Tree tree, int depth) {
+  private Parameters(Tree tree, int depth, boolean listsEntries) {
     this.tree = tree;
     this.depth = depth;
+    this.listsEntries = listsEntries;
   }
 
   /**
@@ -63,17 +71,28 @@ final class Parameters {
     var member = find(name);
     if (member == null) {
       if (++tree.nodes > NODES_MAX || depth == DEPTH_MAX) {
-        throw INVALID_PARAMETER_VALUE.because(
-            "The request has more than %d parameters, or more than %d levels of them."
-                .formatted(NODES_MAX, DEPTH_MAX));
+        throw tooLarge();
       }
       if (members == null) {
         members = LinkedHashMap.newLinkedHashMap(4);
       }
-      member = new Parameters(tree, depth + 1);
+      member = new Parameters(tree, depth + 1, depth == 0 && Batch.namesEntries(name));
       members.put(name, member);
+      tree.hasTooManyEntries |= listsEntries && members.size() > Batch.ENTRIES_MAX;
     }
     return member;
+  }
+
+  private SqsException tooLarge() {
+    return tree.hasTooManyEntries
+        ? Batch.tooManyEntries()
+        : INVALID_PARAMETER_VALUE.because(
+            "The request has more than %d parameters, or more than %d levels of them."
+                .formatted(NODES_MAX, DEPTH_MAX));
+  }
+
+  void markAsArray() {
+    isArray = true;
   }
 
   void set(Slice utf8) {
@@ -164,8 +183,10 @@ final class Parameters {
   }
 
   private Map<String, Parameters> container(Plural name) {
-    if (value != null) {
-      throw INVALID_PARAMETER_VALUE.because(name.json() + " must be a list or a map.");
+    boolean isList = name.key() == null;
+    if (value != null || (members != null && isArray != isList)) {
+      throw INVALID_PARAMETER_VALUE.because(
+          name.json() + (isList ? " must be a list." : " must be a map."));
     }
     return members == null ? Map.of() : members;
   }
@@ -189,7 +210,7 @@ final class Parameters {
       }
       var element = pair.find("Value");
       if (element == null) {
-        element = new Parameters(tree, depth);
+        element = new Parameters(tree, depth, false);
         element.value = Slice.utf8("");
       }
       if (map.put(key, element) != null) {

@@ -39,7 +39,6 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
   private static final String DELAYED = VISIBLE + "Delayed";
   private static final List<String> COUNTS = List.of(VISIBLE, IN_FLIGHT, DELAYED);
   private static final int RECEIVE_COUNT_MAX = 1_000;
-  private static final int RECEIVE_COUNT_DEFAULT = 10;
   private static final int SOURCE_QUEUES_MAX = 10;
 
   /** Deleted messages, and the partition of a message group without messages, go after this. */
@@ -159,10 +158,7 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
     var policy = parsed(json);
     var target = queueOf(policy.path("deadLetterTargetArn"));
     var sent = policy.path("maxReceiveCount");
-    long count =
-        sent.isMissingNode()
-            ? RECEIVE_COUNT_DEFAULT
-            : Parameters.wholeNumber(sent.stringValue(sent.toString()));
+    long count = Parameters.wholeNumber(sent.stringValue(sent.toString()));
     if (target == null || count < 1 || count > RECEIVE_COUNT_MAX) {
       throw INVALID_PARAMETER_VALUE.because(
           "RedrivePolicy must be a JSON object with a queue's deadLetterTargetArn and a"

@@ -22,6 +22,11 @@ final class XmlResult implements Result {
   private final String requestId;
   private final XMLStreamWriter xml;
 
+  private final String resultName;
+
+  /** The result's element begins with its first member, so that an empty one is {@code <…/>}. */
+  private boolean resultBegun;
+
   private interface Step {
     void write() throws XMLStreamException;
   }
@@ -29,6 +34,7 @@ final class XmlResult implements Result {
   XmlResult(SqsAction action, String requestId, int capacityBytes) {
     this.bytes = new ByteArrayOutputStream(capacityBytes);
     this.requestId = requestId;
+    this.resultName = action.wireName() + "Result";
     var text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8);
     try {
       xml =
@@ -37,7 +43,6 @@ final class XmlResult implements Result {
       xml.writeStartDocument();
       xml.writeStartElement(action.wireName() + "Response");
       xml.writeDefaultNamespace(SqsProtocol.XML_NAMESPACE);
-      xml.writeStartElement(action.wireName() + "Result");
     } catch (XMLStreamException e) {
       throw failed(e);
     }
@@ -108,7 +113,12 @@ final class XmlResult implements Result {
   @Override
   public Slice end() {
     try {
-      xml.writeEndElement();
+      if (resultBegun) {
+        xml.writeEndElement();
+      } else {
+        xml.writeEmptyElement(resultName);
+        resultBegun = true;
+      }
       element("ResponseMetadata", () -> text("RequestId", requestId));
       xml.writeEndDocument();
       xml.flush();
@@ -120,6 +130,10 @@ final class XmlResult implements Result {
 
   private Result element(String name, Step content) {
     try {
+      if (!resultBegun) {
+        xml.writeStartElement(resultName);
+        resultBegun = true;
+      }
       xml.writeStartElement(name);
       content.write();
       xml.writeEndElement();

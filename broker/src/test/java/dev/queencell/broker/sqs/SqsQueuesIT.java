@@ -292,6 +292,7 @@ class SqsQueuesIT extends SqsCase {
     for (var count : List.of("0", "1001", "'x'", "1.5", "[")) {
       assertEquals(INVALID, set(Q, "RedrivePolicy", policy.formatted(arn("dlq"), count)), count);
     }
+    assertEquals(INVALID, set(Q, "RedrivePolicy", "{'deadLetterTargetArn':'" + arn("dlq") + "'}"));
     var good = policy.formatted(arn("dlq"), "'3'");
     var byQueue = "{'redrivePermission':'byQueue','sourceQueueArns':['%s']}";
     for (var closed : List.of("{'redrivePermission':'denyAll'}", byQueue.formatted(arn("other")))) {

@@ -96,6 +96,7 @@ class SqsSendIT extends SqsCase {
             "'DataType':'String','StringValue':''",
             "'DataType':'String','StringValue':'\\u0001'",
             "'DataType':'Number','StringValue':'one'",
+            "'DataType':'Number','StringValue':'\u0661\u0662'",
             "'DataType':'Number','StringValue':'1e999999999'",
             "'DataType':'Binary','StringValue':'v'",
             "'DataType':'Binary','BinaryValue':'!'")) {
@@ -131,9 +132,11 @@ class SqsSendIT extends SqsCase {
   void aBatchIsRefusedWholeForItsShape() {
     var action = "SendMessageBatch";
     assertEquals("400 ~EmptyBatchRequest", sqs.error(action, batch(Q)));
-    assertEquals(
-        "400 ~TooManyEntriesInBatchRequest",
-        sqs.error(action, batch(Q, "x".repeat(11).split("", 11))));
+    for (int size : List.of(11, Parameters.NODES_MAX)) {
+      assertEquals(
+          "400 ~TooManyEntriesInBatchRequest",
+          sqs.error(action, batch(Q, "x".repeat(size).split("", size))));
+    }
     var half = "x".repeat(512 * 1024);
     assertEquals("400 ~BatchRequestTooLong", sqs.error(action, batch(Q, half, half + "x")));
     var entries = "'Entries':[{'Id':'a','MessageBody':'x'},{'Id':'%s','MessageBody':'x'}]";

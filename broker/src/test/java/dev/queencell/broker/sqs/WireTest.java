@@ -136,7 +136,23 @@ class WireTest {
     }
   }
 
-  private static void assertRefused(Supplier<Parameters> reading) {
+  @Example
+  void aJsonObjectIsNoListAndAnArrayNoMap() {
+    var read =
+        JsonReader.read("{\"AttributeNames\":{\"1\":\"a\"},\"Tags\":[\"a\"]}".getBytes(UTF_8));
+    assertRefused(() -> read.texts(Plural.ATTRIBUTE_NAMES));
+    assertRefused(() -> read.textMap(Plural.TAGS));
+    // PHP spells an empty map as an empty array.
+    assertEquals(Map.of(), JsonReader.read("{\"Tags\":[]}".getBytes(UTF_8)).textMap(Plural.TAGS));
+  }
+
+  @Example
+  void aResultWithoutMembersIsAnEmptyElement() {
+    var xml = new XmlResult(SqsAction.RECEIVE_MESSAGE, "r", 0).text("Absent", (String) null);
+    assertTrue(xml.end().text().contains("<ReceiveMessageResult/><ResponseMetadata>"));
+  }
+
+  private static void assertRefused(Supplier<?> reading) {
     assertEquals(
         SqsError.INVALID_PARAMETER_VALUE, assertThrows(SqsException.class, reading::get).error());
   }
