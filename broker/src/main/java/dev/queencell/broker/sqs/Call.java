@@ -96,10 +96,14 @@ final class Call {
   }
 
   String arn(String queueName) {
-    return "arn:aws:sqs:" + region() + ":" + ACCOUNT + ":" + queueName;
+    return arn(region(), queueName);
   }
 
-  private String region() {
+  static String arn(String region, String queueName) {
+    return "arn:aws:sqs:" + region + ":" + ACCOUNT + ":" + queueName;
+  }
+
+  String region() {
     var region = exchange.header(SqsHeaders.REGION);
     if (region != null) {
       return region;

@@ -69,17 +69,18 @@ final class Delivery {
   /**
    * Writes the message into the answer of a receive.
    *
+   * @param region of the ARNs in the answer
    * @param attributeNames the message attributes that the receive asks for
    * @param systemNames the system attributes that it asks for
    */
-  void write(Call call, Result result, List<String> attributeNames, List<String> systemNames) {
+  void write(String region, Result result, List<String> attributeNames, List<String> systemNames) {
     var message = Message.of(received.payload(), received.frame().isSqs());
     result.text("MessageId", received.frame().id().toString());
     result.text("ReceiptHandle", Receipts.text(queueName, received.handle()));
     result.text("MD5OfBody", Digests.md5(message.body()));
     result.text("Body", message.body());
     if (!systemNames.isEmpty()) {
-      var system = system(call, message);
+      var system = system(region, message);
       if (!systemNames.contains("All")) {
         system.keySet().retainAll(systemNames);
       }
@@ -90,7 +91,7 @@ final class Delivery {
     attributes.write(result, MessageAttributes.NAME);
   }
 
-  private Map<String, String> system(Call call, Message message) {
+  private Map<String, String> system(String region, Message message) {
     var system = new LinkedHashMap<>(message.system());
     var sender = received.frame().producer();
     boolean hasSender = sender != null && Texts.isAllowed(sender);
@@ -100,7 +101,7 @@ final class Delivery {
     system.put("ApproximateFirstReceiveTimestamp", Long.toString(firstReceiveMs()));
     var source = sourceQueue();
     if (source != null) {
-      system.put("DeadLetterQueueSourceArn", call.arn(source));
+      system.put("DeadLetterQueueSourceArn", Call.arn(region, source));
     }
     if (isFifo()) {
       var partition = received.partition();

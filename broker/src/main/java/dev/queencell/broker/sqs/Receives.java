@@ -22,6 +22,8 @@ import dev.queencell.http.sqs.SqsHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -77,6 +79,9 @@ final class Receives implements AutoCloseable {
     }
     return names;
   }
+
+  /** The answer of a receive, and the number of its messages. */
+  private record Written(Result result, int messages) {}
 
   /** One receive. Whoever sets {@link #over} answers it, on the thread of its exchange. */
   private final class Receive {
@@ -286,25 +291,37 @@ final class Receives implements AutoCloseable {
       if (!claim()) {
         return;
       }
+      var region = call.region();
+      Executor thread =
+          popped.bytes() > SqsFront.SELECTOR_BODY_BYTES_MAX
+              ? Thread::startVirtualThread
+              : Runnable::run;
+      call.then(
+          CompletableFuture.supplyAsync(() -> write(popped, region), thread),
+          written -> {
+            call.count(written.messages());
+            if (ticket != null && popped.sharedBytes() > 0) {
+              ticket.copied();
+            }
+            answer(written.result());
+          },
+          failure -> {
+            giveBack();
+            call.refuse(failure);
+          });
+    }
+
+    /** Decrypts, digests and escapes the messages. Leaves the exchange alone, so any thread may. */
+    private Written write(PopResult popped, String region) {
       var result = call.result(Math.toIntExact(popped.bytes() + 256));
-      try {
-        var messages = Received.of(popped, cipher::opened);
-        if (!messages.isEmpty()) {
-          result.structures(
-              MESSAGES,
-              messages,
-              one -> new Delivery(queueName, one).write(call, result, attributeNames, systemNames));
-        }
-        call.count(messages.size());
-      } catch (RuntimeException failure) {
-        giveBack();
-        call.refuse(failure);
-        return;
+      var messages = Received.of(popped, cipher::opened);
+      if (!messages.isEmpty()) {
+        result.structures(
+            MESSAGES,
+            messages,
+            one -> new Delivery(queueName, one).write(region, result, attributeNames, systemNames));
       }
-      if (ticket != null && popped.sharedBytes() > 0) {
-        ticket.copied();
-      }
-      answer(result);
+      return new Written(result, messages.size());
     }
 
     private void answerNothing() {

@@ -50,8 +50,8 @@ public record SqsFront(
     BodyBudget bodies,
     Refusals refusals) {
 
-  /** Reading more than this takes the selector's thread away from the others for too long. */
-  private static final long SELECTOR_BODY_BYTES_MAX = 256 * 1024;
+  /** Reading or writing more than this takes the selector's thread from the others for too long. */
+  static final long SELECTOR_BODY_BYTES_MAX = 256 * 1024;
 
   /** SDKs can't send a bearer token, but send their session token in this field. */
   private static final String SESSION_TOKEN = "X-Amz-Security-Token";

@@ -69,6 +69,17 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
+  void anAnswerTooLargeForTheSelectorIsTheSame() {
+    var body = "x".repeat((int) SqsFront.SELECTOR_BODY_BYTES_MAX + 1);
+    var sent = sqs.send(Q, body, "");
+    var message = sqs.receive(Q, LONG).getFirst();
+    assertEquals(
+        fields(sent, "MD5OfMessageBody") + " " + body, fields(message, "MD5OfBody", "Body"));
+    assertEquals(OK, sqs.delete(Q, message));
+    assertEquals("0 0 0", sqs.counts(Q));
+  }
+
+  @Test
   void onlyTheAttributesThatWereAskedForAreReturnedAndDigested() {
     var x = "{'DataType':'String','StringValue':'x'}";
     sqs.send(Q, "m", "'MessageAttributes':{'kind':%1$s,'a.1':%1$s,'a.2':%1$s}".formatted(x));
