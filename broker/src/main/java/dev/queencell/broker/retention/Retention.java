@@ -180,12 +180,12 @@ public final class Retention implements Runnable {
 
   /**
    * Works on what is gone and rests for as long, so that those who are served come first; false
-   * when nothing is left.
+   * when nothing is left. The rest is a real sleep, so the work is measured in real time too.
    */
   private boolean inSteps(Step step) throws SQLException, InterruptedException {
-    long begin = term.clock.nanoTime();
-    for (long start = begin; start - begin < RECLAIM_NANOS; start = term.clock.nanoTime()) {
-      if (!step.take() || term.awaitEnd((term.clock.nanoTime() - start) / 1_000_000)) {
+    long begin = System.nanoTime();
+    for (long start = begin; start - begin < RECLAIM_NANOS; start = System.nanoTime()) {
+      if (!step.take() || term.awaitEnd((System.nanoTime() - start) / 1_000_000)) {
         return false;
       }
     }
