@@ -254,6 +254,20 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   @Test
+  void aWaitingReceiveCostsTheBrokerNoConnection() {
+    Await.until(
+        "a receive waits over a link",
+        () -> {
+          var waiting = waitingReceive();
+          double idle = EdgeBench.metric(proxy, "queencell_proxy_broker_connections_idle");
+          send("wakes");
+          assertEquals("wakes", waiting.join().json().at("/Messages/0/Body").stringValue());
+          // A call over HTTP would have given its connection to the pool by now.
+          return idle == EdgeBench.metric(proxy, "queencell_proxy_broker_connections_idle");
+        });
+  }
+
+  @Test
   void aStopOfTheProxyEndsAWaitingReceiveEmpty() {
     var waiting = waitingReceive();
     bench.closeProxies();
