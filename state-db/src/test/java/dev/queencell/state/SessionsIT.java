@@ -186,7 +186,7 @@ class SessionsIT {
     var overview = json(console("GET", "/overview", null, token));
     assertEquals("acme", overview.get("slug").stringValue());
     assertEquals("admin", overview.get("role").stringValue());
-    assertEquals(14, overview.get("limits").size());
+    assertEquals(16, overview.get("limits").size());
     assertEquals(6, overview.get("features").size(), "what the plan lacks is said too");
     assertTrue(overview.get("push_block").isNull());
     assertEquals("free", overview.at("/plan/code").stringValue());
