@@ -26,7 +26,13 @@ import java.util.stream.Collectors;
  */
 public record TransactionCalls(WriterCalls calls) {
 
-  private record AckKey(String partitionId, String group) {}
+  /**
+   * One cursor, however its partition's id is spelled: two groups of acknowledgements on it would
+   * both be decided before either is applied.
+   *
+   * @param partitionId null for a text that is no UUID
+   */
+  private record AckKey(PartitionId partitionId, String group) {}
 
   /**
    * Does a transaction, durably, and returns; or leaves everything as it was.
@@ -81,7 +87,8 @@ public record TransactionCalls(WriterCalls calls) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
-        var key = new AckKey(item.partitionId(), group);
+        var id = term.moving.present(work.tenant, PartitionId.parse(item.partitionId()));
+        var key = new AckKey(id, group);
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
     }
@@ -95,8 +102,8 @@ public record TransactionCalls(WriterCalls calls) {
     for (var entry : acks.entrySet()) {
       var indices = List.copyOf(entry.getValue().keySet());
       var items = List.copyOf(entry.getValue().values());
-      var text = entry.getKey().partitionId();
-      var id = term.moving.present(work.tenant, PartitionId.parse(text));
+      var text = items.getFirst().partitionId();
+      var id = entry.getKey().partitionId();
       if (id == null || term.queues.find(work.tenant, id.queue()) == null) {
         return TransactionWork.rejected(
             indices.getFirst(), id == null ? AckOutcome.noUuid(text) : AckOutcome.NOT_OWNED);
