@@ -34,6 +34,36 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
     return new Segment(offset, 1, createdAtMicros, frameAt(offset).alone());
   }
 
+  /**
+   * Finds a partition's messages at ascending offsets in one pass over each segment, where {@link
+   * #frameAt} would begin at the segment's start for each. Used by one thread.
+   */
+  public static final class Walk {
+    private Segment walked;
+    private Frames.Reader reader;
+    private long at;
+
+    /** Like {@link Segment#frameAt}; the reader moves on with the next call. */
+    public Frames.Reader frameAt(Segment segment, long offset) {
+      if (walked == null || !walked.holds(offset) || offset < at) {
+        walked = segment;
+        reader = segment.frameAt(offset);
+      } else if (offset > at) {
+        reader.skip((int) (offset - at - 1));
+        reader.next();
+      }
+      at = offset;
+      return reader;
+    }
+
+    /** Like {@link Segment#only}. */
+    public Segment only(Segment segment, long offset) {
+      return segment.count == 1
+          ? segment
+          : new Segment(offset, 1, segment.createdAtMicros, frameAt(segment, offset).alone());
+    }
+  }
+
   /** The unpacked bytes of some segments. */
   public static long bytesOf(List<Segment> segments) {
     return segments.stream().mapToLong(segment -> segment.frames.length).sum();

@@ -22,6 +22,9 @@ final class MessageOffer implements PopClaims.Offer {
   /** When a partition is looked at again whose delayed head found no room to be set aside. */
   private static final long NO_ROOM_MICROS = MessageCursor.MICROS;
 
+  /** A returned message from further into its segment is answered from a copy of its frame. */
+  private static final int WALK_FRAMES_MAX = 64;
+
   private final MessageCursor cursor;
   private final PopClaims claims;
   private final Deliveries delivery;
@@ -94,6 +97,7 @@ final class MessageOffer implements PopClaims.Offer {
   }
 
   private End addReturned() {
+    var walk = new Segment.Walk();
     for (var returned = cursor.returned(); returned.hasNext(); ) {
       var message = returned.next();
       boolean alone = comesAlone(message);
@@ -104,13 +108,16 @@ final class MessageOffer implements PopClaims.Offer {
       if (segment == null) {
         return readsMore() ? readReturned(message) : End.COMPLETE;
       }
-      int index = (int) (message.offset - segment.base());
-      if (visible.isExpired(segment, index)) {
+      var frame = walk.frameAt(segment, message.offset);
+      if (visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
         tooOld.add(message);
         continue;
       }
-      claims.fit(segment, index, 1);
-      add(new Piece(message, segment, false));
+      claims.count(frame.sizeBytes());
+      // Each may become a run of its own, which the answer finds by a walk from the segment's
+      // start.
+      boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
+      add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
       if (alone) {
         return End.COMPLETE;
       }
@@ -173,6 +180,9 @@ final class MessageOffer implements PopClaims.Offer {
       var segment = segmentAt(next);
       if (segment != null) {
         addNew(segment);
+      } else if (places <= 0 && !autoAck) {
+        // A starved cursor tries again and again, and must not read each time.
+        starved = true;
       } else if (readsMore()) {
         return readNew();
       } else {

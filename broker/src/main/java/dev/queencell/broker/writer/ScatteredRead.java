@@ -41,12 +41,13 @@ record ScatteredRead(Source source, long groupId, List<Long> offsets) {
   /** The same with a segment of its own for each message. */
   List<Segment> messages(StoredSegments reader, long bytesMax) throws SQLException {
     var found = new ArrayList<Segment>();
+    var walk = new Segment.Walk();
     for (var segment : segments(reader, bytesMax)) {
       if (segment.count() == 0) {
         found.add(segment);
       }
       while (found.size() < offsets.size() && segment.holds(offsets.get(found.size()))) {
-        found.add(segment.only(offsets.get(found.size())));
+        found.add(walk.only(segment, offsets.get(found.size())));
       }
     }
     return found;
