@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.AckGroup.Step;
@@ -47,6 +48,9 @@ final class MessageAcks implements Acks {
   private final Map<Long, Segment> letters = new HashMap<>(0);
 
   private long letterBytes;
+
+  /** The heap of the letters, in the tenant's share of the answers; null before the first. */
+  private TenantShares.Share share;
 
   /** An id under a lease, or under none; its n-th acknowledgement is for its n-th message. */
   private record Name(UUID leaseId, TransactionKey key) {}
@@ -141,7 +145,7 @@ final class MessageAcks implements Acks {
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
     var accepted = request.unnamed.accepted();
     if (leaseId == null && accepted.isEmpty()) {
-      return true;
+      return message.deliveries > 0;
     }
     return message.isHeld(now)
         && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
@@ -153,7 +157,8 @@ final class MessageAcks implements Acks {
     long offset = items.get(index).offset();
     var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
     if (atOffset != null) {
-      return atOffset.hasKey(key) ? Verdict.NOT_HELD : Verdict.UNKNOWN;
+      boolean unseen = leaseIds[index] == null && atOffset.deliveries == 0;
+      return atOffset.hasKey(key) && !unseen ? Verdict.NOT_HELD : Verdict.UNKNOWN;
     }
     var ofLease = leaseIds[index] == null ? null : cursor.open.anyOf(leaseIds[index]);
     if (leaseIds[index] != null && (ofLease == null || !ofLease.isHeld(now))) {
@@ -196,22 +201,33 @@ final class MessageAcks implements Acks {
 
   /** Collects the messages that become dead letters; true when the work waits for a read. */
   private boolean readsLetters(Writer writer, WriterWork<?> waiter) {
-    var missing = new ArrayList<Long>(0);
+    var wanted = new ArrayList<Long>(0);
     for (var message : deciding.keySet()) {
-      long offset = message.offset;
-      if (hasLetterRoom() && becomesLetter(message) && !letters.containsKey(offset)) {
-        var cached = cursor.partition.cachedAt(offset);
-        if (cached == null) {
-          missing.add(offset);
-        } else {
-          keep(cached.only(offset));
-        }
+      if (becomesLetter(message) && !letters.containsKey(message.offset)) {
+        wanted.add(message.offset);
       }
     }
-    if (missing.isEmpty() || !hasLetterRoom()) {
+    if (wanted.isEmpty()) {
       return false;
     }
-    missing.sort(null);
+    if (share == null) {
+      share = writer.delivery.answers.open(waiter.tenant);
+      var _ = waiter.future.whenComplete((_, _) -> share.close());
+    }
+    wanted.sort(null);
+    var missing = new ArrayList<Long>(0);
+    var walk = new Segment.Walk();
+    for (long offset : wanted) {
+      var cached = cursor.partition.cachedAt(offset);
+      if (cached == null) {
+        missing.add(offset);
+      } else if (hasLetterRoom(writer, waiter)) {
+        keep(walk.only(cached, offset));
+      }
+    }
+    if (missing.isEmpty() || !hasLetterRoom(writer, waiter)) {
+      return false;
+    }
     writer.hold(waiter);
     read(writer, waiter, missing);
     return true;
@@ -223,7 +239,7 @@ final class MessageAcks implements Acks {
         offsets,
         found -> {
           found.forEach(this::keep);
-          if (found.size() < offsets.size() && hasLetterRoom()) {
+          if (found.size() < offsets.size() && hasLetterRoom(writer, waiter)) {
             read(writer, waiter, offsets.subList(found.size(), offsets.size()));
           } else {
             writer.resume(waiter);
@@ -234,10 +250,15 @@ final class MessageAcks implements Acks {
   private void keep(Segment letter) {
     letters.put(letter.base(), letter);
     letterBytes += letter.frames().length;
+    share.resize(letterBytes);
   }
 
-  private boolean hasLetterRoom() {
-    return letterBytes < DEAD_LETTER_BYTES_MAX && letters.size() < Limits.BATCH_MAX;
+  /** The works of a tenant read in turns, so all of them hold their letters at the same time. */
+  private boolean hasLetterRoom(Writer writer, WriterWork<?> waiter) {
+    return letterBytes < DEAD_LETTER_BYTES_MAX
+        && letters.size() < Limits.BATCH_MAX
+        && (letterBytes < TenantShares.SMALL_BYTES
+            || writer.delivery.answers.allowance(waiter.tenant) > 0);
   }
 
   @Override
