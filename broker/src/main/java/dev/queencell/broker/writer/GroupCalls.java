@@ -11,11 +11,10 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -23,7 +22,7 @@ import java.util.stream.Stream;
  * Another tenant's group or queue counts as missing. Thread-safe; throws like {@link Engine}.
  */
 public record GroupCalls(WriterCalls calls) {
-  /** A seek over more partitions is several commits. */
+  /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
   /**
@@ -139,23 +138,29 @@ public record GroupCalls(WriterCalls calls) {
             calls.readSegments(reader -> reader.firstSince(source, one.first, one.next, since)));
       }
     }
+    var all = List.copyOf(starts.entrySet());
     int moved = 0;
     // Some partitions at a time, so that others are served between.
-    for (var some :
-        starts.entrySet().stream().gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE)).toList()) {
-      moved +=
+    for (int done = 0; done < all.size(); ) {
+      var some = all.subList(done, Math.min(all.size(), done + PARTITIONS_PER_MOVE));
+      var step =
           calls
-              .<OptionalInt>onWriter(
+              .<Optional<Moved>>onWriter(
                   tenant,
                   writer ->
                       writer.directory.admitsGroup(
                               tenant, writer.directory.find(tenant, queue), group, groupsMax)
-                          ? OptionalInt.of(move(writer, tenant, queue, group, some, since))
-                          : OptionalInt.empty())
+                          ? Optional.of(move(writer, tenant, queue, group, some, since))
+                          : Optional.empty())
               .orElseThrow(() -> GroupLimit.refusal(groupsMax));
+      done += step.taken();
+      moved += step.found();
     }
     return moved;
   }
+
+  /** How many partitions a step of a seek has taken, and how many of them were there. */
+  private record Moved(int taken, int found) {}
 
   /** The first kept and the next offset of a partition at one moment. */
   private record Ends(long queue, long partition, long first, long next) {}
@@ -170,8 +175,8 @@ public record GroupCalls(WriterCalls calls) {
         .toList();
   }
 
-  /** Sets the next offset to deliver by partition; returns how many of the partitions are there. */
-  private static int move(
+  /** Sets the next offset to deliver for the first of some partitions, at least one. */
+  private static Moved move(
       Writer writer,
       UUID tenant,
       String queueName,
@@ -180,12 +185,15 @@ public record GroupCalls(WriterCalls calls) {
       long sinceMicros) {
     var queue = writer.directory.find(tenant, queueName);
     int moved = 0;
-    for (var start : starts) {
+    int taken = 0;
+    for (int ended = 0; taken < starts.size() && ended < OpenChores.COMMIT_MESSAGES_MAX; taken++) {
+      var start = starts.get(taken);
       var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
       if (partition != null) {
         var group = writer.directory.group(queue, name);
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
+        ended += cursor == null ? 0 : cursor.openCount();
         writer.delivery.move(
             cursor == null ? partition.addCursor(group, committed) : cursor,
             committed,
@@ -193,7 +201,7 @@ public record GroupCalls(WriterCalls calls) {
         moved++;
       }
     }
-    return moved;
+    return new Moved(taken, moved);
   }
 
   /**

@@ -37,6 +37,11 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   /** {@link OpenChores} is reading messages. */
   boolean inChore;
 
+  /**
+   * Deadlines have passed that {@link OpenChores} handles with a later commit, without an alarm.
+   */
+  boolean overdue;
+
   private long handedOut = -1;
   private List<OpenMessage> unwritten = List.of();
   private DeliveryLog log = DeliveryLog.EMPTY;
@@ -248,7 +253,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   /** Follows up on changes of open messages: the committed offset, the alarm and the next turn. */
   void settle(Deliveries delivery) {
     advance();
-    var nextDue = open.nextDue();
+    var nextDue = overdue ? null : open.nextDue();
     long at = Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, OpenChores.due(this));
     at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
@@ -337,8 +342,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   @Override
   void reset(Deliveries delivery, long newCommitted, long sinceMicros) {
     for (var message : List.copyOf(open.all())) {
-      boolean onlyCopy = message.offset < partition.firstOffset && message.offset <= newCommitted;
-      if (onlyCopy && message.createdAtMicros >= sinceMicros) {
+      if (message.offset < partition.firstOffset && message.createdAtMicros >= sinceMicros) {
         message.deliveries = 0;
         message.failures = 0;
         message.unanswered = 0;
@@ -347,8 +351,8 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
         close(delivery, message);
       }
     }
-    committed = newCommitted;
-    handedOut = newCommitted;
+    committed = Math.max(newCommitted, partition.firstOffset - 1);
+    handedOut = committed;
     headDueMicros = 0;
     settle(delivery);
   }
@@ -377,24 +381,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     int rate = partition.queue.options.partitionRate();
     boolean usedUp = rate > 0 && log.room(delivery.nowMicros(), rate, rateWindowMicros()) == 0;
     boolean limited = pending() > processing() && (starved || usedUp || concurrencyRoom() == 0);
-    var first = open.after(-1);
-    if (first == null) {
-      return new Head(null, null, 0, 0, 0, 0, 0, limited);
-    }
-    long leftNanos = Math.max(0, first.dueMicros - delivery.nowMicros()) * 1_000;
-    boolean leased = first.state == State.LEASED;
-    boolean retries = first.state == State.WAITING && first.deliveries > 0;
-    return new Head(
-        leased ? first.leaseId : null,
-        leased ? first.holder : null,
-        leased ? leftNanos : 0,
-        first.deliveries,
-        first.failures,
-        retries ? leftNanos : 0,
-        first.deliveries == 0 && first.state == State.WAITING
-            ? first.dueMicros
-            : first.createdAtMicros,
-        limited);
+    return open.head(delivery.nowMicros(), limited);
   }
 
   @Override

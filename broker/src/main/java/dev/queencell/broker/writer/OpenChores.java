@@ -8,6 +8,7 @@ import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.OpenMessage.State;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -27,11 +28,22 @@ import java.util.function.BiConsumer;
 final class OpenChores {
   static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
 
-  /** Deadlines that one pass handles; more wait for the next commit. */
-  private static final int EXPIRIES_MAX = 10_000;
+  /**
+   * Open messages that one commit expires, or ends for a seek or a purge. Each is a row, and all
+   * tenants wait for that commit.
+   */
+  static final int COMMIT_MESSAGES_MAX = 2_000;
 
   private final Deliveries delivery;
   private final Appender appender;
+
+  /** The cursors whose deadlines wait for a later commit, see {@link MessageCursor#overdue}. */
+  private final ArrayDeque<MessageCursor> overdue = new ArrayDeque<>();
+
+  /** How many deadlines were handled in the commit of that time. */
+  private int deadlines;
+
+  private long deadlinesMicros;
 
   /** Appends a message like {@link Writer#append}. */
   interface Appender {
@@ -69,17 +81,53 @@ final class OpenChores {
   }
 
   private void passDeadlines(MessageCursor cursor, long now) {
-    for (int i = 0; i < EXPIRIES_MAX; i++) {
-      var message = cursor.open.nextDue();
-      if (message == null || message.dueMicros > now) {
-        break;
+    var message = cursor.open.nextDue();
+    while (!cursor.overdue && message != null && message.dueMicros <= now) {
+      if (!takesDeadline(now)) {
+        postpone(cursor);
+        return;
       }
+      deadlines++;
       if (message.state == State.LEASED) {
         expire(cursor, message);
       } else {
         cursor.open.show(message);
       }
+      message = cursor.open.nextDue();
     }
+  }
+
+  private boolean takesDeadline(long now) {
+    if (now != deadlinesMicros) {
+      deadlinesMicros = now;
+      deadlines = 0;
+    }
+    return deadlines < COMMIT_MESSAGES_MAX;
+  }
+
+  private void postpone(MessageCursor cursor) {
+    if (overdue.isEmpty()) {
+      delivery.commit.later.execute(this::catchUp);
+    }
+    cursor.overdue = true;
+    overdue.add(cursor);
+  }
+
+  /** A cursor that fills the commit lines up last. */
+  private void catchUp() {
+    long now = delivery.nowMicros();
+    while (!overdue.isEmpty() && takesDeadline(now)) {
+      var cursor = overdue.remove();
+      boolean last = overdue.isEmpty();
+      cursor.overdue = false;
+      passDeadlines(cursor, now);
+      cursor.settle(delivery);
+      if (last) {
+        // If the cursor has lined up again, it has asked for the next round itself.
+        return;
+      }
+    }
+    delivery.commit.later.execute(this::catchUp);
   }
 
   private void expire(MessageCursor cursor, OpenMessage message) {

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.writer.GroupCursor.Head;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -167,6 +168,28 @@ final class OpenMessages {
       messages.add(each);
     }
     return messages;
+  }
+
+  /** The delivery of the oldest message. */
+  Head head(long nowMicros, boolean limited) {
+    var first = after(-1);
+    if (first == null) {
+      return new Head(null, null, 0, 0, 0, 0, 0, limited);
+    }
+    long leftNanos = Math.max(0, first.dueMicros - nowMicros) * 1_000;
+    boolean leased = first.state == OpenMessage.State.LEASED;
+    boolean retries = first.state == OpenMessage.State.WAITING && first.deliveries > 0;
+    return new Head(
+        leased ? first.leaseId : null,
+        leased ? first.holder : null,
+        leased ? leftNanos : 0,
+        first.deliveries,
+        first.failures,
+        retries ? leftNanos : 0,
+        first.deliveries == 0 && first.state == OpenMessage.State.WAITING
+            ? first.dueMicros
+            : first.createdAtMicros,
+        limited);
   }
 
   /** A copy of what the status of each message follows from. */

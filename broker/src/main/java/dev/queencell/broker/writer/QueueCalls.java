@@ -20,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
  * Thread-safe; throws like {@link Engine}.
  */
 public record QueueCalls(WriterCalls calls) {
-  /** A purge of more partitions is several commits, so that others are served between. */
+  /** A purge of more partitions, or of many open messages, is several commits. */
   private static final int PARTITIONS_PER_COMMIT = 1_000;
 
   /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
@@ -83,14 +83,18 @@ public record QueueCalls(WriterCalls calls) {
       return OptionalLong.empty();
     }
     long deleted = 0;
-    for (int from = 0; from < names.size(); from += PARTITIONS_PER_COMMIT) {
+    for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
-      deleted +=
+      var step =
           calls.onWriter(
               tenant, writer -> empty(writer, writer.directory.find(tenant, queue), some));
+      from += step.partitions();
+      deleted += step.messages();
     }
     return OptionalLong.of(deleted);
   }
+
+  private record Emptied(int partitions, long messages) {}
 
   private static List<String> names(Queue queue, String partition) {
     if (partition != null && !queue.partitions.containsKey(partition)) {
@@ -99,12 +103,14 @@ public record QueueCalls(WriterCalls calls) {
     return partition == null ? List.copyOf(queue.partitions.keySet()) : List.of(partition);
   }
 
-  private static long empty(Writer writer, Queue queue, List<String> names) throws SQLException {
+  /** Empties the first of some partitions, at least one. */
+  private static Emptied empty(Writer writer, Queue queue, List<String> names) throws SQLException {
     // A first offset never lies inside a segment: what was pushed before is committed first.
     writer.flush(writer.clock.nanoTime());
     long deleted = 0;
-    for (var name : names) {
-      var partition = queue == null ? null : queue.partitions.get(name);
+    int taken = 0;
+    for (int ended = 0; taken < names.size() && ended < OpenChores.COMMIT_MESSAGES_MAX; taken++) {
+      var partition = queue == null ? null : queue.partitions.get(names.get(taken));
       if (partition == null) {
         continue;
       }
@@ -114,13 +120,14 @@ public record QueueCalls(WriterCalls calls) {
         writer.retention.purge(partition);
       }
       for (var cursor : partition.cursors()) {
+        ended += cursor.openCount();
         // A straggler outlives the segments of its partition.
         if (kept > 0 || cursor.openCount() > 0) {
           writer.delivery.move(cursor, partition.nextOffset - 1, Long.MAX_VALUE);
         }
       }
     }
-    return deleted;
+    return new Emptied(taken, deleted);
   }
 
   /**
