@@ -166,7 +166,7 @@ public final class FixtureEngine implements Engine {
 
   private static QueueView view(String name) {
     var partition =
-        new QueueView.PartitionView(PARTITION, "p", TIME, 10, 4, 3, 2, 900, TIME, TIME, 5);
+        new QueueView.PartitionView(PARTITION, "p", TIME, 10, 4, 3, 0, 2, 900, TIME, TIME, 5);
     return new QueueView(
         new UUID(7, 7),
         name,

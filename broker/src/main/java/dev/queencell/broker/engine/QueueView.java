@@ -36,6 +36,7 @@ public record QueueView(
   /**
    * One partition of a detail read; {@code group} views count for that group alone.
    *
+   * @param waiting open messages that wait for a retry or for their own delay
    * @param oldestMessage time of the oldest kept message; null when none is kept
    * @param newestMessage time of the newest message ever; null when there was none
    */
@@ -46,6 +47,7 @@ public record QueueView(
       long retained,
       long pending,
       long processing,
+      long waiting,
       long segments,
       long retainedBytes,
       Instant oldestMessage,

@@ -63,13 +63,11 @@ record QueueDocuments(QueueView queue) {
         .put("totals", totals());
   }
 
-  /**
-   * The backlog of a partition. Messages under a live lease can't exceed those that are pending.
-   */
+  /** The backlog of a partition. A message that waits for its retry is pending and not ready. */
   record Depth(String partition, long pending, long processing, long ready) {
     static Depth of(PartitionView partition) {
-      long ready = Math.max(0, partition.pending() - partition.processing());
-      return new Depth(partition.name(), partition.pending(), partition.pending() - ready, ready);
+      long ready = Math.max(0, partition.pending() - partition.processing() - partition.waiting());
+      return new Depth(partition.name(), partition.pending(), partition.processing(), ready);
     }
   }
 
@@ -86,7 +84,7 @@ record QueueDocuments(QueueView queue) {
     return Document.of("queue", queue.name())
         .put("group", group)
         .put("pending", queue.pending())
-        .put("processing", queue.pending() - ready)
+        .put("processing", queue.processing())
         .put("ready", ready)
         .put("partitionsPending", pendingPartitions)
         .put("partitionsReady", readyPartitions)

@@ -140,12 +140,14 @@ final class QueueTasks {
     long retained = partition.nextOffset - partition.firstOffset;
     long pending = 0;
     long processing = 0;
+    long notWaiting = 0;
     boolean read = false;
     for (var cursor : partition.cursors()) {
       if (groupName == null || cursor.group.name.equals(groupName)) {
         read = true;
         pending = Math.max(pending, cursor.pending());
         processing = Math.max(processing, cursor.processing());
+        notWaiting = Math.max(notWaiting, cursor.pending() - cursor.waitingCount());
       }
     }
     if (!read) {
@@ -158,6 +160,7 @@ final class QueueTasks {
         retained,
         pending,
         Math.min(processing, pending),
+        read ? pending - notWaiting : 0,
         partition.segmentCount,
         partition.retainedBytes,
         partition.segmentCount == 0 ? null : instant(partition.oldestAtMicros),

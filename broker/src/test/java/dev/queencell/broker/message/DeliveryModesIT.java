@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -381,5 +382,25 @@ class DeliveryModesIT {
   private static void assertRefused(ApiFixture.Answer answer, String reason) {
     assertEquals(400, answer.status(), answer.body());
     assertTrue(answer.body().contains(reason), answer.body());
+  }
+
+  @Test
+  void aMessageThatWaitsForItsRetryIsOpenAndNotReady() {
+    long openBefore = openMessages();
+    queue("shared", ",\"retryDelay\":60000", "waits", "leased", "new");
+    assertDone(client.ack(pop(2).getFirst(), "failed"));
+
+    var depth = client.get("/api/v1/resources/queues/q/depth").json();
+    assertEquals(
+        List.of(3, 1, 1),
+        Stream.of("pending", "processing", "ready").map(key -> depth.get(key).intValue()).toList());
+    assertEquals(openBefore + 2, openMessages());
+  }
+
+  private static long openMessages() {
+    var name = "queencell_open_messages ";
+    var lines = api.get("/metrics/prometheus").body().lines();
+    var line = lines.filter(each -> each.startsWith(name)).findFirst().orElseThrow();
+    return (long) Double.parseDouble(line.substring(name.length()));
   }
 }
