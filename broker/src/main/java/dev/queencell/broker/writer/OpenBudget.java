@@ -18,9 +18,6 @@ import java.util.UUID;
  * message. Used by the writer's thread.
  */
 final class OpenBudget {
-  /** The estimated heap of an open message with its indexes, and a lease and caller of its own. */
-  private static final int MESSAGE_BYTES = 768;
-
   private static final int HEAP_PARTS = 8;
 
   /** A tenant may open so many messages also when other tenants have taken the memory. */
@@ -48,7 +45,7 @@ final class OpenBudget {
 
   OpenBudget(Deliveries delivery, long heapBytes) {
     this.delivery = delivery;
-    this.capacity = heapBytes / HEAP_PARTS / MESSAGE_BYTES;
+    this.capacity = heapBytes / HEAP_PARTS / Limits.OPEN_MESSAGE_BYTES;
   }
 
   /** The open messages of all tenants; for any thread. */

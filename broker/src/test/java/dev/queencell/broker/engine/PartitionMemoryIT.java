@@ -4,11 +4,16 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.http.Json;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,6 +71,43 @@ class PartitionMemoryIT {
           "%d deleted partitions gave back %d bytes each%n", PARTITIONS, perPartition);
       assertTrue(perPartition >= BYTES_MIN, perPartition + " bytes");
     }
+  }
+
+  /** The worst case: each message is the only one of its partition, its lease and its caller. */
+  @Test
+  void anOpenMessageKeepsItsBudget() throws Exception {
+    int messages = 5_000;
+    try (var cell = new EngineFixture(DATABASE, 1)) {
+      var shared = Json.object().put("delivery", "shared").put("partitionRate", 1_000);
+      cell.engine.configure(TENANT, "open", null, null, shared, false);
+      var items =
+          IntStream.range(0, messages)
+              .mapToObj(i -> new PushItem("open", "p" + i, null, null, Slice.utf8("1")));
+      cell.engine.push(TENANT, items.toList());
+      // The first pop places the cursors.
+      popOne(cell).get(60, TimeUnit.SECONDS);
+      long before = usedAfterCollection();
+      for (int left = messages - 1; left > 0; ) {
+        var pops = Stream.generate(() -> popOne(cell)).limit(Math.min(left, 500)).toList();
+        for (var pop : pops) {
+          left -= pop.get(60, TimeUnit.SECONDS).claims().size();
+        }
+      }
+      long perMessage = (usedAfterCollection() - before) / messages;
+      System.out.printf("%d open messages: %d bytes each%n", messages, perMessage);
+      cell.engine.deleteQueue(TENANT, "open");
+      assertTrue(
+          perMessage >= BYTES_MIN && perMessage <= Limits.OPEN_MESSAGE_BYTES,
+          perMessage + " bytes");
+    }
+  }
+
+  private static CompletableFuture<PopResult> popOne(EngineFixture cell) {
+    var caller = new Caller("o".repeat(1_000), "u".repeat(1_000));
+    var terms = MessageTerms.ordinary(OpenLimit.NONE);
+    return cell.engine
+        .pop(PopRequest.ofMessages(TENANT, "open", 1, 30_000, null, caller, terms))
+        .result();
   }
 
   private static void pushToEveryPartition(EngineFixture cell) {
