@@ -12,12 +12,14 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.retention.Reclaimer;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -380,5 +382,23 @@ class RetentionIT {
     cell.push("unused", "p", "again");
     Got got = cell.pop(request("unused", "p", PopRequest.QUEUE_MODE, 1)).getFirst();
     assertEquals(0, got.offset());
+  }
+
+  /** A cleanup runs once a minute, and a batch has seven partitions. */
+  @Test
+  void oneCleanupTakesMoreThanOneBatchOfEmptyPartitions() {
+    var items =
+        IntStream.range(0, 30)
+            .mapToObj(i -> new PushItem("many", "p" + i, null, null, Slice.utf8("1")));
+    cell.engine.push(TENANT, items.toList());
+    configure(
+        "many", "maxWaitTimeSeconds", "1", "emptyPartitionSeconds", "1", "dedupWindowSeconds", "0");
+    awaitEmpty("many");
+
+    cell.pass(61_000);
+    Await.until("a cleanup has begun", () -> view("many").partitionCount() < 30);
+    // The last partitions may have been swept only after the first cleanup.
+    cell.pass(61_000);
+    Await.until("two cleanups have taken all", () -> view("many").partitionCount() == 0);
   }
 }

@@ -69,7 +69,7 @@ final class Invariants {
     }
     require(deadLetters == queue.deadLetters.get(), "a queue's dead letters add up", queue.key);
     for (var group : queue.groups.values()) {
-      int fetching = 0;
+      int fetching = group.seeding ? 1 : 0;
       int open = 0;
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);

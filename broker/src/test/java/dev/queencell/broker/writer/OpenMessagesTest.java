@@ -317,4 +317,23 @@ class OpenMessagesTest {
     assertEquals(
         all, deadLetters().stream().map(Integer::valueOf).sorted().map(String::valueOf).toList());
   }
+
+  /** A seek reads its offsets beside the writer, and may find rows that retention has given up. */
+  @Test
+  void aSeekToAnOffsetBelowTheFirstKeepsAStraggler() {
+    leaveStraggler("");
+    simulation
+        .engine()
+        .calls()
+        .onWriter(
+            queue.tenant(),
+            writer -> {
+              var partition = writer.directory.find(queue.tenant(), "q").partitions.get("p");
+              writer.delivery.move(partition.cursors()[0], -1, 0);
+              return true;
+            });
+    simulation.kill();
+
+    assertEquals(List.of("stuck"), texts(queue.pop(10)));
+  }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageTerms;
@@ -116,6 +117,12 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
                         message.handle().leaseId().toString(),
                         null));
     return simulation.engine().ack(tenant, PopRequest.QUEUE_MODE, items.toList());
+  }
+
+  /** Seeks to the end of all partitions; returns their number. */
+  int seekToEnd() {
+    var place = new Place(tenant, PopRequest.QUEUE_MODE, name, null);
+    return new GroupCalls(simulation.engine().calls()).seek(place, null, GroupLimit.NONE);
   }
 
   QueueView view() {

@@ -1,0 +1,172 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.engine.AckStatus.DLQ;
+import static dev.queencell.broker.writer.SimulatedQueue.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.share.Shares;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What one tenant's open messages may cost the writer: rows of one commit, reads and heap. */
+class OpenMessagesBoundsTest {
+  private static final int MIB = 1 << 20;
+
+  private final Shares shares = new Shares(8 * MIB);
+
+  /** Without a tail cache, every message is read. */
+  private final Simulation simulation = new Simulation(1, 1, MIB, config -> config.with(shares));
+
+  private final SimulatedQueue queue =
+      new SimulatedQueue(simulation, UUID.randomUUID(), "q")
+          .configure("'delivery':'shared','leaseTime':10");
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  private static String[] numbers(int count) {
+    return IntStream.range(0, count).mapToObj(Integer::toString).toArray(String[]::new);
+  }
+
+  private void pushToPartitions(int partitions, String... texts) {
+    IntStream.range(0, partitions).forEach(i -> queue.pushTo("p" + i, 0, texts));
+  }
+
+  private List<Received> popAll() {
+    var all = new ArrayList<Received>();
+    for (var got = queue.pop(10_000); !got.isEmpty(); got = queue.pop(10_000)) {
+      all.addAll(got);
+    }
+    return all;
+  }
+
+  private Writer writer() {
+    return simulation.engine().calls().onWriter(null, writer -> writer);
+  }
+
+  /** The most by which a count falls with one commit of an action. */
+  private int largestStep(IntSupplier count, Runnable action) {
+    var counts = new ArrayList<>(List.of(count.getAsInt()));
+    simulation.listen(
+        new Simulation.Listener() {
+          @Override
+          public void committed() {
+            counts.add(count.getAsInt());
+          }
+        });
+    action.run();
+    assertEquals(0, counts.getLast());
+    return IntStream.range(1, counts.size())
+        .map(i -> counts.get(i - 1) - counts.get(i))
+        .max()
+        .orElseThrow();
+  }
+
+  @Test
+  void leasesThatExpireTogetherAreSpreadOverCommits() {
+    pushToPartitions(5, numbers(1_000));
+    popAll();
+    var stored = writer().directory.find(queue.tenant(), "q");
+
+    int step =
+        largestStep(
+            () -> (int) QueueTasks.view(stored, null, false).processing(),
+            () -> {
+              simulation.hold();
+              simulation.clock().advance(11_000_000_000L);
+              simulation.release();
+            });
+
+    assertEquals(2_000, step);
+    assertEquals(5_000, popAll().size());
+  }
+
+  @Test
+  void aPurgeEndsTheOpenMessagesOfManyPartitionsInSeveralCommits() {
+    pushToPartitions(5, numbers(1_000));
+    popAll();
+    var purges = new QueueCalls(simulation.engine().calls());
+
+    int step =
+        largestStep(
+            writer().delivery.budget::total,
+            () -> assertEquals(5_000, purges.purge(queue.tenant(), "q", null).orElseThrow()));
+
+    assertEquals(2_000, step);
+  }
+
+  @Test
+  void aSeekEndsTheOpenMessagesOfManyPartitionsInSeveralCommits() {
+    pushToPartitions(5, numbers(1_000));
+    popAll();
+
+    int step =
+        largestStep(writer().delivery.budget::total, () -> assertEquals(5, queue.seekToEnd()));
+
+    assertEquals(2_000, step);
+  }
+
+  @Test
+  void aTenantAtItsBoundReadsNothingWhileItsPopsWait() {
+    pushToPartitions(3, "a", "b");
+    var one = MessageTerms.ordinary(1);
+    var held = queue.pop(1, null, one);
+    var reads = writer().delivery.counters.coldReads;
+    long before = reads.sum();
+    var waiting = queue.start(1, 60_000, null, one);
+    simulation.pass(Duration.ofSeconds(1));
+
+    assertEquals(before, reads.sum());
+    queue.ack(held, AckStatus.COMPLETED);
+    assertEquals(1, waiting.getNow(List.of()).size());
+  }
+
+  @Test
+  void deadLettersThatWaitForReadsStayWithinTheTenantsShareOfTheHeap() {
+    var payload = "x".repeat(MIB / 2);
+    IntStream.range(0, 24).forEach(_ -> queue.push(payload));
+    var got = popAll();
+
+    // Without lease ids, the messages of all pops are one work.
+    var id = got.getFirst().handle().partitionId().toString();
+    var items =
+        got.stream().map(each -> new AckItem(each.frame().transactionId(), id, DLQ, null, null));
+    var outcomes = simulation.engine().ack(queue.tenant(), PopRequest.QUEUE_MODE, items.toList());
+
+    int filed = (int) outcomes.stream().filter(AckOutcome::deadLettered).count();
+    assertTrue(filed > 0 && filed <= 16, "12 MiB do not fit a budget of 8: " + filed);
+    int refused = outcomes.indexOf(AckOutcome.refused(AckOutcome.DLQ_REJECTED));
+    assertEquals(24 - filed, queue.view().processing());
+    assertEquals(shares.answers.budgetBytes(), shares.answers.freeBytes());
+    assertTrue(queue.ack(got.get(refused), DLQ).deadLettered());
+  }
+
+  /** Each run of an answer is found by a walk from its segment's start. */
+  @Test
+  void scatteredMessagesOfALargeSegmentComeAgainWithoutAWalkForEach() {
+    queue.push(numbers(2_000));
+    var got = popAll();
+    var odd = got.stream().filter(message -> message.handle().offset() % 2 == 1).toList();
+    queue.ack(odd, AckStatus.RETRY);
+
+    var again = queue.pop(2_000);
+
+    assertEquals(texts(odd), texts(again));
+    assertTrue(again.stream().mapToInt(Received::index).sum() < 2_000);
+  }
+}
