@@ -77,13 +77,16 @@ class PartitionMemoryIT {
   @Test
   void anOpenMessageKeepsItsBudget() throws Exception {
     int messages = 5_000;
-    try (var cell = new EngineFixture(DATABASE, 1)) {
-      var shared = Json.object().put("delivery", "shared").put("partitionRate", 1_000);
+    // All messages are cached before the first weighing, so that no pop reads.
+    try (var cell = new EngineFixture(DATABASE, 64 << 20)) {
+      var shared = Json.object().put("delivery", "shared");
       cell.engine.configure(TENANT, "open", null, null, shared, false);
       var items =
           IntStream.range(0, messages)
               .mapToObj(i -> new PushItem("open", "p" + i, null, null, Slice.utf8("1")));
       cell.engine.push(TENANT, items.toList());
+      cell.neighbour.push("open", "p1");
+      cell.neighbour.pop("open", PopRequest.QUEUE_MODE);
       // The first pop places the cursors.
       popOne(cell).get(60, TimeUnit.SECONDS);
       long before = usedAfterCollection();
