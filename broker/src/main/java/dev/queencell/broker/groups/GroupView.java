@@ -126,7 +126,7 @@ public final class GroupView {
         .put("head", head.map(CursorView::delivery));
   }
 
-  /** The way of delivery and the open messages of some cursors; nothing for spans. */
+  /** The mode of delivery and the open messages of some cursors; nothing for spans. */
   Document openCounts(List<CursorView> some) {
     var counts = new Document();
     return options.leasesSpans()

@@ -3,7 +3,7 @@ package dev.queencell.broker.rule;
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.QueueOptions;
 
-/** Options that can't go with a queue's way of delivery, or with each other. Pure. */
+/** Options that can't go with a queue's mode of delivery, or with each other. Pure. */
 public final class DeliveryOptions {
   private DeliveryOptions() {}
 

@@ -36,7 +36,7 @@ public final class Actions implements AutoCloseable {
     this.moves = new MoveTasks(calls, queues, runner);
   }
 
-  /** Begins a call; throws its refusal, or sees to its answer. */
+  /** Starts a call. Throws if the call is refused at once; otherwise the action answers it. */
   void start(Call call, Parameters parameters) {
     boolean namesNoQueue =
         call.action == SqsAction.CREATE_QUEUE || call.action == SqsAction.LIST_QUEUES;

@@ -63,7 +63,7 @@ enum Attribute {
     return fifo || !(this == FIFO_QUEUE || this == CONTENT_DEDUPLICATION || kind == Kind.CHOICE);
   }
 
-  /** The value of a choice beside its default. */
+  /** The other value of an attribute that has two: the one that is not its default. */
   String alternative() {
     return this == DEDUPLICATION_SCOPE ? "messageGroup" : "perMessageGroupId";
   }

@@ -106,7 +106,7 @@ final class Batch<T> {
     failed.add(new Entry<>(id, refusal));
   }
 
-  /** Something of each entry that has not failed, in order. */
+  /** Applies a function to each entry that has not failed, in order. */
   <R> List<R> map(Function<T, R> part) {
     var parts = new ArrayList<R>(pending.size());
     pending.forEach(entry -> parts.add(part.apply(entry.value)));

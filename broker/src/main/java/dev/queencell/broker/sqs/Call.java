@@ -127,12 +127,12 @@ final class Call {
     }
   }
 
-  /** Goes on with a future's value on the exchange's thread; any failure is the call's refusal. */
+  /** Runs a step with a future's value on the exchange's thread; a failure refuses the call. */
   <T> void then(CompletableFuture<T> future, Consumer<T> step) {
     then(future, step, this::refuse);
   }
 
-  /** The same with another handling of failures. */
+  /** Runs a step with a future's value on the exchange's thread; a failure goes to a handler. */
   <T> void then(CompletableFuture<T> future, Consumer<T> step, Consumer<RuntimeException> failed) {
     Runnable next =
         () -> {

@@ -126,7 +126,7 @@ final class Delivery {
     return item(target, received.frame().id(), past);
   }
 
-  /** A new message of the same content and without a past, as a move task makes it. */
+  /** A move task's copy of the message: the same content, without the redrive's headers. */
   PushItem renewed(String destination) {
     return item(destination, null, headers.deepCopy().without(PAST));
   }

@@ -22,10 +22,10 @@ sealed interface Exchange extends Executor permits SelectorExchange, ThreadExcha
 
   void answerHeader(String name, String value);
 
-  /** Watches at next to no cost whether the client leaves during a short wait. */
+  /** Detects cheaply that the client disconnects; enough for a short wait. */
   ClientWatch checkDisconnect(Runnable onGone);
 
-  /** Adds what a long wait needs to {@link #checkDisconnect}; may be called on any thread. */
+  /** Detects a disconnect during a long wait, after {@link #checkDisconnect}; for any thread. */
   ClientWatch watch(Runnable onGone);
 
   /**
@@ -38,6 +38,6 @@ sealed interface Exchange extends Executor permits SelectorExchange, ThreadExcha
 
   void refuse(int status, byte[] body);
 
-  /** Leaves a failure to the handling of the native API, which a proxy or a standby acts on. */
+  /** Answers a failure as the native API does, so that a proxy or a standby can retry the call. */
   void passOn(RuntimeException failure);
 }

@@ -54,7 +54,7 @@ record Message(Slice body, MessageAttributes attributes, Map<String, String> sys
     return new Message(body, MessageAttributes.read(stored, ATTRIBUTES), stored.textMap(SYSTEM));
   }
 
-  /** JSON allows two characters in its strings that XML does not; their escapes mean the same. */
+  /** Escapes U+FFFE and U+FFFF, which JSON allows in its strings and XML does not. */
   private static Slice forXml(Slice json) {
     return Texts.isAllowed(json)
         ? json

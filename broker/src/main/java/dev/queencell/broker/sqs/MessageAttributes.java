@@ -138,7 +138,7 @@ record MessageAttributes(SortedMap<String, Value> byName) {
     return bytes;
   }
 
-  /** The same of the attributes of a batch's entry, which have not been checked yet. */
+  /** The size of the attributes of a batch's entry; 0 when they are invalid. */
   static long sizeBytes(Parameters entry) {
     try {
       return read(entry, NAME).sizeBytes();
@@ -147,7 +147,7 @@ record MessageAttributes(SortedMap<String, Value> byName) {
     }
   }
 
-  /** Those that a receive asks for: by name, by {@code prefix.*}, or all of them. */
+  /** The attributes that a receive asks for: by name, by {@code prefix.*}, or all of them. */
   MessageAttributes only(List<String> asked) {
     if (byName.isEmpty() || asked.contains("All") || asked.contains("*")) {
       return this;

@@ -46,9 +46,9 @@ final class MoveRunner implements AutoCloseable {
   private Map<UUID, Run> runs = new HashMap<>();
   private volatile boolean closed;
 
-  /** The memory of a running task. */
+  /** The in-memory state of a running task. */
   private static final class Run {
-    /** The time until here has been spent on messages, at the task's rate. */
+    /** The rate limiter's position: moved messages have used up the time until this instant. */
     long spentNanos = System.nanoTime();
 
     /** The task skips its steps until then. */
@@ -56,7 +56,7 @@ final class MoveRunner implements AutoCloseable {
 
     long lastMessageNanos = spentNanos;
 
-    /** The messages that may move now. A pause saves up for one second at most. */
+    /** The number of messages that may move now; the burst is one second's worth. */
     int allowance(int perSecond, long nanoTime) {
       long nanosEach = Math.ceilDiv(NANOS_PER_SECOND, perSecond);
       long unspent = Math.min(nanoTime - spentNanos, NANOS_PER_SECOND + nanosEach - 1);
@@ -74,7 +74,7 @@ final class MoveRunner implements AutoCloseable {
     thread.start();
   }
 
-  /** A task has been started. */
+  /** Wakes the thread, because a task has been started. */
   void wake() {
     LockSupport.unpark(thread);
   }
@@ -103,7 +103,7 @@ final class MoveRunner implements AutoCloseable {
     runs = running;
   }
 
-  /** A step counts as long work of its tenant; after one that met an obstacle the task rests. */
+  /** Runs a step as paced work of its tenant. After a blocked step the task backs off. */
   private void pacedStep(SqsQueue source, MoveTask task, Run run) {
     long beginNanos = System.nanoTime();
     boolean goesOn = false;
@@ -120,7 +120,7 @@ final class MoveRunner implements AutoCloseable {
         System.nanoTime() + Math.max(goesOn ? 0 : IDLE_NANOS, pace.waitNanos(source.tenant()));
   }
 
-  /** Moves the messages that the task's rate allows; false when it should rest. */
+  /** Moves the messages that the task's rate allows; false when the task should back off. */
   private boolean step(SqsQueue source, MoveTask task, Run run) {
     if (task.moved() >= task.toMove()) {
       return complete(source, task);

@@ -103,7 +103,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
         });
   }
 
-  /** A step and a cancellation are each one change on the writer, so no task is CANCELLING. */
+  /** Cancels a task. Steps and cancellations are atomic, so no task is ever CANCELLING. */
   Result cancel(Call call, Parameters parameters) {
     var handle = parameters.required(HANDLE);
     var source = queues.find(call, queueNameIn(handle)).orElseThrow(MoveTasks::notRunning);

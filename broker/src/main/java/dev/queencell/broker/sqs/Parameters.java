@@ -21,10 +21,10 @@ import java.util.Map;
  * the wrong shape. Not thread-safe.
  */
 final class Parameters {
-  /** Nodes of one request. Ten messages with ten attributes each take up to 700. */
+  /** The most nodes in a request. Ten messages with ten attributes each take up to 700. */
   static final int NODES_MAX = 1_000;
 
-  /** Levels of one request. The value of a message attribute in a batch is on the sixth. */
+  /** The deepest nesting in a request. A message attribute's value in a batch is on level 6. */
   static final int DEPTH_MAX = 8;
 
   private static final Comparator<String> BY_NUMBER =

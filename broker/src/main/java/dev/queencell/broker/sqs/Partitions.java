@@ -5,7 +5,7 @@ import dev.queencell.broker.http.Names;
 
 /** Which partition of its queue a message goes to. Pure. */
 final class Partitions {
-  /** Partitions take turns, so a message group with a backlog delays only one 64th of the rest. */
+  /** Partitions are served round-robin, so one group's backlog delays 1/64 of the other groups. */
   private static final int FAIR_PARTITIONS = 64;
 
   /** No group id holds this character, since group ids are ASCII. */

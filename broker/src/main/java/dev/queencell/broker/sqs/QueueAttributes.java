@@ -141,7 +141,7 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
     return Call.queueNameOfArn(arn.stringValue(""));
   }
 
-  /** A missing node for what is no JSON. */
+  /** Parses a text as JSON; a missing node when it is malformed. */
   private static JsonNode parsed(String json) {
     try {
       return Json.mapper().readTree(json.getBytes(StandardCharsets.UTF_8));
@@ -230,7 +230,7 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
             kept.put(attribute.wireName, value);
           }
         });
-    // The delay of a FIFO queue holds for the messages in it too; that of a standard queue not.
+    // A new delay applies to a FIFO queue's stored messages too, but not to a standard queue's.
     if (name.endsWith(SqsCommands.FIFO_SUFFIX) && set.containsKey(Attribute.DELAY_SECONDS)) {
       options.put("delayedProcessing", set.get(Attribute.DELAY_SECONDS));
     }
@@ -243,7 +243,7 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
     return new Change(options, before.withAttributes(kept, redrive, calls.nowMicros()));
   }
 
-  /** Sets the native option that an attribute is; false when it is none. */
+  /** Sets the native option to which an attribute maps; false when it maps to none. */
   private static boolean putNative(ObjectNode options, Attribute attribute, String value) {
     switch (attribute) {
       case VISIBILITY_TIMEOUT -> options.put("leaseTime", value);
@@ -256,7 +256,7 @@ record QueueAttributes(SqsCalls calls, boolean canEncrypt) {
     return true;
   }
 
-  /** The first of some attributes that a queue has with another value; null when all are equal. */
+  /** The first attribute whose value differs from the queue's; null when all are equal. */
   static Attribute firstDifference(SqsQueue queue, Map<Attribute, String> set) {
     for (var each : set.entrySet()) {
       var has = Objects.requireNonNullElse(each.getKey().of(queue), "");

@@ -36,7 +36,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes) {
   private static final int TAG_KEY_CHARS_MAX = 128;
   private static final int TAG_VALUE_CHARS_MAX = 256;
 
-  /** Each try that fails has lost to another change, so many calls at once need many tries. */
+  /** Bounds the compare-and-set tries of a change; each failed try has lost to a concurrent one. */
   private static final int CHANGE_TRIES_MAX = 100;
 
   Result create(Call call, Parameters parameters) {
@@ -107,7 +107,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes) {
     return redrive != null && redrive.target().equals(deadLetterQueue.name());
   }
 
-  /** Some queues in the order of their names. A token is the last name of the page before. */
+  /** One page of queues, by name. The page token is the last name of the previous page. */
   private Result page(Call call, Parameters parameters, Plural name, Predicate<SqsQueue> wanted) {
     int asked = parameters.number("MaxResults", 1, PAGE_MAX, 0);
     int size = asked == 0 ? PAGE_MAX : asked;
@@ -228,7 +228,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes) {
       throw PURGE_QUEUE_IN_PROGRESS.because(
           "The queue '" + queue.name() + "' was purged within the last 60 seconds.");
     }
-    // Noted afterwards: a purge that a crash has cut short can be repeated at once.
+    // The purge's time is stored last, so a purge that a crash cut short can be repeated at once.
     calls.purge(queue);
     change(call, queue.name(), purged -> Change.of(purged.sqs().purgedAt(nowMicros)));
     return call.result();

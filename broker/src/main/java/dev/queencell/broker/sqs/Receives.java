@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * connection, and waits on through a reload of the broker. Messages that don't get on the wire go
  * back to the engine.
  *
- * <p>A receive is never refused for a passing cause, since some workers stop for good after one
+ * <p>A receive is never refused for a temporary cause, since some workers stop for good after one
  * refusal. It is held for at least a second and answered without messages, here or by the proxy.
  * Does not block. Thread-safe.
  */
@@ -44,13 +44,13 @@ final class Receives implements AutoCloseable {
   private static final Plural SYSTEM_NAMES =
       Plural.list("MessageSystemAttributeNames", "MessageSystemAttributeName");
 
-  /** A receive keeps its names while it waits. */
+  /** Bounds the attribute names of a receive, which stay in memory while the receive waits. */
   private static final int NAMES_MAX = 100;
 
   private static final int ATTEMPT_SECONDS = 300;
   private static final long HOLD_MS_MIN = 1_000;
 
-  /** A pop that the engine has not ended so long after its wait is ended here. */
+  /** The front ends a pop itself when the engine has overrun the pop's wait by this much. */
   private static final long OVERDUE_MS = 500;
 
   private static final int ABSENT = -1;
@@ -128,7 +128,7 @@ final class Receives implements AutoCloseable {
     void start() {
       var found = calls.find(call.tenant, queueName);
       if (!found.isDone()) {
-        // Between terms the queue's own wait is unknown.
+        // Between terms the queue's ReceiveMessageWaitTimeSeconds is unknown.
         holdFor(waitMs(Math.max(0, waitSeconds)));
       }
       call.then(
@@ -174,7 +174,7 @@ final class Receives implements AutoCloseable {
       } else if (attemptId == null || !queue.isFifo()) {
         pop(queue, waitMs, leaseId);
       } else {
-        // The attempt is known by its lease, so it needs no memory here and outlives a restart.
+        // The lease id derives from the attempt id, so an attempt needs no state of its own.
         var attempt = queueName + " " + attemptId;
         var attemptLease = UUID.nameUUIDFromBytes(attempt.getBytes(StandardCharsets.UTF_8));
         call.then(
@@ -190,7 +190,7 @@ final class Receives implements AutoCloseable {
       }
     }
 
-    /** Always named to the engine, whose own choice would hide a message for at least a second. */
+    /** The visibility timeout; always explicit, as the engine's default lease is at least 1 s. */
     private int leaseSeconds(SqsQueue queue) {
       return visibilitySeconds == ABSENT
           ? Attribute.VISIBILITY_TIMEOUT.numberOf(queue)
@@ -212,7 +212,7 @@ final class Receives implements AutoCloseable {
               PopRequest.ofMessages(call.tenant, queueName, batch, leftMs, leaseId, caller, terms));
       ticket = started;
       isPopping = true;
-      // On the engine's thread, which gives up its own share right afterwards.
+      // Takes over the answer's memory on the engine's thread, before the engine releases it.
       var _ = started.result().thenAccept(result -> share.resize(result.sharedBytes()));
       if (leftMs > 0) {
         endWait = started::endWait;
@@ -234,7 +234,7 @@ final class Receives implements AutoCloseable {
           message -> new Delivery(queue.name(), message).redriven(policy.target()));
     }
 
-    /** Watches the connection of a wait that gets long, and ends one that the engine left alone. */
+    /** Watches a long poll's connection and ends an overdue poll; true once the receive is over. */
     private synchronized boolean checkWait(long waitMs) {
       if (!over.get() && longWatch == null) {
         longWatch = call.exchange.watch(this::gone);
@@ -268,7 +268,7 @@ final class Receives implements AutoCloseable {
       }
     }
 
-    /** A client that has only ended its sending side still reads, and is told of no messages. */
+    /** Handles a disconnect. A client that has only half-closed gets an answer without messages. */
     private void gone() {
       if (over.compareAndSet(false, true)) {
         giveBack();
@@ -329,7 +329,7 @@ final class Receives implements AutoCloseable {
     }
 
     private void answer(Result result) {
-      // Delivered messages must not come again from somebody's cache.
+      // An HTTP cache must not deliver these messages again.
       call.exchange.answerHeader("Cache-Control", "no-store");
       call.answer(result, share, this::giveBack);
     }

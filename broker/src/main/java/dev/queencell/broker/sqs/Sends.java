@@ -137,7 +137,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
               delaySeconds,
               null,
               true);
-      // No id holds a blank, so the key of a group can't be the id of the whole queue.
+      // Ids contain no space, so a group's deduplication key never equals a queue-wide one.
       boolean byGroup = queue.isFifo() && !Attribute.DEDUPLICATION_SCOPE.isDefaultIn(queue);
       var send = new Send(item, byGroup ? groupId + " " + deduplicationId : deduplicationId);
       return new Checked(send, Digests.md5(body), attributes.md5(), sentSystem.md5());

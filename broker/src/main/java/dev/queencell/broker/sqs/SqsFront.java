@@ -50,7 +50,7 @@ public record SqsFront(
     BodyBudget bodies,
     Refusals refusals) {
 
-  /** Reading or writing more than this takes the selector's thread from the others for too long. */
+  /** The most bytes that the selector reads or writes for a call; more would stall other calls. */
   static final long SELECTOR_BODY_BYTES_MAX = 256 * 1024;
 
   /** SDKs can't send a bearer token, but send their session token in this field. */
@@ -119,7 +119,7 @@ public record SqsFront(
     return true;
   }
 
-  /** A token that is new, or has to be refused, is left to a thread. */
+  /** Whether a cached token admits the action. A new or refused token is left to a thread. */
   private boolean admitsCached(AsyncExchange request, SqsAction action) {
     if (!access.enabled()) {
       return true;
@@ -152,7 +152,7 @@ public record SqsFront(
     try {
       call.action = actionInHeaders(call);
       refuseForeignPage(ctx);
-      // No body is read for a stranger, though the action and its level may stand in the body.
+      // The token is checked before the body is read, though the body may name the action.
       var bearer = bearer(ctx);
       Routing.assign(ctx, route(ctx, call.action));
       body = bodies.read(ctx);
@@ -208,14 +208,14 @@ public record SqsFront(
     return call.protocol == SqsProtocol.JSON ? JsonReader.read(body) : FormReader.read(query, body);
   }
 
-  /** A link or an image on any web page could otherwise delete a queue by a GET. */
+  /** Refuses cross-site requests: a link on any web page could otherwise delete a queue by GET. */
   private static void refuseForeignPage(Context ctx) {
     if (ctx.req().getMethod().equals("GET") && new BrowserHeaders(ctx::header).isForeign(true)) {
       throw ACCESS_DENIED.because("A page of another origin asked for this action.");
     }
   }
 
-  /** Whose token the request has; null when the broker checks none. */
+  /** The holder of the request's token; null when the broker checks no tokens. */
   private Holder bearer(Context ctx) {
     if (!access.enabled()) {
       return null;

@@ -27,7 +27,7 @@ final class Texts {
     return true;
   }
 
-  /** The same of a text that may hold half a surrogate pair. */
+  /** Whether a text has only characters that SQS accepts; an unpaired surrogate is not one. */
   static boolean isAllowed(String text) {
     return text.codePoints().allMatch(Texts::isAllowed);
   }

@@ -72,7 +72,7 @@ final class ThreadExchange implements Exchange {
     return ClientWatch.open(ctx, onGone);
   }
 
-  /** The first watch serves a long wait too. */
+  /** Does nothing: on a thread, {@link #checkDisconnect} covers a long wait too. */
   @Override
   public ClientWatch watch(Runnable onGone) {
     return () -> {};

@@ -58,7 +58,7 @@ final class XmlResult implements Result {
     return text == null ? this : element(name, () -> characters(text));
   }
 
-  /** A reader of XML turns a literal CR into LF, which would change the body and its digest. */
+  /** Writes text with CR escaped: XML parsers turn a literal CR into LF, which breaks the MD5. */
   private void characters(String text) throws XMLStreamException {
     int from = 0;
     for (int cr = text.indexOf('\r'); cr >= 0; cr = text.indexOf('\r', from)) {

@@ -3,7 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.rule.AckRules.Verdict;
 
-/** The decision on an {@link AckGroup}, by the rules of its cursor's way of delivery. */
+/** The decision on an {@link AckGroup}, by the rules of its cursor's mode of delivery. */
 sealed interface Acks permits SpanAcks, MessageAcks {
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
   AckGroup.Step prepare(Writer writer, WriterWork<?> waiter);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * How far a group has come in a partition, and who holds which messages. Each way of delivery is
+ * How far a group has come in a partition, and who holds which messages. Each mode of delivery is
  * one subclass, which {@link #of} chooses; the rest of the writer knows only this interface.
  * Touched by the writer's thread only.
  */

@@ -25,10 +25,10 @@ import java.util.UUID;
  * judges like a span of its own; nothing is completed or released with it.
  */
 final class MessageAcks implements Acks {
-  /** The dead letters of one call and lease, as large as a pop; further failures are refused. */
+  /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
   private static final long DEAD_LETTER_BYTES_MAX = 32L * 1024 * 1024;
 
-  /** A commit with so many dead letters leaves further ones to the next. */
+  /** Once a commit has this many dead letters, further ones wait for the next commit. */
   private static final int COMMIT_LETTERS_MAX = 1_000;
 
   private final MessageCursor cursor;
@@ -36,23 +36,23 @@ final class MessageAcks implements Acks {
   private final List<AckItem> items;
   private final UUID[] leaseIds;
 
-  /** For each item its open message, or null. */
+  /** For each acknowledgement its open message, or null. */
   private final OpenMessage[] messages;
 
   private final Verdict[] verdicts;
 
-  /** For each message the item that decides: of several, the first with the strongest status. */
+  /** For each message, the index of the first acknowledgement with the strongest status. */
   private final Map<OpenMessage, Integer> deciding = new LinkedHashMap<>();
 
-  /** The messages that become dead letters, by offset; empty for one that is gone. */
+  /** The messages that become dead letters, by offset; an empty segment for a deleted message. */
   private final Map<Long, Segment> letters = new HashMap<>(0);
 
   private long letterBytes;
 
-  /** The heap of the letters, in the tenant's share of the answers; null before the first. */
+  /** Counts the dead letters in the tenant's memory for answers; null before the first letter. */
   private TenantShares.Share share;
 
-  /** An id under a lease, or under none; its n-th acknowledgement is for its n-th message. */
+  /** A lease id (or null) and a transaction id; their n-th ack is for their n-th message. */
   private record Name(UUID leaseId, TransactionKey key) {}
 
   MessageAcks(MessageCursor cursor, AckGroup request) {
@@ -113,7 +113,7 @@ final class MessageAcks implements Acks {
     return items.get(index).status();
   }
 
-  /** The open message that an item may act on, or null. */
+  /** The open message that an acknowledgement may act on, or null. */
   private OpenMessage find(int index, Map<Name, OpenMessage> named, long now) {
     var key = request.keys[index];
     var leaseId = leaseIds[index];
@@ -151,7 +151,7 @@ final class MessageAcks implements Acks {
         && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
   }
 
-  /** Why an item has no message; null when only a search in the segments can tell. */
+  /** Why an ack matches no open message; null when only a search in the segments can tell. */
   private Verdict whyNot(int index, AckLookup lookup, long now) {
     var key = request.keys[index];
     long offset = items.get(index).offset();
@@ -253,7 +253,7 @@ final class MessageAcks implements Acks {
     share.resize(letterBytes);
   }
 
-  /** The works of a tenant read in turns, so all of them hold their letters at the same time. */
+  /** Whether another dead letter fits. A tenant's concurrent acks share one memory budget. */
   private boolean hasLetterRoom(Writer writer, WriterWork<?> waiter) {
     return letterBytes < DEAD_LETTER_BYTES_MAX
         && letters.size() < Limits.BATCH_MAX

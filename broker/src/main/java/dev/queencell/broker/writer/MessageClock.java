@@ -21,18 +21,18 @@ final class MessageClock {
     last = baseMicros - 1;
   }
 
-  /** A time above every one before. */
+  /** A timestamp that is greater than all earlier timestamps. */
   long stamp(long nanoTime) {
     last = Math.max(last + 1, baseMicros + (nanoTime - baseNanos) / 1_000);
     return last;
   }
 
-  /** The time now, which no later stamp is below; read from anywhere. */
+  /** The current time; no later timestamp is below it. Any thread may call this. */
   long now() {
     return baseMicros + (clock.nanoTime() - baseNanos) / 1_000;
   }
 
-  /** The monotonic instant from which on no stamp is below a time. */
+  /** The monotonic instant at which this clock reaches a timestamp. */
   long nanosAt(long micros) {
     return baseNanos + (micros - baseMicros) * 1_000;
   }

@@ -34,7 +34,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   /** New messages wait for room in the {@link OpenBudget}. */
   boolean starved;
 
-  /** {@link OpenChores} is reading messages. */
+  /** {@link OpenChores} is reading messages of this cursor, and starts no second read. */
   boolean inChore;
 
   /**
@@ -250,7 +250,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     }
   }
 
-  /** Follows up on changes of open messages: the committed offset, the alarm and the next turn. */
+  /** After open messages have changed: advances the committed offset, sets alarm and readiness. */
   void settle(Deliveries delivery) {
     advance();
     var nextDue = overdue ? null : open.nextDue();
@@ -338,7 +338,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     }
   }
 
-  /** Keeps the stragglers that the move asks for and that only their rows still hold. */
+  /** Closes all open messages, but redelivers the stragglers in range whose segments are gone. */
   @Override
   void reset(Deliveries delivery, long newCommitted, long sinceMicros) {
     for (var message : List.copyOf(open.all())) {
@@ -418,14 +418,14 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     handedOut = row.leaseEnd();
   }
 
-  /** Takes a stored message into memory; after a wall clock that went back, no lease is endless. */
+  /** Loads an open message; its deadline is capped, in case the wall clock has gone back. */
   void load(Deliveries delivery, OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);
     if (message.state == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
       message.dueMicros = Math.min(message.dueMicros, latest);
     } else if (message.dueMicros <= nowMicros || message.leaseId != null) {
-      // A row that still names its lease was written by the end of that lease.
+      // An unleased row that still has a lease id was written when that lease expired.
       message.state = State.VISIBLE;
     }
     keep(delivery, message);

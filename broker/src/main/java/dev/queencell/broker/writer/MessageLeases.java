@@ -34,7 +34,7 @@ record MessageLeases(WriterCalls calls) {
     return start(tenant, () -> new DeadlineChange(tenant, queue, changes, sinceDeliverySecondsMax));
   }
 
-  /** Answers a pop again with a new deadline, if none of its messages was completed or changed. */
+  /** Repeats a pop's answer with a new deadline, unless a message was completed or changed. */
   CompletableFuture<Repeated> repeat(
       UUID tenant, String queue, UUID leaseId, int leaseSeconds, int withinSeconds) {
     return start(tenant, () -> new PopRepeat(tenant, queue, leaseId, leaseSeconds, withinSeconds));
@@ -44,7 +44,7 @@ record MessageLeases(WriterCalls calls) {
     return calls.start(tenant, term -> term.start(work.get()));
   }
 
-  /** Work on the messages of some handles, each for itself. */
+  /** A command that acts on the message of each handle, with one outcome for each handle. */
   private abstract static class ByHandles extends WriterWork<List<HandleOutcome>> {
     private final String queueName;
     private final List<Handle> handles;
@@ -103,7 +103,7 @@ record MessageLeases(WriterCalls calls) {
       return handles.get(index).leaseId().equals(message.leaseId);
     }
 
-    /** Whether a deadline has passed; a lease of no length hid nothing, and never ends. */
+    /** Whether a message's lease has expired. A lease of 0 s never counts as expired. */
     static boolean hasEnded(OpenMessage message, long nowMicros) {
       return !message.isHeld(nowMicros) && message.dueMicros != message.leasedAtMicros;
     }

@@ -16,13 +16,13 @@ import java.util.List;
  * #take}.
  */
 final class MessageOffer implements PopClaims.Offer {
-  /** Messages that a read brings at least, since the next pops want the messages that follow. */
+  /** A cold read fetches at least this many messages, because the next pops will want them. */
   private static final int READ_AHEAD_MESSAGES = 1_024;
 
-  /** When a partition is looked at again whose delayed head found no room to be set aside. */
+  /** The wait before the next try, when the budget has no room to set a delayed message aside. */
   private static final long NO_ROOM_MICROS = MessageCursor.MICROS;
 
-  /** A returned message from further into its segment is answered from a copy of its frame. */
+  /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
   private static final int WALK_FRAMES_MAX = 64;
 
   private final MessageCursor cursor;
@@ -41,7 +41,7 @@ final class MessageOffer implements PopClaims.Offer {
   /** How many more messages may be opened. */
   private int places;
 
-  /** The first new message that the offer does not cover. */
+  /** The offset of the first new message that the offer does not cover. */
   private long next;
 
   private long headDueMicros;
@@ -51,7 +51,7 @@ final class MessageOffer implements PopClaims.Offer {
 
   /** How a search for messages has ended. */
   private enum End {
-    /** It may go on with new messages. */
+    /** No returned message is left, so the search may go on with new messages. */
     EXHAUSTED,
     COMPLETE,
     /** The pop waits for a read. */
@@ -77,7 +77,7 @@ final class MessageOffer implements PopClaims.Offer {
     }
     var end = addReturned();
     tooOld.forEach(message -> cursor.close(delivery, message));
-    // Pops of one partition come here also when it is not ready, and must not read it in turns.
+    // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
     boolean newOnesWait = cursor.starved || cursor.headDueMicros != 0;
     if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
       end = addNew();
@@ -114,8 +114,7 @@ final class MessageOffer implements PopClaims.Offer {
         continue;
       }
       claims.count(frame.sizeBytes());
-      // Each may become a run of its own, which the answer finds by a walk from the segment's
-      // start.
+      // The answer would scan the segment from its start for each redelivered message.
       boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
       add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
       if (alone) {
@@ -126,8 +125,9 @@ final class MessageOffer implements PopClaims.Offer {
   }
 
   /**
-   * Whether other messages of the same pop would be charged for this one's fault: it may have
-   * killed its last consumer, or those behind it are given back, at a cost, whenever it fails.
+   * Whether a message is delivered alone, so that it can't use up other messages' retries. It may
+   * have killed its last consumer; or, in an ordered queue, each of its failures would count as a
+   * delivery of the messages behind it.
    */
   private boolean comesAlone(OpenMessage message) {
     var options = cursor.partition.queue.options;
@@ -194,7 +194,7 @@ final class MessageOffer implements PopClaims.Offer {
 
   private End readNew() {
     if (pieces.isEmpty()) {
-      // What was set aside so far is not read again.
+      // Advances the cursor, so that the delayed messages that were set aside are not read again.
       pass();
       seen.clear();
     }

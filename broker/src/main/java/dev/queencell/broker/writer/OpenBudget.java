@@ -20,7 +20,7 @@ import java.util.UUID;
 final class OpenBudget {
   private static final int HEAP_PARTS = 8;
 
-  /** A tenant may open so many messages also when other tenants have taken the memory. */
+  /** A tenant may open this many messages even when other tenants have taken the memory. */
   private static final int TENANT_MESSAGES_MIN = 10;
 
   /** How often starved cursors try again, since other tenants and a new plan make room too. */
@@ -67,7 +67,7 @@ final class OpenBudget {
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
 
-  /** How many more a tenant may open, until it holds as many as remain free. */
+  /** How many more messages a tenant may open before it holds as many as remain free. */
   static long share(long capacity, int total, int held) {
     return Math.max((capacity - total - held) / 2, TENANT_MESSAGES_MIN - held);
   }
@@ -140,7 +140,7 @@ final class OpenBudget {
     }
   }
 
-  /** Gives each group's longest starved cursors their next turn. */
+  /** Marks as ready the cursors of each group that have been starved longest. */
   private void wake(Account account, int cursorsMax) {
     var woken =
         account.starved.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();

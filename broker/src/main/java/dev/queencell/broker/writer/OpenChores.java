@@ -40,7 +40,7 @@ final class OpenChores {
   /** The cursors whose deadlines wait for a later commit, see {@link MessageCursor#overdue}. */
   private final ArrayDeque<MessageCursor> overdue = new ArrayDeque<>();
 
-  /** How many deadlines were handled in the commit of that time. */
+  /** The deadlines that the commit with the time {@link #deadlinesMicros} has handled. */
   private int deadlines;
 
   private long deadlinesMicros;
@@ -71,7 +71,7 @@ final class OpenChores {
         : message.openedAtMicros + STRAGGLER_MICROS;
   }
 
-  /** When retention by age takes the oldest straggler, whose segment it may no longer see. */
+  /** When the oldest straggler expires by age. Retention can't tell: the segment may be gone. */
   private static long copyEnd(MessageCursor cursor) {
     int seconds = cursor.partition.queue.retention.allSeconds();
     var oldest = seconds == 0 ? null : cursor.open.after(-1);
@@ -113,7 +113,7 @@ final class OpenChores {
     overdue.add(cursor);
   }
 
-  /** A cursor that fills the commit lines up last. */
+  /** Handles postponed deadlines. A cursor that fills the commit goes to the back of the line. */
   private void catchUp() {
     long now = delivery.nowMicros();
     while (!overdue.isEmpty() && takesDeadline(now)) {
@@ -123,7 +123,7 @@ final class OpenChores {
       passDeadlines(cursor, now);
       cursor.settle(delivery);
       if (last) {
-        // If the cursor has lined up again, it has asked for the next round itself.
+        // If the cursor was postponed again, postpone() has scheduled the next round.
         return;
       }
     }
@@ -144,7 +144,7 @@ final class OpenChores {
     cursor.place(delivery, message, state, message.leaseId, message.dueMicros);
   }
 
-  /** Does what is due, and begins the read that this needs. */
+  /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */
   void begin(MessageCursor cursor) {
     long now = delivery.nowMicros();
     passDeadlines(cursor, now);
@@ -171,7 +171,7 @@ final class OpenChores {
     }
   }
 
-  /** Reads messages, and acts on those that are still open; one that is gone is closed. */
+  /** Reads messages, runs the chore on those still open, and closes those that were deleted. */
   private void read(
       MessageCursor cursor,
       List<OpenMessage> messages,
@@ -288,14 +288,14 @@ final class OpenChores {
                     frame,
                     sealing.opened(frame.payload()),
                     sealing.openedHeaders(frame.headers())));
-    // A message that was sealed stays sealed in any queue.
+    // An encrypted message stays encrypted in any queue.
     boolean seals = target.options.encryptionEnabled();
     append(target, seals ? item : sealing.stored(item, partition.queue.options));
     delivery.history.deadLettered(partition.queue);
     cursor.close(delivery, message);
   }
 
-  /** A moved message is never a duplicate. */
+  /** Appends a redriven message, without deduplication. */
   private void append(Queue queue, PushItem item) {
     var key = queue.key;
     var partition = delivery.directory.partition(key.tenant(), key.name(), item.partition(), null);

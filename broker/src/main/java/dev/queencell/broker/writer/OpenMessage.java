@@ -27,7 +27,7 @@ final class OpenMessage {
   final long keyHigh;
   final long keyLow;
 
-  /** The time of its segment. */
+  /** The creation time of the message's segment. */
   final long createdAtMicros;
 
   long openedAtMicros;
@@ -41,7 +41,7 @@ final class OpenMessage {
   long firstDeliveredMicros;
   int deliveries;
 
-  /** What counts towards {@code retryLimit}. */
+  /** The failures that count towards {@code retryLimit}. */
   int failures;
 
   /** The size of the copy in a straggler's row; 0 without a copy. */
@@ -55,7 +55,7 @@ final class OpenMessage {
 
   long popNumber;
 
-  /** The messages that the pop took in all; 0 for unknown, -1 after a change of the deadline. */
+  /** The number of messages in the lease; 0 for unknown, -1 after a change of the deadline. */
   int leaseSize;
 
   /** The message has a row. */
@@ -71,7 +71,7 @@ final class OpenMessage {
     this.createdAtMicros = createdAtMicros;
   }
 
-  /** A stored message; one that waits becomes visible with its cursor's next alarm. */
+  /** Loads a message from its row. A waiting message becomes visible by its cursor's alarm. */
   OpenMessage(OpenRow row) {
     this(row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
     boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
@@ -91,7 +91,7 @@ final class OpenMessage {
     return keyHigh == key.high() && keyLow == key.low();
   }
 
-  /** Whether a consumer holds the message; the deadline counts, not the alarm that follows it. */
+  /** Whether the message's lease is live. It ends at its deadline, even before the alarm rings. */
   boolean isHeld(long nowMicros) {
     return state == State.LEASED && dueMicros > nowMicros;
   }

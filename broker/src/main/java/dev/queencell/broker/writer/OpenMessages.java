@@ -52,13 +52,13 @@ final class OpenMessages {
     return order == 0 ? byKey(a, b) : order;
   }
 
-  /** Adds a message, which must be listed next. */
+  /** Adds a message; call {@link #list} for it next. */
   void add(OpenMessage message) {
     byOffset.put(message.offset, message);
     byKey.add(message);
   }
 
-  /** Removes a message that is not listed. */
+  /** Removes a message; call {@link #unlist} for it first. */
   void remove(OpenMessage message) {
     byOffset.remove(message.offset);
     byKey.remove(message);
@@ -80,7 +80,7 @@ final class OpenMessages {
     }
   }
 
-  /** Ends a wait. The message's row says the same by its due time, and needs no change. */
+  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
   void show(OpenMessage waiting) {
     unlist(waiting);
     waiting.state = OpenMessage.State.VISIBLE;
@@ -139,13 +139,13 @@ final class OpenMessages {
     return hidden.isEmpty() ? null : hidden.first();
   }
 
-  /** The first message with a key above an offset, or null. */
+  /** The first message above an offset that has a transaction key, or null. */
   OpenMessage withKey(TransactionKey key, long above) {
     var found = byKey.higher(new OpenMessage(above, key, 0));
     return found != null && found.hasKey(key) ? found : null;
   }
 
-  /** The same among the messages of a lease. */
+  /** The first message of a lease above an offset that has a transaction key, or null. */
   OpenMessage withKey(UUID leaseId, TransactionKey key, long above) {
     var found = leasedAfter(leaseId, key, above);
     return found != null && found.hasKey(key) ? found : null;
@@ -170,7 +170,7 @@ final class OpenMessages {
     return messages;
   }
 
-  /** The delivery of the oldest message. */
+  /** The lease, attempts and retry time of the oldest open message. */
   Head head(long nowMicros, boolean limited) {
     var first = after(-1);
     if (first == null) {
@@ -192,7 +192,7 @@ final class OpenMessages {
         limited);
   }
 
-  /** A copy of what the status of each message follows from. */
+  /** An immutable snapshot from which browsing derives the status of each message. */
   ReadPosition position(String group, long handedOut, long nowMicros) {
     var offsets = new long[size()];
     var heldUntilMicros = new long[offsets.length];

@@ -26,7 +26,7 @@ final class PopRepeat extends WriterWork<Repeated> {
   private final int leaseSeconds;
   private final int withinSeconds;
 
-  /** The messages that had to be read. */
+  /** The segments of the messages that were not in the cache. */
   private final Map<OpenMessage, Segment> read = new HashMap<>();
 
   PopRepeat(UUID tenant, String queueName, UUID leaseId, int leaseSeconds, int withinSeconds) {

@@ -15,7 +15,7 @@ import java.util.List;
  * @param offsets ascending
  */
 record ScatteredRead(Source source, long groupId, List<Long> offsets) {
-  /** Statements of one read, at most twice so many. */
+  /** The most segments that one read returns; each takes one or two statements. */
   static final int MESSAGES_MAX = 64;
 
   static ScatteredRead of(GroupCursor cursor, List<Long> offsets) {
@@ -38,7 +38,7 @@ record ScatteredRead(Source source, long groupId, List<Long> offsets) {
     return found;
   }
 
-  /** The same with a segment of its own for each message. */
+  /** Like {@link #segments}, but with a separate segment for each message. */
   List<Segment> messages(StoredSegments reader, long bytesMax) throws SQLException {
     var found = new ArrayList<Segment>();
     var walk = new Segment.Walk();

@@ -35,7 +35,7 @@ final class SpanAcks implements Acks {
 
   private final DeadLetterFiling poison = new DeadLetterFiling();
 
-  // What was decided last.
+  // The inputs and the result of the latest decision.
   private boolean leased;
   private final long[] offsets;
   private AckRules.Decision decision;
@@ -83,7 +83,7 @@ final class SpanAcks implements Acks {
     return decide(writer, waiter);
   }
 
-  /** Whether the failures so far were those of a message that this call completes. */
+  /** Whether the retry count restarts, because this call completes the message that failed. */
   private boolean countsAnew() {
     boolean completes = false;
     for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {

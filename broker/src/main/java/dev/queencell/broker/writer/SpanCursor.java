@@ -19,7 +19,7 @@ final class SpanCursor extends GroupCursor {
 
   long attemptBase = -1;
 
-  /** What has been counted towards {@code retryLimit} for the batch at the cursor. */
+  /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
   int retries;
 
   /** Leases in a row that expired without an acknowledgement, see {@link LeaseEnd}. */

@@ -54,7 +54,7 @@ public record SqsCalls(WriterCalls calls) {
             .toList();
   }
 
-  /** The time by which messages are stamped. */
+  /** The current time of the clock that stamps messages. */
   public long nowMicros() {
     return calls.term().writer.entries.nowMicros();
   }
@@ -69,7 +69,7 @@ public record SqsCalls(WriterCalls calls) {
     return await(tenant, () -> new SqsNameWork.Create(tenant, name, options, queuesMax));
   }
 
-  /** Changes a queue's options; false when they have changed since it was found, or it is gone. */
+  /** Compare-and-set of a queue's options; false when they have changed or the queue is gone. */
   public boolean change(SqsQueue seen, Change change) {
     return calls.onWriter(
         seen.tenant(),
@@ -142,7 +142,7 @@ public record SqsCalls(WriterCalls calls) {
     return new MessageLeases(calls).hide(queue.tenant(), queue.name(), changes, secondsMax);
   }
 
-  /** The messages of a young lease once more, if none of them was deleted or changed. */
+  /** Returns the messages of a recent lease again, unless one was deleted or changed. */
   public CompletableFuture<Repeated> repeat(
       SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds) {
     return new MessageLeases(calls)
@@ -158,7 +158,7 @@ public record SqsCalls(WriterCalls calls) {
     return Answers.await(calls.start(tenant, term -> term.start(work.get())));
   }
 
-  /** The queue that was found before, on the writer's thread; null when it is gone. */
+  /** The writer's queue for a snapshot; null when the queue is gone. For the writer's thread. */
   static Queue find(Writer writer, SqsQueue seen) {
     var queue = writer.directory.find(seen.tenant(), seen.name());
     return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * beside the writer, and only in partitions that hold both due and delayed messages.
  */
 final class SqsCounts {
-  /** In further partitions all waiting messages count as delayed: the counts are approximate. */
+  /** The most partitions searched; in the others all undelivered messages count as delayed. */
   private static final int SEARCHES_MAX = 64;
 
   private static final long MICROS_PER_SECOND = 1_000_000;
@@ -27,11 +27,11 @@ final class SqsCounts {
   private long inFlight;
   private long delayed;
 
-  /** Offsets of which those written at {@code sinceMicros} or later are delayed. */
+  /** A range of offsets, in which messages written at {@code sinceMicros} or later are delayed. */
   private record Tail(SegmentReader.Source source, long from, long to, long sinceMicros) {}
 
   /**
-   * Takes the counts of now.
+   * Takes the counts that memory has.
    *
    * @param queue null for one that is gone
    */
@@ -79,7 +79,7 @@ final class SqsCounts {
     }
   }
 
-  /** The counts, once the searches have been made on the caller's thread. */
+  /** Searches for the delayed messages on the caller's thread, and returns the counts. */
   Counts finish(WriterCalls calls) {
     long allDelayed = delayed;
     for (var tail : tails) {

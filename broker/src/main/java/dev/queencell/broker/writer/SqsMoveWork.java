@@ -67,7 +67,7 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     finish(writer, passed == moves.size());
   }
 
-  /** Moves a message, and returns the task after that; null when the destination takes none now. */
+  /** Moves a message and returns the updated task; null when the destination refuses it now. */
   private MoveTask move(Writer writer, Queue source, MoveTask task, Move move) {
     var partition = writer.directory.find(tenant, PartitionId.of(move.handle().partitionId()));
     var group = source.groups.get(PopRequest.QUEUE_MODE);
@@ -95,7 +95,7 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     if (SqsSendWork.lacksRoomForGroup(writer, destination, item.partition(), task.groupsMax())) {
       return failed(task, "The plan allows no more message groups (max_message_groups).");
     }
-    // A message that was sealed stays sealed in any queue.
+    // An encrypted message stays encrypted in any queue.
     if (!destination.options.encryptionEnabled()) {
       item = writer.commit.sealing.stored(item, source.options);
     }

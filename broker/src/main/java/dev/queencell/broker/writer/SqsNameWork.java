@@ -30,7 +30,7 @@ abstract sealed class SqsNameWork<T> extends WriterWork<T> {
 
   abstract T decide(Writer writer);
 
-  /** Creates a queue, unless something has its name. */
+  /** Creates a queue, unless another queue or a recent deletion holds the name. */
   static final class Create extends SqsNameWork<Creation> {
     private final QueueOptions options;
     private final int queuesMax;

@@ -81,7 +81,7 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     finish(writer, outcomes);
   }
 
-  /** Whether the writer knows some entries of SQS; if not, the work is processed after a read. */
+  /** Whether the entries are cached; if not, starts their read, after which the work runs again. */
   static boolean knowsEntries(Writer writer, WriterWork<?> work, List<EntryKey> keys) {
     long stored = writer.entries.sums.of(work.tenant, EntryKey.Kind.SQS).entries();
     writer.entries.cache.inferAbsent(work.tenant, keys, stored);

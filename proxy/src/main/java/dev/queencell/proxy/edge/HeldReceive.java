@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 final class HeldReceive {
   private static final long HOLD_MS_MIN = 1_000;
 
-  /** While this part of the listener's connections is held, a hold lasts only a second. */
+  /** Once held receives take a quarter of all connections, further ones are held for a second. */
   private static final int CONNECTION_PARTS = 4;
 
   private final Edge edge;
@@ -48,7 +48,7 @@ final class HeldReceive {
       end(null);
       return;
     }
-    // Taken now: one of the two ends comes after the answer, when the request is recycled.
+    // Read the selector now: the later callback runs after the request has been recycled.
     var selector = exchange.http.selector();
     CompletableFuture.delayedExecutor(leftMs, TimeUnit.MILLISECONDS, selector::later)
         .execute(() -> end(null));
@@ -57,7 +57,7 @@ final class HeldReceive {
     }
   }
 
-  /** Answers with the reason, or without messages if it is null. The first call counts. */
+  /** Answers with the refusal, or without messages if it is null. Later calls do nothing. */
   private void end(HttpProblem reason) {
     if (ended) {
       return;

@@ -23,7 +23,7 @@ import java.time.Instant;
  * <p>Serves one request, one step at a time.
  */
 final class SqsAdmission {
-  /** Begins the name under which the memory of unverified bodies is counted. */
+  /** The prefix of the memory share that counts bodies whose signature is not checked yet. */
   private static final String UNVERIFIED = "unverified ";
 
   private final Edge edge;
@@ -44,7 +44,7 @@ final class SqsAdmission {
     this.reply = new Reply(edge, exchange);
   }
 
-  /** Begins a call without a thread; false, and nothing taken, when it needs one from the start. */
+  /** Starts a call on the selector; false, without any effect, when the call needs a thread. */
   boolean begin() {
     if (http.waitsForGoAhead()
         || !exchange.hasSmallBody()
@@ -93,17 +93,17 @@ final class SqsAdmission {
     }
   }
 
-  /** A receive is spared a refusal for a passing cause, so the action is looked for first. */
+  /** Refuses a call. Reads its action first, because a receive may be held instead. */
   private void refuse(Throwable why, byte[] body) {
     try {
       wire.read(exchange, body == null || !hasTinyBody() ? new byte[0] : body);
     } catch (SqsException e) {
-      // No receive, then.
+      // A call without a readable action is refused like any call that is not a receive.
     }
     reply.refuse(why);
   }
 
-  /** True for a body that anybody may send, as that of every receive is. */
+  /** Whether the body is small enough to be read before authentication, as a receive's is. */
   private boolean hasTinyBody() {
     return exchange.bodyLength >= 0 && exchange.bodyLength <= BodyMemory.UNCOUNTED_BYTES_MAX;
   }

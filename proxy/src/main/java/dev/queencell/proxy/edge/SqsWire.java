@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * The wire of one SQS call. The broker gets the client's body and learns from {@link SqsHeaders}
  * what the signature and the plan say; its answer's headers say what to meter.
  *
- * <p>A receive is never refused for a cause that passes, such as a rate limit or an absent broker:
+ * <p>A receive is never refused for a temporary cause, such as a rate limit or an absent broker:
  * after one refusal a worker of Celery stops consuming for good. It becomes a {@link HeldReceive}.
  *
  * <p>Serves one request, one step at a time.
@@ -57,7 +57,7 @@ final class SqsWire implements Wire {
     key = signer;
   }
 
-  /** False when the key has got another secret since the signature matched. */
+  /** Whether the key still has the secret with which the signature was checked. */
   boolean isSignedBy(KeyView current) {
     return key.sqsSecret().equals(current.sqsSecret());
   }
@@ -77,7 +77,7 @@ final class SqsWire implements Wire {
     exchange.query = SqsCall.withoutSignature(exchange.sentQuery);
   }
 
-  /** Null until it has been read. */
+  /** The call's action; null until it has been read. */
   SqsAction action() {
     return call == null ? null : call.action();
   }
@@ -96,7 +96,7 @@ final class SqsWire implements Wire {
       exchange.waiting = new PopQuery(true, TimeUnit.SECONDS.toMillis(call.waitSeconds()));
     } else if (call.waitSeconds() == SqsCall.QUEUES_WAIT
         && (limits.use().mayPark() || !edge.enforcement.isOn())) {
-      // Most queues have no wait, so without a slot the receive is served without one.
+      // Most queues have no default wait, so a receive that gets no slot becomes a short poll.
       exchange.waiting = new PopQuery(true, TimeUnit.SECONDS.toMillis(SqsCall.WAIT_SECONDS_MAX));
     }
   }
@@ -138,7 +138,7 @@ final class SqsWire implements Wire {
     return receives() ? HeldReceive.holdMs(call) : policy.brokerWaitMs();
   }
 
-  /** An error that is not in the words of SQS is a refusal too, and so is a receive's failure. */
+  /** True for an error in the native format, and for a receive's server error. */
   @Override
   public boolean isRefusal(int status, Headers answer) {
     return !Status.isSuccess(status)
@@ -172,7 +172,7 @@ final class SqsWire implements Wire {
     }
   }
 
-  /** Keeps the native API's cap on queues true, and meters a move task as pushed. */
+  /** Updates the count of queues for their cap, and meters a move task's messages as pushed. */
   private void noteQueues(Exchange exchange, Headers answer) {
     var queues = exchange.limits.use().queues();
     var deleted = answer.get(SqsHeaders.DELETED);

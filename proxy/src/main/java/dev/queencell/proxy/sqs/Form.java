@@ -45,7 +45,7 @@ final class Form {
     return decode(start, Math.min(nameEnd, start + NAME_BYTES_MAX));
   }
 
-  /** The value, from at most so many bytes. */
+  /** The decoded value, from at most {@code bytesMax} bytes. */
   String value(int bytesMax) {
     int from = Math.min(nameEnd + 1, end);
     return decode(from, from + Math.min(end - from, bytesMax));

@@ -141,7 +141,7 @@ public final class Signature {
     return region;
   }
 
-  /** Date, region, service and terminator: all that the signing key depends on but the secret. */
+  /** The credential scope (date, region, service); with the secret it yields the signing key. */
   String scope() {
     return scope;
   }
