@@ -9,6 +9,8 @@ import dev.queencell.http.Json;
 import dev.queencell.http.route.Repeat;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteTable;
+import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.proxy.IsolationCases.Line;
 import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
@@ -22,6 +24,7 @@ import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,17 +33,19 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Every row of the table of routes, at a broker and a proxy with small heaps: read by fifty clients
- * that never take their answers, on the largest items that can be stored, and called with the
- * largest bodies. Both services end at their first {@code OutOfMemoryError}, as in a cell, and a
- * second tenant is served throughout.
+ * Every row of the table of routes, and every action of SQS, at a broker and a proxy with small
+ * heaps: read by fifty clients that never take their answers, on the largest items that can be
+ * stored, and called with the largest bodies. Both services end at their first {@code
+ * OutOfMemoryError}, as in a cell, and a second tenant is served throughout.
  */
 class RouteBoundsIT {
   private static final int MIB = 1 << 20;
@@ -65,6 +70,7 @@ class RouteBoundsIT {
   private static Door atProxy;
   private static Door neighbour;
   private static Things stored;
+  private static SqsRequest.Pair pair;
 
   /** A port, and the headers that name a tenant there. */
   private record Door(int port, String headers, int bodyBytesMax) {
@@ -118,6 +124,10 @@ class RouteBoundsIT {
     atBroker = new Door(brokerPort, named, Integer.MAX_VALUE);
     stored = storeLargestItems();
     atProxy = Door.atProxy(portOf(proxy), heavy);
+    var keys = atProxy.done("POST", "/api/v1/sqs/credentials", "");
+    pair =
+        new SqsRequest.Pair(
+            keys.get("access_key_id").asString(), keys.get("secret_access_key").asString());
     neighbour = Door.atProxy(atProxy.port, bench.state.tenant("bench"));
   }
 
@@ -226,20 +236,74 @@ class RouteBoundsIT {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void noServiceEndsUnderTheLargestBodiesOfAnSqsAction(SqsAction action) throws Exception {
+    int room = SqsProtocol.BODY_BYTES_MAX - 100;
+    var name = action.wireName();
+    var requests =
+        List.of(
+            SqsRequest.json(
+                name, "{'QueueUrl':'none','Entries':[%s{}]}".formatted("{},".repeat(room / 3))),
+            SqsRequest.form(
+                "Action=%s&QueueUrl=none&MessageBody=%s".formatted(name, "%3C".repeat(room / 3))));
+    var sockets = new ArrayList<Socket>();
+    for (var request : requests) {
+      sockets.add(sendSigned(request));
+    }
+    for (var socket : sockets) {
+      try (socket) {
+        int status = status(socket);
+        assertTrue(status == 200 || status == 400, () -> name + " was answered " + status);
+      }
+    }
+    neighbourIsServed();
+  }
+
+  /** In XML each character of these bodies takes four. */
+  @Test
+  void noServiceEndsWhenTheLargestSqsMessagesAreReceivedAndNotRead() throws Exception {
+    var calls = new ArrayList<SqsRequest>();
+    calls.add(SqsRequest.json("CreateQueue", "{'QueueName':'large'}"));
+    var send = "{'QueueUrl':'large','MessageBody':'%s'}".formatted("<".repeat(MIB));
+    calls.addAll(Collections.nCopies(10, SqsRequest.json("SendMessage", send)));
+    for (var call : calls) {
+      try (var socket = sendSigned(call)) {
+        assertEquals(200, status(socket));
+      }
+    }
+    var receive = "Action=ReceiveMessage&QueueUrl=large&MaxNumberOfMessages=10&VisibilityTimeout=0";
+    leaveUnread(receive, () -> sendSigned(SqsRequest.form(receive)));
+    neighbourIsServed();
+  }
+
+  private static Socket sendSigned(SqsRequest request) throws IOException {
+    var door = new Door(atProxy.port, request.headerLines(pair), SqsProtocol.BODY_BYTES_MAX);
+    return door.send("POST", "/", request.body());
+  }
+
   private static String lastLines(JavaProcess service) {
     var lines = service.output();
     return String.join("\n", lines.subList(Math.max(0, lines.size() - 10), lines.size()));
   }
 
-  private static void leaveAnswersUnread(Door door, Route route, Line line) throws IOException {
+  private static void leaveAnswersUnread(Door door, Route route, Line line) throws Exception {
+    leaveUnread(
+        line.toString(),
+        () -> {
+          // Each pop is the first one of its group, so that all get the same messages.
+          var things = route.pops() ? stored.withGroup(UUID.randomUUID().toString()) : stored;
+          var body = line.body(things) == null ? "" : line.body(things);
+          var target = LargestCalls.target(route, line, things);
+          return door.send(route.method(), target, body.getBytes(UTF_8));
+        });
+  }
+
+  private static void leaveUnread(String what, Callable<Socket> call) throws Exception {
     var readers = new ArrayList<Socket>();
     try {
       for (int i = 0; i < READERS; i++) {
-        // Each pop is the first one of its group, so that all get the same messages.
-        var things = route.pops() ? stored.withGroup(UUID.randomUUID().toString()) : stored;
-        var body = line.body(things) == null ? "" : line.body(things);
-        var target = LargestCalls.target(route, line, things);
-        readers.add(door.send(route.method(), target, body.getBytes(UTF_8)));
+        readers.add(call.call());
       }
       Await.until("a reader is answered", () -> answered(readers) > 0);
       for (int calm = 0; calm < CALM_CALLS && answered(readers) < READERS; ) {
@@ -249,7 +313,7 @@ class RouteBoundsIT {
       }
       for (var reader : readers) {
         if (isAnswered(reader)) {
-          assertNotEquals(500, status(reader), line::toString);
+          assertNotEquals(500, status(reader), what);
         }
       }
     } finally {

@@ -118,6 +118,27 @@ final class SqsRequest {
   }
 
   EdgeClient.Call signed(EdgeClient client, Pair pair) {
+    var sent = sign(pair);
+    var query = sent.encodedQueryParameters().map(text -> "?" + text).orElse("");
+    var call = client.call(sent.method().name(), sent.encodedPath() + query);
+    sent.forEachHeader((name, values) -> values.forEach(value -> call.header(name, value)));
+    return chunked ? call.chunked(body) : call.body(sentBody.apply(body).getBytes(UTF_8));
+  }
+
+  /** The signed headers, each as a line with its end. */
+  String headerLines(Pair pair) {
+    var lines = new StringBuilder();
+    sign(pair)
+        .forEachHeader(
+            (name, values) -> lines.append(name + ": " + String.join(",", values) + "\r\n"));
+    return lines.toString();
+  }
+
+  byte[] body() {
+    return body.getBytes(UTF_8);
+  }
+
+  private SdkHttpRequest sign(Pair pair) {
     var signing =
         SignRequest.builder(AwsCredentialsIdentity.create(pair.id(), pair.secret()))
             .request(request.build())
@@ -133,11 +154,7 @@ final class SqsRequest {
     }
     var changed = AwsV4HttpSigner.create().sign(signing.build()).request().toBuilder();
     afterSigning.accept(changed);
-    var sent = changed.build();
-    var query = sent.encodedQueryParameters().map(text -> "?" + text).orElse("");
-    var call = client.call(sent.method().name(), sent.encodedPath() + query);
-    sent.forEachHeader((name, values) -> values.forEach(value -> call.header(name, value)));
-    return chunked ? call.chunked(body) : call.body(sentBody.apply(body).getBytes(UTF_8));
+    return changed.build();
   }
 
   static void assertServed(EdgeClient.Answer answer) {
