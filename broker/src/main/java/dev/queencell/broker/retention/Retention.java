@@ -180,12 +180,14 @@ public final class Retention implements Runnable {
 
   /**
    * Works on what is gone and rests for as long, so that those who are served come first; false
-   * when nothing is left. The rest is a real sleep, so the work is measured in real time too.
+   * when nothing is left. A rest lasts a second at most, also after a leap of the clock.
    */
   private boolean inSteps(Step step) throws SQLException, InterruptedException {
-    long begin = System.nanoTime();
-    for (long start = begin; start - begin < RECLAIM_NANOS; start = System.nanoTime()) {
-      if (!step.take() || term.awaitEnd((System.nanoTime() - start) / 1_000_000)) {
+    var clock = term.clock;
+    long begin = clock.nanoTime();
+    for (long start = begin; start - begin < RECLAIM_NANOS; start = clock.nanoTime()) {
+      if (!step.take()
+          || term.awaitEnd(Math.min(clock.nanoTime() - start, RECLAIM_NANOS) / 1_000_000)) {
         return false;
       }
     }
