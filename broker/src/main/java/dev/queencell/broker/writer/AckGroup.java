@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 
@@ -98,9 +99,9 @@ final class AckGroup {
     if (found == null) {
       return refused(AckOutcome.CONSUMER_NOT_FOUND);
     }
-    if (found != cursor) {
+    if (!Objects.equals(found, cursor)) {
       cursor = found;
-      acks = found.acks(this);
+      acks = Acks.of(found, this);
       lookedUp = null;
     } else if (lookedUp != null && cursor.passed() < lookedUp.committed) {
       // The cursor was moved back: what was below it may be above now.

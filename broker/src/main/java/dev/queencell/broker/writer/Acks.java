@@ -5,6 +5,12 @@ import dev.queencell.broker.rule.AckRules.Verdict;
 
 /** The decision on an {@link AckGroup}, by the rules of its cursor's mode of delivery. */
 sealed interface Acks permits SpanAcks, MessageAcks {
+  static Acks of(GroupCursor cursor, AckGroup request) {
+    return cursor instanceof MessageCursor perMessage
+        ? new MessageAcks(perMessage, request)
+        : new SpanAcks((SpanCursor) cursor, request);
+  }
+
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
   AckGroup.Step prepare(Writer writer, WriterWork<?> waiter);
 

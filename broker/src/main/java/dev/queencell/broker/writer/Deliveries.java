@@ -2,13 +2,14 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 
 /**
  * Decides when a partition is ready for a group, and when its delivery is suspended. Nothing polls:
  * a push, an acknowledgement, an expired lease or a finished read makes a partition ready, and the
- * next pass of {@link PopMatch} hands it out. This class also holds the other parts of delivery.
+ * next pass of {@link PopMatch} hands it out. This class also holds what the cursors work with.
  * Used by the writer's thread.
  */
 final class Deliveries {
@@ -17,12 +18,18 @@ final class Deliveries {
    */
   static final int WINDOW_MESSAGES = 100;
 
+  /** Hears where a waiting pop may find messages now. */
+  interface Listener {
+    void touched(Group group);
+
+    void appended(Queue queue);
+  }
+
+  /** Is set once, by {@link Consumers}. */
+  Listener listener;
+
   final Leases leases = new Leases(this);
-  final PopWaits pops = new PopWaits(this);
-  final PopDiscovery discovery = new PopDiscovery(this);
   final RecentErrors errors = new RecentErrors();
-  final PopMatch match;
-  final RoomWaits rooms = new RoomWaits(this);
   final OpenBudget budget = new OpenBudget(this, Runtime.getRuntime().maxMemory());
   final OpenChores chores;
   final TenantShares answers;
@@ -55,7 +62,17 @@ final class Deliveries {
     this.history = history;
     this.counters = counters;
     this.answers = config.shares().answers;
-    this.match = new PopMatch(this, config.pace().pollHoldMs());
+  }
+
+  /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
+  GroupCursor addCursor(Group group, Partition partition, long committed) {
+    return partition.addCursor(
+        switch (partition.queue.options.delivery()) {
+          case QueueOptions.DELIVERY_SHARED -> new SharedCursor(this, group, partition, committed);
+          case QueueOptions.DELIVERY_ORDERED ->
+              new OrderedCursor(this, group, partition, committed);
+          default -> new SpanCursor(this, group, partition, committed);
+        });
   }
 
   /** The time of the open commit, by which open messages fall due. */
@@ -72,7 +89,7 @@ final class Deliveries {
   /** Takes a stored open message into the memory of its cursor. */
   void load(GroupCursor cursor, OpenRow row) {
     if (cursor instanceof MessageCursor messages) {
-      messages.load(this, row, messageClock.now());
+      messages.load(row, messageClock.now());
     }
   }
 
@@ -97,7 +114,7 @@ final class Deliveries {
         ready(cursor);
       }
     }
-    discovery.mark(partition.queue);
+    listener.appended(partition.queue);
   }
 
   /** Puts a cursor into its group's ready list, if it has anything to deliver. */
@@ -115,8 +132,7 @@ final class Deliveries {
 
   /** Marks a group for the next match of ready partitions and parked pops. */
   void touch(Group group) {
-    match.touched.add(group);
-    discovery.mark(group);
+    listener.touched(group);
   }
 
   /** Suspends delivery from a partition until a deadline. */
@@ -152,7 +168,7 @@ final class Deliveries {
     reader.drop(cursor);
     cursor.skipTo = 0;
     cursor.moves++;
-    cursor.reset(this, committed, sinceMicros);
+    cursor.reset(committed, sinceMicros);
     commit.dirty(cursor);
   }
 
@@ -187,10 +203,5 @@ final class Deliveries {
     }
     group.markAllPinned();
     touch(group);
-  }
-
-  /** Pops that wait for room for their answer; asked from anywhere. */
-  int popsWithoutRoom() {
-    return rooms.count;
   }
 }

@@ -195,7 +195,7 @@ public record GroupCalls(WriterCalls calls) {
         long committed = start.getValue() - 1;
         ended += cursor == null ? 0 : cursor.openCount();
         writer.delivery.move(
-            cursor == null ? partition.addCursor(group, committed) : cursor,
+            cursor == null ? writer.delivery.addCursor(group, partition, committed) : cursor,
             committed,
             sinceMicros);
         moved++;
@@ -231,12 +231,12 @@ public record GroupCalls(WriterCalls calls) {
 
   private static int delete(Writer writer, Group group, boolean deleteMetadata) {
     for (var pop : group.waiting()) {
-      writer.delivery.pops.leave(pop);
+      writer.consumers.pops.leave(pop);
       pop.endEmpty();
     }
     var cursors = GroupStates.cursors(group);
     for (var cursor : cursors) {
-      cursor.discard(writer.delivery);
+      cursor.discard();
       cursor.partition.removeCursor(cursor);
       // What only this group had not completed is wanted by nobody.
       writer.retention.completed(cursor.partition);

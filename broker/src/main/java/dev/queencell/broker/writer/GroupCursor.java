@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Segment;
 import java.util.List;
@@ -11,10 +10,11 @@ import java.util.UUID;
 
 /**
  * How far a group has come in a partition, and who holds which messages. Each mode of delivery is
- * one subclass, which {@link #of} chooses; the rest of the writer knows only this interface.
- * Touched by the writer's thread only.
+ * one subclass, which {@link Deliveries#addCursor} chooses, with its {@link PopClaims.Offer} and
+ * its {@link Acks}; the rest of the writer knows only this interface. Touched by the writer's
+ * thread only.
  */
-abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
+abstract class GroupCursor {
   final Group group;
   final Partition partition;
 
@@ -69,14 +69,6 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
 
   /** How many spans or messages a renewal has found alive, and the time left to the first. */
   record Renewal(int count, long earliestNanos) {}
-
-  static GroupCursor of(Group group, Partition partition, long committed) {
-    return switch (partition.queue.options.delivery()) {
-      case QueueOptions.DELIVERY_SHARED -> new SharedCursor(group, partition, committed);
-      case QueueOptions.DELIVERY_ORDERED -> new OrderedCursor(group, partition, committed);
-      default -> new SpanCursor(group, partition, committed);
-    };
-  }
 
   GroupCursor(Group group, Partition partition, long committed) {
     this.group = group;
@@ -193,32 +185,27 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   /** Whether nothing would be lost with the cursor of an empty partition. */
   abstract boolean isIdle(long nowMicros);
 
-  abstract Head head(Deliveries delivery);
+  abstract Head head();
 
   /** What the status of each message follows from. */
-  abstract ReadPosition position(Deliveries delivery);
+  abstract ReadPosition position();
 
   // Consumers.
 
-  /** Offers a pop the next messages, or begins a read or a suspension. The cursor is not held. */
-  abstract void offerNext(PopClaims claims);
-
-  abstract Acks acks(AckGroup request);
-
   /** Extends the deadlines of a lease; never shortens them. */
-  abstract Renewal renew(Deliveries delivery, UUID leaseId, int seconds);
+  abstract Renewal renew(UUID leaseId, int seconds);
 
   /**
    * Ends a lease whose answer never reached its consumer, so that no attempt is counted.
    *
    * @param popNumber the number of the pop, since pops may share a lease id; 0 for any pop
    */
-  abstract void giveBack(Deliveries delivery, UUID leaseId, long popNumber);
+  abstract void giveBack(UUID leaseId, long popNumber);
 
   // People and retention.
 
   /** Ends a lease, or any for null, without counting a failure; false when there is none. */
-  abstract boolean endLease(Deliveries delivery, UUID leaseId);
+  abstract boolean endLease(UUID leaseId);
 
   /** Whether a person may make a message a dead letter. */
   abstract boolean mayGiveUp(long offset);
@@ -227,16 +214,16 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   abstract int failuresOf(long offset);
 
   /** Completes such a message. */
-  abstract void giveUp(Deliveries delivery, long offset);
+  abstract void giveUp(long offset);
 
   /** Ends all leases and counts, and starts behind an offset; see {@link Deliveries#move}. */
-  abstract void reset(Deliveries delivery, long newCommitted, long sinceMicros);
+  abstract void reset(long newCommitted, long sinceMicros);
 
   /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */
-  abstract void reconsider(Deliveries delivery);
+  abstract void reconsider();
 
   /** Lets go of leases and alarms, and writes nothing: the group or the queue is deleted. */
-  abstract void discard(Deliveries delivery);
+  abstract void discard();
 
   // Rows.
 
@@ -246,5 +233,5 @@ abstract sealed class GroupCursor permits SpanCursor, MessageCursor {
   abstract void write(Commit rows, long nanoTime);
 
   /** Takes on what the stored row says beside offset and revision. */
-  abstract void load(Deliveries delivery, CursorRow row);
+  abstract void load(CursorRow row);
 }

@@ -58,19 +58,20 @@ final class GroupStart {
   }
 
   /** Gives a group a cursor on each partition where it has none; returns the new ones. */
-  private static List<GroupCursor> addCursors(Group group, boolean atBeginning) {
+  private static List<GroupCursor> addCursors(
+      Deliveries delivery, Group group, boolean atBeginning) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
       if (partition.cursor(group) == null) {
         long nextWanted = atBeginning ? partition.firstOffset : partition.nextOffset;
-        placed.add(partition.addCursor(group, nextWanted - 1));
+        placed.add(delivery.addCursor(group, partition, nextWanted - 1));
       }
     }
     return placed;
   }
 
   private static void placeAll(Deliveries delivery, Group group) {
-    var placed = addCursors(group, group.mode.equals(ALL));
+    var placed = addCursors(delivery, group, group.mode.equals(ALL));
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(cursor -> write(delivery, cursor));
       delivery.commit.rows().groups.add(group.toRow());
@@ -122,7 +123,7 @@ final class GroupStart {
   /** Places the cursors by the subscription's instant, once that has been read. */
   private static void placeSince(Deliveries delivery, Group group) {
     int seeding = begin(group);
-    addCursors(group, false);
+    addCursors(delivery, group, false);
     long sinceMicros = group.subscribedFromMicros;
     delivery.reader.read(
         group.queue.key.tenant(),
@@ -154,14 +155,14 @@ final class GroupStart {
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from);
     } else if (!group.isQueueMode() && request.fromNew()) {
-      write(delivery, partition.addCursor(group, partition.nextOffset - 1));
+      write(delivery, delivery.addCursor(group, partition, partition.nextOffset - 1));
       return;
     }
     if (sinceMicros <= 0) {
-      write(delivery, partition.addCursor(group, partition.firstOffset - 1));
+      write(delivery, delivery.addCursor(group, partition, partition.firstOffset - 1));
       return;
     }
-    var cursor = partition.addCursor(group, partition.nextOffset - 1);
+    var cursor = delivery.addCursor(group, partition, partition.nextOffset - 1);
     cursor.beginFetch();
     delivery.reader.startSince(
         partition,
@@ -180,11 +181,11 @@ final class GroupStart {
   static GroupCursor placeNew(Deliveries delivery, Group group, Partition partition) {
     if (group.registered && delivery.commit.createdAtMicros() < group.subscribedFromMicros) {
       // The subscription begins in the future, so the group skips this partition's messages.
-      var cursor = partition.addCursor(group, partition.nextOffset - 1);
+      var cursor = delivery.addCursor(group, partition, partition.nextOffset - 1);
       delivery.commit.dirty(cursor);
       return cursor;
     }
-    return partition.addCursor(group, partition.firstOffset - 1);
+    return delivery.addCursor(group, partition, partition.firstOffset - 1);
   }
 
   /** Changes the instant from which a group subscribes; moves no cursor. */

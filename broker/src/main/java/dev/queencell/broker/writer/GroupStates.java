@@ -53,7 +53,7 @@ record GroupStates(Writer writer) {
         group.queue.options,
         instant(writer.commit.createdAtMicros()),
         subscription,
-        group.waiting().size() + writer.delivery.discovery.waitingFor(group),
+        group.waiting().size() + writer.consumers.discovery.waitingFor(group),
         group.lastPopMicros == 0 ? null : instant(group.lastPopMicros),
         group.lastAckMicros == 0 ? null : instant(group.lastAckMicros),
         cursors.stream().map(this::of).toList());
@@ -61,7 +61,7 @@ record GroupStates(Writer writer) {
 
   private GroupState.Cursor of(GroupCursor cursor) {
     var partition = cursor.partition;
-    var head = cursor.head(writer.delivery);
+    var head = cursor.head();
     long completed = cursor.passed() + 1 - cursor.openCount();
     return new GroupState.Cursor(
         partition.name,
@@ -199,7 +199,7 @@ record GroupStates(Writer writer) {
   private List<GroupCursor> judged(Group group) {
     return cursors(group).stream()
         .filter(GroupCursor::hasPending)
-        .sorted(Comparator.comparingInt(cursor -> -cursor.head(writer.delivery).attempts()))
+        .sorted(Comparator.comparingInt(cursor -> -cursor.head().attempts()))
         .limit(CURSORS_JUDGED_MAX)
         .toList();
   }

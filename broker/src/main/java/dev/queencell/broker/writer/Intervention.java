@@ -61,7 +61,7 @@ abstract class Intervention extends WriterWork<Outcome> {
         boolean failed = failure != null && failure.offset() == offset;
         var error = failed ? cause + ": " + failure.text() : cause;
         filing.file(writer.delivery, cursor, offset, error, cursor.failuresOf(offset));
-        cursor.giveUp(writer.delivery, offset);
+        cursor.giveUp(offset);
         finish(writer, Outcome.DONE);
       } else {
         finish(writer, Outcome.NOT_FIRST);
@@ -79,7 +79,7 @@ abstract class Intervention extends WriterWork<Outcome> {
 
     @Override
     void actOn(Writer writer, GroupCursor cursor) {
-      finish(writer, cursor.endLease(writer.delivery, leaseId) ? Outcome.DONE : Outcome.NOT_LEASED);
+      finish(writer, cursor.endLease(leaseId) ? Outcome.DONE : Outcome.NOT_LEASED);
     }
   }
 }

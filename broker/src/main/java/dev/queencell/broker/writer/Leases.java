@@ -101,7 +101,7 @@ final class Leases {
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
     for (var cursor : held(tenant, leaseId)) {
-      var renewal = cursor.renew(delivery, leaseId, seconds);
+      var renewal = cursor.renew(leaseId, seconds);
       renewed += renewal.count();
       earliest = Math.min(earliest, renewal.earliestNanos());
     }
@@ -113,21 +113,21 @@ final class Leases {
   void drop(Queue queue) {
     for (var partition : queue.partitions.values()) {
       for (var cursor : partition.cursors()) {
-        cursor.discard(delivery);
+        cursor.discard();
       }
     }
   }
 
   /** Releases what was leased to a pop whose answer never reached its consumer. */
   void giveBack(PopWork pop, UUID leaseId) {
-    held(pop.tenant, leaseId).forEach(cursor -> cursor.giveBack(delivery, leaseId, pop.number));
+    held(pop.tenant, leaseId).forEach(cursor -> cursor.giveBack(leaseId, pop.number));
   }
 
   /** Releases the leases of an id that a pop repeats: the first answer was lost. */
   void releaseRepeated(PopWork pop) {
     for (var cursor : held(pop.tenant, pop.request.leaseId())) {
       if (cursor.group.name.equals(pop.request.group())) {
-        cursor.giveBack(delivery, pop.request.leaseId(), 0);
+        cursor.giveBack(pop.request.leaseId(), 0);
       }
     }
   }

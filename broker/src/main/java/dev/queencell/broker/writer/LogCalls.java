@@ -79,9 +79,7 @@ public record LogCalls(WriterCalls calls) {
         tenant,
         writer ->
             Optional.ofNullable(writer.directory.find(tenant, id))
-                .map(
-                    found ->
-                        new PartitionState.WithReaders(stateOf(found), readersOf(writer, found))));
+                .map(found -> new PartitionState.WithReaders(stateOf(found), readersOf(found))));
   }
 
   /** Whether a tenant has a partition. */
@@ -98,7 +96,7 @@ public record LogCalls(WriterCalls calls) {
           for (var id : ids) {
             var partition = writer.directory.find(tenant, id);
             if (partition != null) {
-              readers.computeIfAbsent(partition.id, _ -> readersOf(writer, partition));
+              readers.computeIfAbsent(partition.id, _ -> readersOf(partition));
             }
           }
           return readers;
@@ -119,8 +117,8 @@ public record LogCalls(WriterCalls calls) {
         partition.nextOffset);
   }
 
-  private static Readers readersOf(Writer writer, Partition partition) {
-    var positions = Stream.of(partition.cursors()).map(cursor -> cursor.position(writer.delivery));
+  private static Readers readersOf(Partition partition) {
+    var positions = Stream.of(partition.cursors()).map(cursor -> cursor.position());
     return new Readers(Readers.Mode.of(partition.queue.groups.keySet()), positions.toList());
   }
 

@@ -284,14 +284,14 @@ final class MessageAcks implements Acks {
     deciding.forEach(
         (message, index) -> {
           if (status(index) == AckStatus.COMPLETED) {
-            cursor.close(delivery, message);
+            cursor.close(message);
           } else if (verdicts[index] == Verdict.DONE) {
             fail(delivery, message, items.get(index).error());
           }
         });
     cursor.group.lastAckMicros = delivery.nowMicros();
     delivery.commit.serves(cursor.group);
-    cursor.settle(delivery);
+    cursor.settle();
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
       boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
@@ -311,14 +311,14 @@ final class MessageAcks implements Acks {
       DeadLetterFiling.file(delivery, cursor, letters.get(offset), offset, cause, message.failures);
     }
     if (decision.committed() == offset) {
-      cursor.close(delivery, message);
+      cursor.close(message);
       return;
     }
     long delayMicros = queue.options.retryDelayMs(message.deliveries) * 1_000;
     message.failures = decision.retries();
     message.unanswered = 0;
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
-    cursor.place(delivery, message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
+    cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
     if (error != null) {
       delivery.errors.add(cursor, offset, error, now);
     }

@@ -49,8 +49,11 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   private Alarms.Alarm<Runnable> alarm;
   private long alarmMicros;
 
-  MessageCursor(Group group, Partition partition, long committed) {
+  private final Deliveries delivery;
+
+  MessageCursor(Deliveries delivery, Group group, Partition partition, long committed) {
     super(group, partition, committed);
+    this.delivery = delivery;
   }
 
   /** The open messages that a pop may take now, in the order of their delivery. */
@@ -138,7 +141,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
-  int rateRoom(Deliveries delivery) {
+  int rateRoom() {
     int limit = partition.queue.options.partitionRate();
     if (limit == 0) {
       return Integer.MAX_VALUE;
@@ -164,82 +167,72 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     return partition.queue.options.partitionRateSeconds() * MICROS;
   }
 
-  @Override
-  void offerNext(PopClaims claims) {
-    new MessageOffer(this, claims).offerNext();
-  }
-
-  @Override
-  Acks acks(AckGroup request) {
-    return new MessageAcks(this, request);
-  }
-
   /** Opens a new message, whose state, lease and due time are set. */
-  void add(Deliveries delivery, OpenMessage message) {
+  void add(OpenMessage message) {
     message.openedAtMicros = delivery.nowMicros();
-    keep(delivery, message);
-    changed(delivery, message);
+    keep(message);
+    changed(message);
   }
 
-  private void keep(Deliveries delivery, OpenMessage message) {
+  private void keep(OpenMessage message) {
     if (open.size() == 0) {
       open = new OpenMessages();
     }
     open.add(message);
-    list(delivery, message);
+    list(message);
     delivery.budget.opened(this);
     partition.queue.copyBytes += message.copyBytes;
   }
 
   /** Gives an open message another state, lease or due time. */
-  void place(Deliveries delivery, OpenMessage message, State state, UUID leaseId, long dueMicros) {
-    unlist(delivery, message);
+  void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    unlist(message);
     message.state = state;
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
-    list(delivery, message);
-    changed(delivery, message);
+    list(message);
+    changed(message);
   }
 
   /** Completes an open message. */
-  void close(Deliveries delivery, OpenMessage message) {
-    forget(delivery, message);
-    changed(delivery, message);
+  void close(OpenMessage message) {
+    forget(message);
+    changed(message);
   }
 
   /** Completes the message at an offset and settles; false when that message is not open. */
-  boolean complete(Deliveries delivery, long offset) {
+  boolean complete(long offset) {
     var message = open.at(offset);
     if (message != null) {
-      close(delivery, message);
-      settle(delivery);
+      close(message);
+      settle();
     }
     return message != null;
   }
 
-  private void forget(Deliveries delivery, OpenMessage message) {
-    unlist(delivery, message);
+  private void forget(OpenMessage message) {
+    unlist(message);
     open.remove(message);
     message.state = State.CLOSED;
     delivery.budget.closed(this);
     partition.queue.copyBytes -= message.copyBytes;
   }
 
-  private void list(Deliveries delivery, OpenMessage message) {
+  private void list(OpenMessage message) {
     if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
       delivery.leases.add(message.leaseId, this);
     }
     open.list(message);
   }
 
-  private void unlist(Deliveries delivery, OpenMessage message) {
+  private void unlist(OpenMessage message) {
     open.unlist(message);
     if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
       delivery.leases.remove(message.leaseId, this);
     }
   }
 
-  private void changed(Deliveries delivery, OpenMessage message) {
+  private void changed(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
       delivery.commit.dirty(this);
@@ -251,7 +244,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   /** After open messages have changed: advances the committed offset, sets alarm and readiness. */
-  void settle(Deliveries delivery) {
+  void settle() {
     advance();
     var nextDue = overdue ? null : open.nextDue();
     long at = Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, OpenChores.due(this));
@@ -259,7 +252,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
       cancelAlarm();
       alarmMicros = at;
-      alarm = delivery.alarms.at(delivery.nanosAt(at), () -> ring(delivery));
+      alarm = delivery.alarms.at(delivery.nanosAt(at), () -> ring());
     }
     if (open.size() == 0) {
       open = OpenMessages.NONE;
@@ -274,15 +267,15 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     }
   }
 
-  private void ring(Deliveries delivery) {
+  private void ring() {
     alarm = null;
     headDueMicros = headDueMicros <= delivery.nowMicros() ? 0 : headDueMicros;
     delivery.chores.begin(this);
-    settle(delivery);
+    settle();
   }
 
   @Override
-  Renewal renew(Deliveries delivery, UUID leaseId, int seconds) {
+  Renewal renew(UUID leaseId, int seconds) {
     long now = delivery.nowMicros();
     long wished = now + seconds * MICROS;
     int renewed = 0;
@@ -290,7 +283,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     for (var message : open.of(leaseId)) {
       if (message.isHeld(now)) {
         if (wished > message.dueMicros) {
-          place(delivery, message, State.LEASED, leaseId, wished);
+          place(message, State.LEASED, leaseId, wished);
         }
         renewed++;
         earliest = Math.min(earliest, (message.dueMicros - now) * 1_000);
@@ -300,21 +293,21 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   @Override
-  void giveBack(Deliveries delivery, UUID leaseId, long popNumber) {
+  void giveBack(UUID leaseId, long popNumber) {
     for (var message : open.of(leaseId)) {
       if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
         message.deliveries = Math.max(0, message.deliveries - 1);
-        place(delivery, message, State.VISIBLE, null, 0);
+        place(message, State.VISIBLE, null, 0);
       }
     }
-    settle(delivery);
+    settle();
   }
 
   @Override
-  boolean endLease(Deliveries delivery, UUID leaseId) {
+  boolean endLease(UUID leaseId) {
     var leased = open.of(leaseId);
-    leased.forEach(message -> place(delivery, message, State.VISIBLE, null, 0));
-    settle(delivery);
+    leased.forEach(message -> place(message, State.VISIBLE, null, 0));
+    settle();
     return !leased.isEmpty();
   }
 
@@ -329,55 +322,55 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   @Override
-  void giveUp(Deliveries delivery, long offset) {
-    if (!complete(delivery, offset)) {
+  void giveUp(long offset) {
+    if (!complete(offset)) {
       headDueMicros = 0;
       pass(offset);
       delivery.commit.dirty(this);
-      settle(delivery);
+      settle();
     }
   }
 
   /** Closes all open messages, but redelivers the stragglers in range whose segments are gone. */
   @Override
-  void reset(Deliveries delivery, long newCommitted, long sinceMicros) {
+  void reset(long newCommitted, long sinceMicros) {
     for (var message : List.copyOf(open.all())) {
       if (message.offset < partition.firstOffset && message.createdAtMicros >= sinceMicros) {
         message.deliveries = 0;
         message.failures = 0;
         message.unanswered = 0;
-        place(delivery, message, State.VISIBLE, null, 0);
+        place(message, State.VISIBLE, null, 0);
       } else {
-        close(delivery, message);
+        close(message);
       }
     }
     committed = Math.max(newCommitted, partition.firstOffset - 1);
     handedOut = committed;
     headDueMicros = 0;
-    settle(delivery);
+    settle();
   }
 
   @Override
-  void discard(Deliveries delivery) {
+  void discard() {
     gone = true;
     delivery.budget.unstarve(this);
-    List.copyOf(open.all()).forEach(message -> forget(delivery, message));
+    List.copyOf(open.all()).forEach(message -> forget(message));
     cancelAlarm();
   }
 
   @Override
-  public void reconsider(Deliveries delivery) {
+  public void reconsider() {
     var message = open.after(committed);
     while (message != null && message.offset < partition.firstOffset) {
-      close(delivery, message);
+      close(message);
       message = open.after(message.offset);
     }
     headDueMicros = 0;
-    settle(delivery);
+    settle();
   }
 
   @Override
-  Head head(Deliveries delivery) {
+  Head head() {
     int rate = partition.queue.options.partitionRate();
     boolean usedUp = rate > 0 && log.room(delivery.nowMicros(), rate, rateWindowMicros()) == 0;
     boolean limited = pending() > processing() && (starved || usedUp || concurrencyRoom() == 0);
@@ -385,7 +378,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   @Override
-  ReadPosition position(Deliveries delivery) {
+  ReadPosition position() {
     return open.position(group.name, passed(), delivery.nowMicros());
   }
 
@@ -414,12 +407,12 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   @Override
-  public void load(Deliveries delivery, CursorRow row) {
+  public void load(CursorRow row) {
     handedOut = row.leaseEnd();
   }
 
   /** Loads an open message; its deadline is capped, in case the wall clock has gone back. */
-  void load(Deliveries delivery, OpenRow row, long nowMicros) {
+  void load(OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);
     if (message.state == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
@@ -428,7 +421,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
       // An unleased row that still has a lease id was written when that lease expired.
       message.state = State.VISIBLE;
     }
-    keep(delivery, message);
+    keep(message);
   }
 
   void load(RateRow row, long nowMicros) {

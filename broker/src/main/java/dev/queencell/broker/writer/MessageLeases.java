@@ -81,7 +81,7 @@ record MessageLeases(WriterCalls calls) {
         if (message != null) {
           cursor.group.lastAckMicros = writer.delivery.nowMicros();
           writer.commit.serves(cursor.group);
-          cursor.settle(writer.delivery);
+          cursor.settle();
         }
       }
       finish(writer, List.of(outcomes));
@@ -127,7 +127,7 @@ record MessageLeases(WriterCalls calls) {
         return HandleOutcome.EXPIRED;
       }
       delivery.counters.ackMessages.increment();
-      cursor.close(delivery, message);
+      cursor.close(message);
       return HandleOutcome.DONE;
     }
   }
@@ -161,7 +161,7 @@ record MessageLeases(WriterCalls calls) {
       }
       message.leaseSize = -1;
       var state = seconds == 0 ? State.VISIBLE : State.LEASED;
-      cursor.place(delivery, message, state, message.leaseId, due);
+      cursor.place(message, state, message.leaseId, due);
       return HandleOutcome.DONE;
     }
   }

@@ -71,19 +71,19 @@ final class MessageOffer implements PopClaims.Offer {
     if (cursor.concurrencyRoom() == 0 || !cursor.hasPending()) {
       return;
     }
-    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom(delivery)));
+    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom()));
     if (left == 0 || delivery.chores.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
     var end = addReturned();
-    tooOld.forEach(message -> cursor.close(delivery, message));
+    tooOld.forEach(message -> cursor.close(message));
     // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
     boolean newOnesWait = cursor.starved || cursor.headDueMicros != 0;
     if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
       end = addNew();
     }
     if (end == End.READING) {
-      cursor.settle(delivery);
+      cursor.settle();
     } else if (pieces.isEmpty()) {
       delivery.reader.drop(cursor);
       pass();
@@ -169,7 +169,7 @@ final class MessageOffer implements PopClaims.Offer {
         cursor,
         seen,
         offsets,
-        gone -> cursor.complete(delivery, gone),
+        gone -> cursor.complete(gone),
         () -> delivery.fetched(cursor));
     return End.READING;
   }
@@ -257,7 +257,7 @@ final class MessageOffer implements PopClaims.Offer {
   private void pass() {
     for (var message : setAside) {
       message.state = State.WAITING;
-      cursor.add(delivery, message);
+      cursor.add(message);
     }
     setAside.clear();
     if (next > cursor.nextWanted()) {
@@ -269,7 +269,7 @@ final class MessageOffer implements PopClaims.Offer {
     if (starved) {
       delivery.budget.starve(cursor);
     }
-    cursor.settle(delivery);
+    cursor.settle();
   }
 
   @Override
@@ -296,7 +296,7 @@ final class MessageOffer implements PopClaims.Offer {
       if (!autoAck) {
         lease(message, piece.isNew(), now);
       } else if (!piece.isNew()) {
-        cursor.close(delivery, message);
+        cursor.close(message);
       }
       extend(runs, message, piece.segment());
     }
@@ -315,9 +315,9 @@ final class MessageOffer implements PopClaims.Offer {
       message.state = State.LEASED;
       message.leaseId = claims.leaseId;
       message.dueMicros = due;
-      cursor.add(delivery, message);
+      cursor.add(message);
     } else {
-      cursor.place(delivery, message, State.LEASED, claims.leaseId, due);
+      cursor.place(message, State.LEASED, claims.leaseId, due);
     }
   }
 

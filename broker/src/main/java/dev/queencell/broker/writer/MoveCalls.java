@@ -22,9 +22,9 @@ public record MoveCalls(Term term) {
     writer.history.flush();
     writer.delivery.leases.writeAll();
     writer.flush(writer.clock.nanoTime());
-    for (var pop : writer.delivery.pops.allParked()) {
+    for (var pop : writer.consumers.pops.allParked()) {
       if (pop.tenant.equals(tenant)) {
-        writer.delivery.pops.leave(pop);
+        writer.consumers.pops.leave(pop);
         pop.refuse(EngineUnavailableException.moving(gone));
       }
     }

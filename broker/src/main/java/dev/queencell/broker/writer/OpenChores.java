@@ -121,7 +121,7 @@ final class OpenChores {
       boolean last = overdue.isEmpty();
       cursor.overdue = false;
       passDeadlines(cursor, now);
-      cursor.settle(delivery);
+      cursor.settle();
       if (last) {
         // If the cursor was postponed again, postpone() has scheduled the next round.
         return;
@@ -141,7 +141,7 @@ final class OpenChores {
       message.failures = decision.retries();
       message.unanswered = options.countsDeliveries() ? 1 : decision.unanswered();
     }
-    cursor.place(delivery, message, state, message.leaseId, message.dueMicros);
+    cursor.place(message, state, message.leaseId, message.dueMicros);
   }
 
   /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */
@@ -149,7 +149,7 @@ final class OpenChores {
     long now = delivery.nowMicros();
     passDeadlines(cursor, now);
     while (copyEnd(cursor) <= now) {
-      cursor.close(delivery, cursor.open.after(-1));
+      cursor.close(cursor.open.after(-1));
     }
     if (cursor.inChore) {
       return;
@@ -184,13 +184,13 @@ final class OpenChores {
           for (int i = 0; i < found.size(); i++) {
             var message = messages.get(i);
             if (message.state != State.CLOSED && found.get(i).count() == 0) {
-              cursor.close(delivery, message);
+              cursor.close(message);
             } else if (message.state != State.CLOSED) {
               chore.accept(message, found.get(i));
             }
           }
           then.run();
-          cursor.settle(delivery);
+          cursor.settle();
         });
   }
 
@@ -204,7 +204,7 @@ final class OpenChores {
       int leases = Math.max(message.failures, message.unanswered) + 1;
       DeadLetterFiling.file(delivery, cursor, alone, message.offset, cause, leases);
     }
-    cursor.close(delivery, message);
+    cursor.close(message);
   }
 
   private void copy(MessageCursor cursor, OpenMessage message, Segment alone) {
@@ -292,7 +292,7 @@ final class OpenChores {
     boolean seals = target.options.encryptionEnabled();
     append(target, seals ? item : sealing.stored(item, partition.queue.options));
     delivery.history.deadLettered(partition.queue);
-    cursor.close(delivery, message);
+    cursor.close(message);
   }
 
   /** Appends a redriven message, without deduplication. */

@@ -7,8 +7,8 @@ import java.util.Iterator;
  * up to its first hidden one. No message is delivered while an earlier one is leased or waits.
  */
 final class OrderedCursor extends MessageCursor {
-  OrderedCursor(Group group, Partition partition, long committed) {
-    super(group, partition, committed);
+  OrderedCursor(Deliveries delivery, Group group, Partition partition, long committed) {
+    super(delivery, group, partition, committed);
   }
 
   @Override

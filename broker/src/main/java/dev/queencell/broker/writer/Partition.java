@@ -164,11 +164,11 @@ final class Partition {
     return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
   }
 
-  GroupCursor addCursor(Group group, long committed) {
-    int at = cursorsBefore(group);
+  GroupCursor addCursor(GroupCursor cursor) {
+    int at = cursorsBefore(cursor.group);
     var grown = Arrays.copyOf(cursors, cursors.length + 1);
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
-    grown[at] = GroupCursor.of(group, this, committed);
+    grown[at] = cursor;
     cursors = grown;
     return grown[at];
   }
@@ -190,7 +190,7 @@ final class Partition {
 
   void removeCursor(GroupCursor cursor) {
     cursor.gone = true;
-    cursors = Arrays.stream(cursors).filter(c -> c != cursor).toArray(GroupCursor[]::new);
+    cursors = Arrays.stream(cursors).filter(c -> !c.equals(cursor)).toArray(GroupCursor[]::new);
   }
 
   GroupCursor[] cursors() {

@@ -38,7 +38,7 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
     pop.stopWaitingForTerm();
     var term = terms.now();
     if (term != null) {
-      var _ = term.tell(pop.tenant, writer -> writer.delivery.pops.leave(pop));
+      var _ = term.tell(pop.tenant, writer -> writer.consumers.pops.leave(pop));
     }
   }
 

@@ -31,6 +31,7 @@ final class PopClaims {
   /** The cold reads that one pop may start in one pass. */
   private static final int READS_MAX = 8;
 
+  private final Consumers consumers;
   final Deliveries delivery;
   final PopWork pop;
   final long nanoTime;
@@ -70,8 +71,9 @@ final class PopClaims {
     List<Run> take();
   }
 
-  PopClaims(Deliveries delivery, PopWork pop, long nanoTime) {
-    this.delivery = delivery;
+  PopClaims(Consumers consumers, PopWork pop, long nanoTime) {
+    this.consumers = consumers;
+    this.delivery = consumers.delivery;
     this.pop = pop;
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
@@ -161,7 +163,11 @@ final class PopClaims {
       PopTtl.stepOver(delivery, cursor, visible);
     }
     if (!cursor.fetching && cursor.hasPending()) {
-      cursor.offerNext(this);
+      if (cursor instanceof MessageCursor perMessage) {
+        new MessageOffer(perMessage, this).offerNext();
+      } else {
+        new SpanOffer((SpanCursor) cursor, this).offerNext();
+      }
     }
   }
 
@@ -222,15 +228,15 @@ final class PopClaims {
     if (offers.isEmpty() || (patient && !reading.isEmpty())) {
       offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
       if (!pop.untake()) {
-        delivery.pops.leave(pop);
+        consumers.pops.leave(pop);
       } else if (lacksRoom && reading.isEmpty()) {
         // Segments that were read for this pop may be what fills the tenant's budget.
         pop.reads.end(delivery.reader);
-        delivery.rooms.add(pop);
+        consumers.rooms.add(pop);
       }
       return false;
     }
-    delivery.pops.leave(pop);
+    consumers.pops.leave(pop);
     var claims = new ArrayList<Claim>(offers.size());
     for (var offer : offers) {
       claims.add(take(offer));

@@ -21,6 +21,7 @@ final class PopDiscovery {
       Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
           .thenComparingLong(group -> group.queue.served);
 
+  private final Consumers consumers;
   private final Deliveries delivery;
 
   private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
@@ -30,8 +31,9 @@ final class PopDiscovery {
 
   private long servings;
 
-  PopDiscovery(Deliveries delivery) {
-    this.delivery = delivery;
+  PopDiscovery(Consumers consumers) {
+    this.consumers = consumers;
+    this.delivery = consumers.delivery;
   }
 
   /** What may have changed for the pops of one tenant. */
@@ -162,10 +164,10 @@ final class PopDiscovery {
 
   private void serve(PopWork pop, long nanoTime) {
     if (!pop.take()) {
-      delivery.pops.leave(pop);
+      consumers.pops.leave(pop);
       return;
     }
-    var claims = new PopClaims(delivery, pop, nanoTime);
+    var claims = new PopClaims(consumers, pop, nanoTime);
     boolean fetching = false;
     var candidates = new ArrayList<Group>();
     for (var queue : List.copyOf(delivery.directory.queuesOf(pop.tenant))) {
@@ -193,6 +195,6 @@ final class PopDiscovery {
     if (claims.serve()) {
       serving.forEach(queue -> queue.served = ++servings);
     }
-    delivery.pops.endIfImpatient(pop, fetching);
+    consumers.pops.endIfImpatient(pop, fetching);
   }
 }

@@ -14,11 +14,13 @@ final class PopMatch {
   /** The groups that got a pop or a ready partition since the last pass. */
   final Set<Group> touched = new LinkedHashSet<>();
 
+  private final Consumers consumers;
   private final Deliveries delivery;
   private final long pollHoldNanos;
 
-  PopMatch(Deliveries delivery, int pollHoldMs) {
-    this.delivery = delivery;
+  PopMatch(Consumers consumers, int pollHoldMs) {
+    this.consumers = consumers;
+    this.delivery = consumers.delivery;
     this.pollHoldNanos = pollHoldMs * 1_000_000L;
   }
 
@@ -34,7 +36,7 @@ final class PopMatch {
         }
       }
     }
-    delivery.discovery.match(nanoTime);
+    consumers.discovery.match(nanoTime);
   }
 
   private void matchPinned(Group group, long nanoTime) {
@@ -45,7 +47,7 @@ final class PopMatch {
         servePinned(group.pinned.get(name), cursor, nanoTime);
       }
       for (var pop : List.copyOf(group.impatientPinned.getOrDefault(name, Set.of()))) {
-        delivery.pops.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
+        consumers.pops.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
       }
     }
   }
@@ -68,7 +70,7 @@ final class PopMatch {
     if (!pop.take()) {
       return false;
     }
-    var claims = new PopClaims(delivery, pop, nanoTime);
+    var claims = new PopClaims(consumers, pop, nanoTime);
     claims.claim(cursor);
     return claims.serve();
   }
@@ -86,12 +88,12 @@ final class PopMatch {
       if (held && !group.ready.isEmpty()) {
         serveParked(group, pop, nanoTime);
       }
-      boolean foundNothing = !pop.isOver() && group.fetching == 0 && !delivery.rooms.holds(pop);
+      boolean foundNothing = !pop.isOver() && group.fetching == 0 && !consumers.rooms.holds(pop);
       if (foundNothing && group.polls.holds(nanoTime, pollHoldNanos) && pop.hold()) {
         group.impatient.remove(pop);
-        delivery.pops.endAt(pop, nanoTime + pollHoldNanos);
+        consumers.pops.endAt(pop, nanoTime + pollHoldNanos);
       } else {
-        delivery.pops.endIfImpatient(pop, group.fetching > 0);
+        consumers.pops.endIfImpatient(pop, group.fetching > 0);
       }
     }
   }
@@ -100,13 +102,13 @@ final class PopMatch {
     if (pop.reads.areUnderWay()) {
       moveBack(group, pop);
     } else if (pop.take()) {
-      var claims = new PopClaims(delivery, pop, nanoTime);
+      var claims = new PopClaims(consumers, pop, nanoTime);
       claims.claimReady(group);
       if (!claims.serve()) {
         moveBack(group, pop);
       }
     } else {
-      delivery.pops.leave(pop);
+      consumers.pops.leave(pop);
     }
   }
 

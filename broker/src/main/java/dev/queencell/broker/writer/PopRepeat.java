@@ -96,10 +96,10 @@ final class PopRepeat extends WriterWork<Repeated> {
         (cursor, messages) -> {
           var runs = new ArrayList<Run>();
           for (var message : messages) {
-            cursor.place(delivery, message, OpenMessage.State.LEASED, leaseId, due);
+            cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
             MessageOffer.extend(runs, message, read.get(message));
           }
-          cursor.settle(delivery);
+          cursor.settle();
           claims.add(PopClaims.claimOf(cursor, messages.size(), runs));
         });
     return new PopResult(leaseId, claims);

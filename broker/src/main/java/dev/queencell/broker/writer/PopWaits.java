@@ -14,10 +14,12 @@ final class PopWaits {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
+  private final Consumers consumers;
   private final Deliveries delivery;
 
-  PopWaits(Deliveries delivery) {
-    this.delivery = delivery;
+  PopWaits(Consumers consumers) {
+    this.consumers = consumers;
+    this.delivery = consumers.delivery;
   }
 
   /** Parks a new pop. One that is no long poll stays only until the end of this pass. */
@@ -34,7 +36,7 @@ final class PopWaits {
       return;
     }
     if (request.queue() == null) {
-      delivery.discovery.arrive(pop);
+      consumers.discovery.arrive(pop);
     } else {
       var queue = delivery.directory.popped(pop.tenant, request.queue());
       var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
@@ -53,7 +55,7 @@ final class PopWaits {
       pop.group = group;
       group.park(pop);
       group.lastPopMicros = delivery.commit.createdAtMicros();
-      delivery.match.touched.add(group);
+      consumers.match.touched.add(group);
     }
     if (pop.waits) {
       // Times out after this pass, so that a pop which expired in the inbox still gets messages.
@@ -98,7 +100,7 @@ final class PopWaits {
   /** Marks a parked pop for the next match. */
   void markForMatch(PopWork pop) {
     if (pop.group == null) {
-      delivery.discovery.mark(pop);
+      consumers.discovery.mark(pop);
     } else {
       pop.group.markPinned(pop.request.partition());
       delivery.touch(pop.group);
@@ -112,8 +114,8 @@ final class PopWaits {
   /** Unparks a pop, and ends its reads and its timeout. */
   void leave(PopWork pop) {
     pop.reads.end(delivery.reader);
-    delivery.rooms.leave(pop);
-    if (pop.group == null && delivery.discovery.leave(pop)) {
+    consumers.rooms.leave(pop);
+    if (pop.group == null && consumers.discovery.leave(pop)) {
       delivery.counters.parked.decrement();
     } else if (pop.group != null && pop.group.unpark(pop)) {
       pop.group.lastPopMicros = delivery.commit.createdAtMicros();
@@ -129,7 +131,7 @@ final class PopWaits {
    * or its answer has no room yet.
    */
   void endIfImpatient(PopWork pop, boolean readUnderWay) {
-    if (pop.waits || readUnderWay || pop.isOver() || delivery.rooms.holds(pop)) {
+    if (pop.waits || readUnderWay || pop.isOver() || consumers.rooms.holds(pop)) {
       return;
     }
     leave(pop);
@@ -157,7 +159,7 @@ final class PopWaits {
 
   /** All parked pops, of all tenants. */
   List<PopWork> allParked() {
-    var all = new ArrayList<>(delivery.discovery.all());
+    var all = new ArrayList<>(consumers.discovery.all());
     delivery.directory.queues().forEach(queue -> all.addAll(queue.waiting()));
     delivery.directory.awaited.all().forEach(queue -> all.addAll(queue.waiting()));
     return all;

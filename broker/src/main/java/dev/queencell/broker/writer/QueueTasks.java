@@ -38,7 +38,7 @@ final class QueueTasks {
     var newTask = sentOr(task, keeps ? queue.task : "");
     if (queue == null) {
       queue = writer.directory.create(tenant, name, newNamespace, newTask, options);
-      writer.delivery.discovery.mark(queue);
+      writer.consumers.discovery.mark(queue);
     } else {
       change(writer, queue, newNamespace, newTask, options);
     }
@@ -55,11 +55,11 @@ final class QueueTasks {
       writer.retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
         writer.delivery.endSuspension(cursor);
-        cursor.reconsider(writer.delivery);
+        cursor.reconsider();
       }
     }
     // It may be another namespace's now.
-    writer.delivery.discovery.touch(queue.key.tenant());
+    writer.consumers.discovery.touch(queue.key.tenant());
   }
 
   /** A queue's cursors are all of one kind. A queue that is only awaited has none yet. */
@@ -88,7 +88,7 @@ final class QueueTasks {
     }
     // What was decided before is committed first; the deletion is a commit of its own.
     writer.flush(writer.clock.nanoTime());
-    writer.delivery.pops.endEmpty(queue.waiting());
+    writer.consumers.pops.endEmpty(queue.waiting());
     writer.drop(queue);
     writer.commit.rows().deletedQueues.add(queue.id);
     writer.flush(writer.clock.nanoTime());

@@ -32,7 +32,6 @@ final class RetentionDue {
   private final QueueDirectory directory;
   private final QueueMinutes history;
   private final DedupBudget windows;
-  private final Deliveries delivery;
   private final long cleanupMicros;
   private final Alarms<Partition> due = new Alarms<>();
 
@@ -56,7 +55,6 @@ final class RetentionDue {
     this.directory = delivery.directory;
     this.history = delivery.history;
     this.windows = windows;
-    this.delivery = delivery;
     this.cleanupMicros = config.partitionCleanupDays() * SECONDS_PER_DAY * MICROS;
   }
 
@@ -293,7 +291,7 @@ final class RetentionDue {
     partition.uncacheBelow(partition.firstOffset);
     commit.contentsChanged(partition);
     for (var cursor : partition.cursors()) {
-      cursor.reconsider(delivery);
+      cursor.reconsider();
     }
     return true;
   }

@@ -16,6 +16,7 @@ final class RoomWaits {
   private static final long CHECK_NANOS = 5_000_000;
   private static final long IMPATIENT_NANOS_MAX = 10_000_000_000L;
 
+  private final Consumers consumers;
   private final Deliveries delivery;
   private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
   private boolean checkScheduled;
@@ -23,8 +24,9 @@ final class RoomWaits {
   /** The number of waiting pops at the last check; read from anywhere. */
   volatile int count;
 
-  RoomWaits(Deliveries delivery) {
-    this.delivery = delivery;
+  RoomWaits(Consumers consumers) {
+    this.consumers = consumers;
+    this.delivery = consumers.delivery;
   }
 
   void add(PopWork pop) {
@@ -49,7 +51,7 @@ final class RoomWaits {
   }
 
   private void refuse(PopWork pop) {
-    delivery.pops.leave(pop);
+    consumers.pops.leave(pop);
     pop.reject(delivery.answers.noRoom());
   }
 
@@ -62,7 +64,7 @@ final class RoomWaits {
     waiting.forEach(
         (tenant, pops) -> {
           if (delivery.answers.allowance(tenant) > 0) {
-            pops.forEach(delivery.pops::markForMatch);
+            pops.forEach(consumers.pops::markForMatch);
             pops.clear();
           }
         });

@@ -7,8 +7,8 @@ import java.util.Iterator;
  * waits for another. Messages that came back are delivered before new ones.
  */
 final class SharedCursor extends MessageCursor {
-  SharedCursor(Group group, Partition partition, long committed) {
-    super(group, partition, committed);
+  SharedCursor(Deliveries delivery, Group group, Partition partition, long committed) {
+    super(delivery, group, partition, committed);
   }
 
   @Override

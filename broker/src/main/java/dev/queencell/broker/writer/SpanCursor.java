@@ -28,8 +28,11 @@ final class SpanCursor extends GroupCursor {
   /** Up to this offset each lease covers one message; -1 for no such offset. */
   long singlyUpTo = -1;
 
-  SpanCursor(Group group, Partition partition, long committed) {
+  private final Deliveries delivery;
+
+  SpanCursor(Deliveries delivery, Group group, Partition partition, long committed) {
     super(group, partition, committed);
+    this.delivery = delivery;
   }
 
   @Override
@@ -92,7 +95,7 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  Head head(Deliveries delivery) {
+  Head head() {
     long nanoTime = delivery.clock.nanoTime();
     boolean retrying = suspension != null && suspension.why() == Suspension.Why.RETRY;
     return new Head(
@@ -107,24 +110,14 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  ReadPosition position(Deliveries delivery) {
+  ReadPosition position() {
     long leftNanos = lease == null ? 0 : lease.deadlineNanos - delivery.clock.nanoTime();
     var expiresAt = delivery.clock.instant().plusNanos(leftNanos);
     return new ReadPosition.Span(group.name, committed, leftNanos > 0 ? lease.end : -1, expiresAt);
   }
 
   @Override
-  void offerNext(PopClaims claims) {
-    new SpanOffer(this, claims).offerNext();
-  }
-
-  @Override
-  Acks acks(AckGroup request) {
-    return new SpanAcks(this, request);
-  }
-
-  @Override
-  Renewal renew(Deliveries delivery, UUID leaseId, int seconds) {
+  Renewal renew(UUID leaseId, int seconds) {
     long now = delivery.clock.nanoTime();
     if (!lease.isLive(now)) {
       return new Renewal(0, Long.MAX_VALUE);
@@ -138,15 +131,15 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  void giveBack(Deliveries delivery, UUID leaseId, long popNumber) {
+  void giveBack(UUID leaseId, long popNumber) {
     if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
       attempts = Math.max(0, attempts - 1);
-      endLease(delivery, leaseId);
+      endLease(leaseId);
     }
   }
 
   @Override
-  boolean endLease(Deliveries delivery, UUID leaseId) {
+  boolean endLease(UUID leaseId) {
     if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
       return false;
     }
@@ -167,12 +160,12 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  void giveUp(Deliveries delivery, long offset) {
+  void giveUp(long offset) {
     delivery.move(this, offset, Long.MAX_VALUE);
   }
 
   @Override
-  void reset(Deliveries delivery, long newCommitted, long sinceMicros) {
+  void reset(long newCommitted, long sinceMicros) {
     delivery.leases.release(this);
     pass(newCommitted);
     singlyUpTo = -1;
@@ -180,12 +173,12 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void reconsider(Deliveries delivery) {
+  public void reconsider() {
     delivery.ready(this);
   }
 
   @Override
-  void discard(Deliveries delivery) {
+  void discard() {
     delivery.leases.release(this);
   }
 
@@ -227,7 +220,7 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void load(Deliveries delivery, CursorRow row) {
+  public void load(CursorRow row) {
     attempts = row.attempts();
     attemptBase = row.attemptBase();
     retries = row.retries();

@@ -101,7 +101,7 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     }
     SqsSendWork.append(writer, destination, item, writer.commit.mint());
     writer.history.pushed(destination, 1);
-    cursor.complete(writer.delivery, move.handle().offset());
+    cursor.complete(move.handle().offset());
     long moved = task.moved() + 1;
     return task.with(
         moved < task.toMove() ? MoveStatus.RUNNING : MoveStatus.COMPLETED, moved, null);

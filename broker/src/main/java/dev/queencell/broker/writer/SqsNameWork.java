@@ -56,7 +56,7 @@ abstract sealed class SqsNameWork<T> extends WriterWork<T> {
       if (writer.directory.queuesOf(tenant).size() >= queuesMax) {
         return Creation.TOO_MANY_QUEUES;
       }
-      writer.delivery.discovery.mark(writer.directory.create(tenant, name, "", "", options));
+      writer.consumers.discovery.mark(writer.directory.create(tenant, name, "", "", options));
       return Creation.CREATED;
     }
   }

@@ -184,7 +184,7 @@ public final class Term {
 
   /** Pops that wait for room for their answer. */
   public int popsWithoutRoom() {
-    return writer.delivery.popsWithoutRoom();
+    return writer.consumers.rooms.count;
   }
 
   /** The open messages of all tenants. */

@@ -87,9 +87,9 @@ final class TermLoader {
     if (group == null || partition == null) {
       return;
     }
-    var cursor = partition.addCursor(group, row.committed());
+    var cursor = term.writer.delivery.addCursor(group, partition, row.committed());
     cursor.revision = row.revision();
-    cursor.load(term.writer.delivery, row);
+    cursor.load(row);
   }
 
   /** Null for a cursor whose group or partition is deleted. */
@@ -105,10 +105,10 @@ final class TermLoader {
       for (var partition : group.queue.partitions.values()) {
         var cursor = partition.cursor(group);
         if (cursor == null && group.registered && group.seeded) {
-          cursor = partition.addCursor(group, partition.firstOffset - 1);
+          cursor = term.writer.delivery.addCursor(group, partition, partition.firstOffset - 1);
         }
         if (cursor != null) {
-          cursor.reconsider(term.writer.delivery);
+          cursor.reconsider();
         }
       }
     }

@@ -54,6 +54,7 @@ final class Writer {
   final QueueDirectory directory;
   final ColdReader reader;
   final Deliveries delivery;
+  final Consumers consumers;
   final RetentionDue retention;
   final TableSlots slots = new TableSlots();
   final Entries entries;
@@ -122,6 +123,7 @@ final class Writer {
             history,
             counters,
             config);
+    this.consumers = new Consumers(delivery, config.pace().pollHoldMs());
     this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
     var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
     this.entries = new Entries(term.epoch, commit, messageClock, entryCache);
@@ -136,10 +138,8 @@ final class Writer {
   }
 
   /**
-   * Runs one pass on the caller's thread, or after {@link #stop} the last commit.
-   *
-   * @param waits for the pace, and for work or an alarm
-   * @return false once the writer has stopped
+   * Runs one pass on the caller's thread, or after {@link #stop} the last commit; false once the
+   * writer has stopped. With {@code waits} it waits for the pace, and for work or an alarm.
    */
   boolean step(boolean waits) throws SQLException, InterruptedException {
     boolean goesOn = false;
@@ -206,7 +206,7 @@ final class Writer {
       due.run();
     }
     sealSegments();
-    delivery.match.run(now);
+    consumers.match.run(now);
     flush(now);
     gathered.clear();
   }
@@ -219,7 +219,7 @@ final class Writer {
     } else if (work instanceof WriterWork<?> own) {
       own.process(this);
     } else {
-      delivery.pops.arrive((PopWork) work);
+      consumers.pops.arrive((PopWork) work);
     }
   }
 
@@ -354,7 +354,7 @@ final class Writer {
   private void stopInOrder() throws SQLException {
     long now = clock.nanoTime();
     history.flush();
-    delivery.pops.endEmpty(delivery.pops.allParked());
+    consumers.pops.endEmpty(consumers.pops.allParked());
     delivery.leases.writeAll();
     nextCheckpointNanos = now;
     commit.stamp(messageClock.stamp(now));
@@ -427,8 +427,8 @@ final class Writer {
   /** The works that wait for a read or for messages; after its thread has ended. */
   List<Work> waiting() {
     var waiting = new ArrayList<Work>(held);
-    for (var pop : delivery.pops.allParked()) {
-      delivery.pops.leave(pop);
+    for (var pop : consumers.pops.allParked()) {
+      consumers.pops.leave(pop);
       waiting.add(pop);
     }
     return waiting;

@@ -42,8 +42,8 @@ final class Invariants {
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
   static void checkAtRest(Writer writer) {
-    for (var pop : writer.delivery.pops.allParked()) {
-      if (pop.group == null || pop.isOver() || writer.delivery.rooms.holds(pop)) {
+    for (var pop : writer.consumers.pops.allParked()) {
+      if (pop.group == null || pop.isOver() || writer.consumers.rooms.holds(pop)) {
         continue;
       }
       var pinned = pop.request.partition();
@@ -168,7 +168,7 @@ final class Invariants {
   private void checkCounts() {
     require(openMessages == writer.delivery.budget.total(), "open messages add up", openMessages);
     long parked = writer.delivery.counters.parked.sum();
-    require(parked == writer.delivery.pops.allParked().size(), "parked pops add up", parked);
+    require(parked == writer.consumers.pops.allParked().size(), "parked pops add up", parked);
     long partitions =
         writer.directory.queues().stream().mapToLong(queue -> queue.partitions.size()).sum();
     require(partitions == writer.partitionCount, "partitions add up", partitions);

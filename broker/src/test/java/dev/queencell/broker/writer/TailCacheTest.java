@@ -107,8 +107,8 @@ class TailCacheTest {
   @Test
   void onlySegmentsThatEveryGroupHasCompletedLeaveEarly() {
     partition.queue.options = QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
-    partition.addCursor(group(1), 19);
-    var slower = partition.addCursor(group(2), 9);
+    partition.addCursor(new SpanCursor(null, group(1), partition, 19));
+    var slower = partition.addCursor(new SpanCursor(null, group(2), partition, 9));
     for (int i = 0; i < 20; i++) {
       cache.add(partition, segment(i));
     }
