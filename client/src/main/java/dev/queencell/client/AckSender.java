@@ -16,7 +16,7 @@ final class AckSender {
   /** Handlers wait at this bound, and so stop taking messages that they can't ack. */
   private static final int WAITING_MAX = 500;
 
-  private record Waiting(Delivery.Verdict verdict, Runnable whenSent) {}
+  private record Waiting(Consumer<AckBatch> verdict, Runnable whenSent) {}
 
   private final String group;
   private final Consumer<AckBatch> send;
@@ -38,8 +38,11 @@ final class AckSender {
     this.threads = threads;
   }
 
-  /** Queues an ack; {@code whenSent} runs once its request has ended, well or not. */
-  void add(Delivery.Verdict verdict, Runnable whenSent) {
+  /**
+   * Queues an ack, which {@code verdict} adds to a batch; {@code whenSent} runs once its request
+   * has ended, well or not.
+   */
+  void add(Consumer<AckBatch> verdict, Runnable whenSent) {
     lock.lock();
     try {
       if (!running) {
@@ -74,7 +77,7 @@ final class AckSender {
     var acks = new AckBatch(group);
     for (var taken = take(); !taken.isEmpty(); taken = take()) {
       acks.clear();
-      taken.forEach(each -> each.verdict().addTo(acks));
+      taken.forEach(each -> each.verdict().accept(acks));
       send.accept(acks);
       taken.forEach(each -> each.whenSent().run());
     }

@@ -350,7 +350,7 @@ public final class Consumption implements AutoCloseable {
   /** A job for each independent part of a pop; the lease is renewed until the last ack. */
   private List<Dispatcher.Job> sideBySide(PopResult popped) {
     var lease = renew(popped);
-    Consumer<Delivery.Verdict> ack = verdict -> ackSender.add(verdict, lease::messageAcked);
+    Consumer<Delivery.Verdict> ack = verdict -> ackSender.add(verdict::addTo, lease::messageAcked);
     return Dispatcher.independentParts(popped.messages()).stream()
         .map(part -> new Delivery(part, handler, this::report, ack))
         .map(delivery -> new Dispatcher.Job(() -> delivery.oneByOne(endOfWork(lease))))
