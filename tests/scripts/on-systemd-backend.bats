@@ -136,3 +136,28 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   run systemctl show --all "$UNIT"
   lacks sesame
 }
+
+@test "backend: the proxy's port stays open while its process is stopped or killed, and closes with the unit" {
+  local UNIT=queencell29000-proxy.service signal before
+  # Tells each client of the socket on standard input its process id.
+  PROGRAM='exec perl -e "while (accept(C, STDIN)) { syswrite(C, getpgrp); close(C) }"'
+  answer() { timeout 60 bash -c 'cat </dev/tcp/127.0.0.1/29004'; }
+  echo dev/queencell/cell/process/HoldPort.class >"$HOME_FOLDER/lib/cell.jar"
+  held() { as_up "build_java_unit() { UNIT_ARGV=(bash -c ${PROGRAM@Q}) UNIT_ENV+=(QUEEN_PROXY_BIND_ADDR=$1 QUEEN_PROXY_PORT=29004); }; $2"; }
+  held 127.0.0.1 'systemd_apply_caps; start_unit proxy; unit_running proxy'
+  for signal in TERM KILL; do
+    before=$(answer)
+    [[ $before == "$(shown MainPID)" ]]
+    kill -s "$signal" "$before"
+    eventually 30 gone "$before"
+    [[ $(answer) =~ ^[0-9]+$ ]]
+  done
+  # Somebody stops the service alone, and `up` starts it again.
+  systemctl stop "$UNIT"
+  held 0.0.0.0 'unit_stopped proxy; start_unit proxy'
+  [[ $(answer) == "$(shown MainPID)" ]]
+  held 0.0.0.0 'stop_unit proxy; unit_stopped proxy'
+  run answer
+  has 'Connection refused'
+  [[ -z $(systemctl list-units --all --no-legend 'queencell29000-proxy.*') ]]
+}
