@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.store.Database;
@@ -148,6 +149,13 @@ class MeteringIT {
     assertEquals(15, state.count(MSGS + "usage_minutes WHERE minute <= now()"));
     assertEquals(15, state.count(MSGS + "usage_minutes"));
     assertEquals(15, state.count(MSGS + "usage_months WHERE month <= now()"));
+  }
+
+  @Test
+  void theLastInstantOfAMonthBelongsToThatMonth() throws Exception {
+    var present = new Statements("/dev/queencell/state/sql/").named("usage/now");
+    long seconds = state.count(present.replace("now()", "timestamptz '2026-02-28 23:59:59.9Z'"));
+    assertEquals(Instant.parse("2026-02-28T23:59:59Z"), Instant.ofEpochSecond(seconds));
   }
 
   @Test

@@ -1,5 +1,6 @@
 -- name: now
-SELECT extract(epoch FROM now())::bigint AS epoch_seconds;
+-- A cast alone rounds up, and so may name a minute or a month that has not begun.
+SELECT floor(extract(epoch FROM now()))::bigint AS epoch_seconds;
 
 -- name: note_batch
 -- usage_batches_pkey: waits for a concurrent batch of the same id, then yields nothing.
