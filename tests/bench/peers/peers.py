@@ -8,6 +8,7 @@
 """
 
 import argparse
+import contextlib
 import fcntl
 import json
 import os
@@ -19,14 +20,15 @@ import sys
 import time
 from pathlib import Path
 
+import haproxy
 import host
 import servers
 import table
 
 # SQS takes batches of at most ten, so its rows are measured apart.
 EXTRA_ROWS = ["ordered", "sqs", "elasticmq"]
-ROWS = [row for row in ("proxy", "broker", *servers.PEERS) if row not in EXTRA_ROWS]
-PORTS = 6
+ROWS = [row for row in ("proxy", "broker", "library", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
+PORTS = 7
 
 
 def whole(least, most):
@@ -36,6 +38,12 @@ def whole(least, most):
         return int(text)
 
     return parse
+
+
+def factor(text):
+    if not re.fullmatch(r"[12](\.\d+)?|3", text):
+        raise argparse.ArgumentTypeError(f"'{text}' is not a number from 1 to 3")
+    return float(text)
 
 
 def checkout(text):
@@ -55,6 +63,7 @@ def parse_options():
     parser.add_argument("command", choices=["run", "syncs", "install", "table"])
     option("--rows", "ROW", "rows to measure; there are also " + ", ".join(EXTRA_ROWS), ROWS, nargs="+", choices=ROWS + EXTRA_ROWS)
     option("--batches", "N", "batch sizes", [1, 100], nargs="+", type=whole(1, 1000))
+    option("--overloads", "X", "multiples of its highest rate that a cell is offered", [1.5, 2.2], nargs="*", type=factor)
     option("--cells", "LABEL=DIR", "built checkouts to measure instead of this one", nargs="+", type=checkout)
     option("--pgmq-sql", "FILE", "pgmq-extension/sql/pgmq.sql from pgmq's sources", type=Path)
     option("--rounds", "N", "interleaved rounds", 1, type=whole(1, 99))
@@ -82,10 +91,12 @@ def say(text):
 def install(options):
     """Returns the servers of the chosen rows, ready to start."""
     cells = [servers.Cell(options, *cell) for cell in options.cells or [("current", servers.ROOT)]]
-    chosen = [cell for cell in cells if cell.rows]
+    chosen = [cell for cell in cells if cell.rows or "haproxy" in options.rows]
     for row in options.rows:
         if row == "pgmq" and not options.pgmq_sql:
             say("The pgmq row is skipped: name pgmq's own file pgmq-extension/sql/pgmq.sql with --pgmq-sql.")
+        elif row == "haproxy":
+            haproxy.program()
         elif row in servers.PEERS:
             chosen.append(servers.PEERS[row](options))
     say(f"installing what is missing in {options.work}")
@@ -101,7 +112,7 @@ def start(options, server):
             socket.create_server(("127.0.0.1", port)).close()
         except OSError:
             raise host.Failure(f"port {port} is taken; choose another --port-base") from None
-    say(f"starting {next(iter(server.rows))}")
+    say(f"starting {server.title}")
     os.sync()  # the previous server's writes must not delay this one
     return server.running()
 
@@ -119,25 +130,34 @@ def load(options, flags, on_point):
             raise host.Failure(errors.strip() or f"the load program ended with status {process.returncode}")
 
 
-def search(options, server, title, batch, warm):
-    """Adds the points of one search to the file, and tells whether the search succeeded."""
-    labels = {"row": title, "batch": batch, "syncs": server.syncs, "search": time.time()}
+def record_points(options, labels, flags):
+    """Adds the points of one run of the load program to the file, and tells whether the run succeeded."""
 
     def record(point):
         with open(options.out, "a") as file:
             print(json.dumps(labels | point), file=file)
-        say(point.get("error") or "  {kind:6} {rate:7}/s: delivered {deliveredPerSec}/s, p50 {p50Ms} ms, p99 {p99Ms} ms, "
+        say(point.get("error") or "  {kind:8} {rate:7}/s: delivered {deliveredPerSec}/s, p50 {p50Ms} ms, p99 {p99Ms} ms, "
             "cores: server {serverCores}, load {loadCores}, others {otherCores}".format(**point)
             + (", held" if point["held"] else ""))
 
-    say(f"{title}, batch {batch}")
-    flags = ["-batch", batch, "-search", options.points, "-warm", max(1, warm), "-seconds", options.seconds]
     try:
-        load(options, server.rows[title] + flags, record)
+        load(options, [*flags, "-seconds", options.seconds], record)
         return True
     except host.Failure as failure:
         record({"kind": "error", "error": str(failure)})
         return False
+
+
+def search(options, server, title, batch, warm):
+    say(f"{title}, batch {batch}")
+    labels = {"row": title, "batch": batch, "syncs": server.syncs, "search": time.time()}
+    return record_points(options, labels, server.rows[title] + ["-batch", batch, "-search", options.points, "-warm", max(1, warm)])
+
+
+def compare_with_haproxy(options, cell, group):
+    say(f"{cell.title}: its proxy and HAProxy in turn")
+    with contextlib.closing(haproxy.turns(options, cell, group, options.port_base + PORTS - 1)) as turns:
+        return all(record_points(options, labels, flags) for labels, flags in turns)
 
 
 def measure(options, chosen):
@@ -147,11 +167,15 @@ def measure(options, chosen):
     succeeded = True
     for server in chosen * options.rounds:
         first, later = (options.warm, options.warm / 3) if server.warms_up else (options.warm / 10,) * 2
-        searches = [(title, batch) for batch in options.batches for title in server.rows]
+        searches = [(title, batch) for batch in options.batches for title, flags in server.rows.items()
+                    if batch == 1 or "-library" not in flags]
         try:
-            with start(options, server):
+            with start(options, server) as group:
                 for i, (title, batch) in enumerate(searches):
-                    succeeded &= search(options, server, title, batch, later if i else first)
+                    is_new_jvm = i == 0 or "-library" in server.rows[title]
+                    succeeded &= search(options, server, title, batch, first if is_new_jvm else later)
+                if "haproxy" in options.rows and isinstance(server, servers.Cell):
+                    succeeded &= compare_with_haproxy(options, server, group)
         except host.Failure as failure:
             say(failure)
             succeeded = False
@@ -186,7 +210,7 @@ def main(options):
         raise host.Failure(f"another run uses {options.work}") from None
     chosen = install(options)
     if options.command == "syncs":
-        for server in chosen:
+        for server in filter(lambda server: server.rows, chosen):
             count_syncs(options, server)
     return measure(options, chosen) if options.command == "run" else 0
 

@@ -1,6 +1,6 @@
 """How each server is installed, configured and started.
 
-A server has `rows` (each row's title, with the load program's options), `install()`, and the
+A server has a `title`, `rows` (each row's title, with the load program's options), `install()`, and the
 context manager `running()`, which yields the server's control group.
 """
 
@@ -36,16 +36,21 @@ class Cell:
 
     def __init__(self, options, label, checkout):
         self.checkout, self.port = checkout, options.port_base
+        self.title = f"Queen Cell ({label})"
         self.home = options.work / f"cell-{label}-{self.port}"
         ways = {
             "proxy": ("through the proxy", "-system", "proxy"),
             "broker": ("at the broker", "-system", "broker"),
             "ordered": ("through the proxy, in order", "-system", "proxy", "-ordered"),
+            "library": ("through the proxy; the Java library gathers single sends", "-system", "proxy"),
             "sqs": ("as SQS through the proxy", "-system", "sqs"),
         }
+        if "library" in options.rows:
+            ways["library"] += ("-java", java(), "-library", f"{ROOT}/tests/bench/target/classes:{checkout}/loader/target/loader.jar")
+        overloads = [flag for factor in options.overloads for flag in ("-overload", factor)]
         # -keep: a cell deletes a queue in the background, which would slow the next search.
         self.rows = {
-            f"Queen Cell ({label}) {title}": [*flags, "-home", self.home, "-keep"]
+            f"{self.title} {title}": [*flags, *overloads, "-home", self.home, "-keep"]
             for row, (title, *flags) in ways.items()
             if row in options.rows
         }
@@ -78,7 +83,7 @@ class Peer:
     end_with = signal.SIGKILL  # the data is thrown away
 
     def __init__(self, options, title, system, *flags):
-        self.work, self.port = options.work, options.port_base
+        self.title, self.work, self.port = title, options.work, options.port_base
         self.folder, self.log = self.work / "running", self.work / f"{system}.log"
         self.address, self.group = f"127.0.0.1:{self.port}", f"queencell-peers-{self.port}"
         self.env = {"PATH": os.defpath, "HOME": str(self.folder), "LANG": "C.UTF-8"}

@@ -1,4 +1,4 @@
-"""Turns a file of points into Markdown: a table for each batch size."""
+"""Turns a file of points into Markdown: a table for each batch size, one for overloads, and one for HAProxy."""
 
 import json
 import statistics
@@ -27,21 +27,25 @@ def spread(points, key):
     return median(points, key) + (f" ({number(min(values))}–{number(max(values))})" if len(values) > 1 else "")
 
 
+def top(search):
+    return max((p for p in search if p["kind"] == "search" and p["held"]), key=lambda p: p["rate"])
+
+
 def cells(points):
-    """The figures of one row. A search counts when it has reached its last point, at half the rate."""
+    """The figures of one row. A search counts when it has reached the point at half the rate."""
     searches = grouped(points, "search").values()
-    complete = [search for search in searches if search[-1]["kind"] == "half"]
+    complete = [search for search in searches if "half" in grouped(search, "kind")]
     if not complete:
         return ["no result", "", "", "", ""]
     paced = [grouped(search, "kind")["search"] for search in complete]
-    tops = [max((p for p in search if p["held"]), key=lambda p: p["rate"]) for search in paced]
+    tops = [top(search) for search in paced]
     rate = spread(tops, "rate")
     if any(all(p["held"] for p in search) for search in paced) or any(p["loadCores"] > p["serverCores"] for p in tops):
         rate = "≥ " + rate
     if len(complete) < len(searches):
         rate += f", {len(complete)} of {len(searches)} rounds"
     cores = ", ".join(median(tops, key) for key in ("serverCores", "loadCores", "otherCores"))
-    halves = [search[-1] for search in complete]
+    halves = [grouped(search, "kind")["half"][0] for search in complete]
     return [rate, spread(tops, "cpuMicrosPerMessage"), cores, median(tops, "overtakenPercent"), spread(halves, "p50Ms")]
 
 
@@ -49,7 +53,35 @@ def markdown(header, rows):
     return "".join(f"| {' | '.join(map(str, row))} |\n" for row in [header, ["---"] * len(header), *rows])
 
 
+def overload_rows(points):
+    """What a row delivered under each overload, as a share of the highest rate of the same search."""
+    shares = []
+    for search in grouped(points, "search").values():
+        for point in grouped(search, "kind").get("overload", []):
+            rate = top(search)["rate"]
+            key = point["row"], point["batch"], round(point["rate"] / rate, 2)
+            shares.append({"key": key, "share": 100 * point["deliveredPerSec"] / rate, **point})
+    return [[*key, spread(some, "deliveredPerSec"), spread(some, "share")] for key, some in grouped(shares, "key").items()]
+
+
+def haproxy_rows(points):
+    """Each point of the proxy is divided by the point of HAProxy that followed it."""
+    turns = [
+        {"key": (own["row"], own["batch"], number(own["rate"])), "own": own["frontMicrosPerMessage"],
+         "other": other["frontMicrosPerMessage"], "ratio": own["frontMicrosPerMessage"] / other["frontMicrosPerMessage"]}
+        for own, other in zip(points, points[1:])
+        if (own["front"], other["front"]) == ("proxy", "haproxy") and own.get("held") and other.get("held")
+    ]
+    return [[*key, *(spread(some, name) for name in ("own", "other", "ratio"))] for key, some in grouped(turns, "key").items()]
+
+
 def tables(file):
-    for batch, points in grouped(map(json.loads, file.read_text().splitlines()), "batch").items():
+    lines = [json.loads(line) for line in file.read_text().splitlines()]
+    searched = [point for point in lines if "search" in point]
+    for batch, points in grouped(searched, "batch").items():
         rows = [[title, "yes" if row[0]["syncs"] else "no", *cells(row)] for title, row in grouped(points, "row").items()]
         yield markdown([f"batch {batch}", *COLUMNS], rows)
+    if rows := overload_rows(searched):
+        yield markdown(["overload", "batch", "offered, times the highest rate", "delivered/s", "% of the highest rate"], rows)
+    if rows := haproxy_rows([point for point in lines if "front" in point]):
+        yield markdown(["beside HAProxy", "batch", "messages/s", "the proxy, µs a message", "HAProxy", "ratio"], rows)

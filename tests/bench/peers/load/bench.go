@@ -18,8 +18,12 @@ const (
 	// A burst keeps this much work under way: enough to share commits, and well below p99MaxMs.
 	burstBacklogSeconds = 0.4
 	leadInSeconds       = 1
-	drainDeadline       = time.Minute
-	extraPointsMax      = 6
+	// An overload is measured once a backlog has had time to build up.
+	overloadLeadInSeconds = 3
+	drainDeadline         = time.Minute
+	// A schedule that full channels have held up ends at most so much after its time.
+	lateMax        = time.Second
+	extraPointsMax = 6
 )
 
 type bench struct {
@@ -37,6 +41,7 @@ type point struct {
 	P50Ms            float64 `json:"p50Ms"`
 	P99Ms            float64 `json:"p99Ms"`
 	CPUMicros        float64 `json:"cpuMicrosPerMessage"`
+	FrontMicros      float64 `json:"frontMicrosPerMessage,omitempty"`
 	ServerCores      float64 `json:"serverCores"`
 	LoadCores        float64 `json:"loadCores"`
 	OtherCores       float64 `json:"otherCores"`
@@ -74,6 +79,11 @@ func (b *bench) run() error {
 	if err == nil {
 		_, err = b.measure("half", math.Ceil(top/2), leadInSeconds)
 	}
+	for _, factor := range b.overloads {
+		if err == nil {
+			_, err = b.measure("overload", math.Round(factor*top), overloadLeadInSeconds)
+		}
+	}
 	return err
 }
 
@@ -107,8 +117,10 @@ func highestRate(estimate float64, points int, try func(rate float64) (point, er
 // measure runs and prints a point. The server has no backlog before or after it.
 func (b *bench) measure(kind string, rate, warm float64) (point, error) {
 	sendUntil := b.burst()
-	if rate > 0 {
-		sendUntil = b.pace(rate)
+	if kind == "overload" {
+		sendUntil = b.pace(rate, math.Inf(1))
+	} else if rate > 0 {
+		sendUntil = b.pace(rate, backlogMaxSeconds)
 	}
 	from := b.ledger.now() + duration(warm)
 	b.ledger.timeFrom(from)
@@ -128,6 +140,7 @@ func (b *bench) measure(kind string, rate, warm float64) (point, error) {
 		P50Ms:            b.ledger.latencyMs(0.5),
 		P99Ms:            b.ledger.latencyMs(0.99),
 		CPUMicros:        ratio(1e6*serverSeconds, delivered),
+		FrontMicros:      ratio(1e6*(after.frontSeconds-before.frontSeconds), delivered),
 		ServerCores:      ratio(serverSeconds, seconds),
 		LoadCores:        ratio(loadSeconds, seconds),
 		OtherCores:       ratio(max(0, after.machineSeconds-before.machineSeconds-serverSeconds-loadSeconds), seconds),
@@ -143,23 +156,23 @@ func (b *bench) measure(kind string, rate, warm float64) (point, error) {
 // A sender sends until a time and tells whether it got there. The next call continues the same load.
 type sender func(end time.Duration) bool
 
-// pace sends by a schedule that does not wait for the server (an open loop).
-func (b *bench) pace(rate float64) sender {
+// pace sends by a schedule that does not wait for the server (an open loop), until the server is too far behind.
+func (b *bench) pace(rate, behindMaxSeconds float64) sender {
 	due, interval := b.ledger.now(), duration(float64(b.batch)/rate)
 	return func(end time.Duration) bool {
-		for ; due < end; due += interval {
+		for ; due < end && b.ledger.now() < end+lateMax; due += interval {
 			if wait := due - b.ledger.now(); wait > 0 {
 				time.Sleep(max(wait, time.Millisecond)) // waking for every message would cost more than sending it
 			}
 			t := b.ledger.tally()
 			behind := (b.ledger.now() - due).Seconds() + float64(t.sent-t.delivered)/rate
-			if t.err != nil || behind > backlogMaxSeconds {
+			if t.err != nil || behind > behindMaxSeconds {
 				return false
 			}
 			b.driver.send(b.ledger.nextBatch(due))
 		}
 		time.Sleep(end - b.ledger.now())
-		return true
+		return due >= end
 	}
 }
 

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -21,7 +22,10 @@ const (
 
 type options struct {
 	system, address, home, cgroup, pgmqSQL, runID string
+	via, java, library                            string
 	batch, take, connections, consumers, search   int
+	frontPid, libraryPid                          int
+	overloads                                     []float64
 	rate, warm, seconds                           float64
 	ordered, atomic, keep                         bool
 }
@@ -47,9 +51,18 @@ func parseOptions() (*options, error) {
 	flag.StringVar(&o.home, "home", "", "the home of a running cell with 4 provisioned tenants")
 	flag.StringVar(&o.address, "address", "", "a peer's HOST:PORT; PEERS_PASSWORD holds the password of the user peers")
 	flag.StringVar(&o.cgroup, "cgroup", "", "a peer's control group, for its CPU time")
+	flag.StringVar(&o.via, "via", "", "cell: HOST:PORT of a reverse proxy in front of it")
+	flag.IntVar(&o.frontPid, "front-pid", 0, "the process of a proxy, whose own CPU time is reported too")
+	flag.StringVar(&o.library, "library", "", "proxy: send through the Java library; the class path of LibrarySends")
+	flag.StringVar(&o.java, "java", "java", "the program that runs LibrarySends")
 	flag.StringVar(&o.pgmqSQL, "pgmq-sql", "", "pgmq: the file that creates its schema")
 	flag.Float64Var(&o.rate, "rate", 0, "messages a second; 0 sends as fast as messages are delivered")
 	flag.IntVar(&o.search, "search", 0, "search for the highest rate with this many paced points")
+	flag.Func("overload", "after a search, offer so many times the highest rate; may be repeated", func(text string) error {
+		factor, err := strconv.ParseFloat(text, 64)
+		o.overloads = append(o.overloads, factor)
+		return cmp.Or(err, within("overload", factor, 1, 3))
+	})
 	flag.Float64Var(&o.warm, "warm", 1, "seconds of load before the first measured second")
 	flag.Float64Var(&o.seconds, "seconds", 10, "measured seconds of a point")
 	flag.IntVar(&o.batch, "batch", 1, "messages that are sent together to one partition")
@@ -62,6 +75,9 @@ func parseOptions() (*options, error) {
 	flag.Parse()
 	if drivers[o.system] == nil || (o.home == "") == (o.address == "") || flag.NArg() > 0 {
 		return nil, errors.New("give -system, and either -home or -address; -h lists the options")
+	}
+	if o.library != "" && o.system != "proxy" {
+		return nil, errors.New("-library needs -system proxy")
 	}
 	return o, errors.Join(
 		within("rate", o.rate, 0, 1e7), within("search", o.search, 0, 20),

@@ -19,9 +19,15 @@ import (
 type queen struct {
 	*options
 	ledger    *ledger
+	known     []knownTenant
 	headers   [tenants]string
 	producers []chan<- batch // by tenant, or by slot when ordered
 }
+
+// A knownTenant is an entry of the cell's tenants.json.
+type knownTenant struct{ Cluster, APIKey, BrokerTenantUUID string }
+
+func (t knownTenant) host() string { return t.Cluster + ".localhost" }
 
 func openQueen(o *options, l *ledger) (driver, error) {
 	q := &queen{options: o, ledger: l}
@@ -36,6 +42,11 @@ func openQueen(o *options, l *ledger) (driver, error) {
 		for range o.consumers {
 			go func() { l.failed(q.consume(tenant)) }()
 		}
+	}
+	if o.library != "" {
+		library, err := q.startLibrary()
+		q.producers = append(q.producers, library)
+		return q, err
 	}
 	groups, connections := tenants, cmp.Or(o.connections, max(16, 128/o.batch))
 	if o.ordered {
@@ -56,17 +67,18 @@ func (q *queen) readHome() error {
 	}
 	address, _ := between(env, "QUEENCELL_"+strings.ToUpper(q.system)+"_URL='http://", '\'')
 	cgroup, _ := between(env, "QUEENCELL_CGROUP='", '\'')
-	q.address, q.cgroup = string(address), string(cgroup)
+	q.address, q.cgroup = cmp.Or(q.via, string(address)), string(cgroup)
 	if q.address == "" {
 		return fmt.Errorf("%s/cell.env names no plain HTTP address of the %s", q.home, q.system)
 	}
-	var known []struct{ Cluster, APIKey, BrokerTenantUUID string }
+	var known []knownTenant
 	file, err := os.ReadFile(q.home + "/tenants.json")
 	if err != nil || json.Unmarshal(file, &known) != nil || len(known) < tenants {
 		return errors.Join(err, fmt.Errorf("run: loader.sh --home %s -mode provision -tenants %d", q.home, tenants))
 	}
-	for i, tenant := range known[:tenants] {
-		q.headers[i] = "Host: " + tenant.Cluster + ".localhost\r\nAuthorization: Bearer " + tenant.APIKey
+	q.known = known[:tenants]
+	for i, tenant := range q.known {
+		q.headers[i] = "Host: " + tenant.host() + "\r\nAuthorization: Bearer " + tenant.APIKey
 		if q.system == "broker" {
 			q.headers[i] = "Host: " + q.address + "\r\nX-Queen-Tenant: " + tenant.BrokerTenantUUID
 		}

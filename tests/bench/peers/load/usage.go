@@ -1,17 +1,22 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 )
+
+const ticksPerSecond = 100
 
 // A usage is a reading of the counts and of the CPU time of the server, this program and the machine.
 type usage struct {
 	tally
 	at                                         time.Time
 	serverSeconds, loadSeconds, machineSeconds float64
+	frontSeconds                               float64
 }
 
 func (b *bench) usage() usage {
@@ -21,12 +26,31 @@ func (b *bench) usage() usage {
 	b.ledger.failed(err)
 	machine, err := machineSeconds()
 	b.ledger.failed(err)
-	return usage{b.ledger.tally(), time.Now(), server, float64(own.Utime.Nano()+own.Stime.Nano()) / 1e9, machine}
+	library, err := processSeconds(b.libraryPid)
+	b.ledger.failed(err)
+	front, err := processSeconds(b.frontPid)
+	b.ledger.failed(err)
+	return usage{b.ledger.tally(), time.Now(), server, float64(own.Utime.Nano()+own.Stime.Nano())/1e9 + library, machine, front}
+}
+
+// processSeconds reads the CPU time of all threads of a process. The process 0 reads as 0.
+func processSeconds(pid int) (float64, error) {
+	if pid == 0 {
+		return 0, nil
+	}
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return 0, err
+	}
+	const userField = 11 // after the program's name, which may contain spaces
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	var user, system float64
+	_, err = fmt.Sscan(fields[userField]+" "+fields[userField+1], &user, &system)
+	return (user + system) / ticksPerSecond, err
 }
 
 // machineSeconds includes the time that a hypervisor gave to other machines.
 func machineSeconds() (float64, error) {
-	const ticksPerSecond = 100
 	var user, nice, system, idle, ioWait, irq, softIrq, steal float64
 	stat, err := os.ReadFile("/proc/stat")
 	if err == nil {
