@@ -43,6 +43,9 @@ final class SealedLog implements AutoCloseable {
   private boolean replaces;
   private byte[] lastNonce;
 
+  /** Where the last whole record that was read ends. */
+  private long readBytes;
+
   SealedLog(Path file, String edgeToken) {
     this.file = file;
     this.next = Path.of(file + ".next");
@@ -64,11 +67,21 @@ final class SealedLog implements AutoCloseable {
         firstFormat.accept(opened(Files.readAllBytes(file), new byte[0]));
         return;
       }
-      var before = MARK;
+      lastNonce = MARK;
+      readBytes = MARK.length;
       for (var record = next(in); record != null; record = next(in)) {
-        records.accept(opened(record, before));
-        before = Arrays.copyOf(record, NONCE_BYTES);
+        records.accept(opened(record, lastNonce));
+        lastNonce = Arrays.copyOf(record, NONCE_BYTES);
+        readBytes += Integer.BYTES + record.length;
       }
+    }
+  }
+
+  /** Goes on with the file that was read, after its last whole record, unless a file is open. */
+  void resume() throws IOException {
+    if (channel == null) {
+      channel = FileChannel.open(file, StandardOpenOption.APPEND);
+      channel.truncate(readBytes);
     }
   }
 

@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <p>A write appends the clusters and keys that have changed, and then a record that says how far
  * the feed was applied, and when all entries were last known to be true. The file is written anew
- * at a process's first write, and when it has doubled. Requests never wait for it.
+ * when it has doubled, or when a process could not resume from it. Requests never wait for it.
  *
  * <p>Thread-safe.
  */
@@ -125,18 +125,21 @@ public final class Snapshot implements AutoCloseable {
     var standing = standing();
     var names = takeChanged();
     try {
+      if (rewriteAtBytes > 0) {
+        log.resume();
+      }
       boolean anew = rewriteAtBytes == 0 || log.sizeBytes() > rewriteAtBytes;
       if (anew) {
         log.begin();
         names = new Names(directory.bySlug.names(), directory.byId.names(), directory.keys.names());
       }
       append(names);
-      log.append(Json.bytes(standing));
-      if (anew || names.size() > 0) {
-        log.force();
-      }
       if (anew) {
         rewriteAtBytes = 2 * log.sizeBytes() + SLACK_BYTES;
+      }
+      log.append(Json.bytes(standing.put("rewrite_at_bytes", rewriteAtBytes)));
+      if (anew || names.size() > 0) {
+        log.force();
       }
     } catch (IOException | GeneralSecurityException e) {
       rewriteAtBytes = 0;
@@ -201,6 +204,7 @@ public final class Snapshot implements AutoCloseable {
     } catch (IOException | GeneralSecurityException | JacksonException e) {
       // The records before the fault stand, like those before a cut.
       LOG.warn("what was known of the tenants can't be read: {}", e.toString());
+      rewriteAtBytes = 0;
     }
     if (!directory.freshness.isUsable(directory.freshness.ageOfAllMs())) {
       directory.position = null;
@@ -209,6 +213,7 @@ public final class Snapshot implements AutoCloseable {
     }
     if (directory.position == null) {
       directory.doubtAll();
+      rewriteAtBytes = 0;
     }
   }
 
@@ -220,6 +225,7 @@ public final class Snapshot implements AutoCloseable {
     if (record.has("true_at_ms")) {
       directory.freshness.restored(System.currentTimeMillis() - record.get("true_at_ms").asLong());
       directory.position = record.has("epoch") ? StateClient.Position.of(record) : null;
+      rewriteAtBytes = record.path("rewrite_at_bytes").asLong(0);
     }
   }
 

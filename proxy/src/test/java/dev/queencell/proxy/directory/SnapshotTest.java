@@ -52,6 +52,40 @@ class SnapshotTest {
   }
 
   @Test
+  void theNextProcessAppendsAfterTheLastWholeRecord() throws Exception {
+    int wholeBytes = (int) writeThenRevoke(directory());
+    var cut = Arrays.copyOf(Files.readAllBytes(file()), wholeBytes + 20);
+    Files.write(file(), cut);
+    var second = directory();
+    try (var snapshot = new Snapshot(folder, TOKEN, second)) {
+      second.keys.forget("hash9");
+      second.position = new StateClient.Position("e", 9);
+      snapshot.touch();
+    }
+    assertTrue(
+        Arrays.equals(cut, 0, wholeBytes, Files.readAllBytes(file()), 0, wholeBytes),
+        "a start does not write all keys");
+    var third = restored(TOKEN);
+    assertEquals(new StateClient.Position("e", 9), third.position);
+    assertEquals(1_999, third.keys());
+    assertNull(third.keys.held("hash9"));
+  }
+
+  @Test
+  void aDamagedFileIsWrittenAnew() throws Exception {
+    writeThenRevoke(directory());
+    var bytes = Files.readAllBytes(file());
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(file(), bytes);
+    var second = directory();
+    try (var snapshot = new Snapshot(folder, TOKEN, second)) {
+      second.position = new StateClient.Position("e", 9);
+      snapshot.touch();
+    }
+    assertEquals(new StateClient.Position("e", 9), restored(TOKEN).position);
+  }
+
+  @Test
   void anotherTokenOpensNothing() throws Exception {
     writeThenRevoke(directory());
     assertEquals(0, restored("another token").keys());
