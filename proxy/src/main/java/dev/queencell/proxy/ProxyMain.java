@@ -7,6 +7,7 @@ import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.DnsCache;
 import dev.queencell.http.process.LastWords;
 import dev.queencell.http.process.LogBound;
+import dev.queencell.http.server.EarlyAcceptor;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
@@ -108,6 +109,7 @@ public final class ProxyMain implements AutoCloseable {
     // First, so that clients see a restart as a wait, not as a refused connection.
     var socket =
         Listener.inherited().orElseGet(() -> opened(Listener.bind(config.host(), config.port())));
+    var early = opened(new EarlyAcceptor(socket, config.policy().connectionsMax() / 2));
     var metrics = opened(new EdgeMetrics());
     var calls = opened(new HttpCalls());
     var policy = config.policy();
@@ -157,9 +159,16 @@ public final class ProxyMain implements AutoCloseable {
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
     addAlertGauges(metrics, tls, directory);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
-    tenants = opened(new EdgeApi(socket, tls, edge, knowsTenants));
-    var warmUp = opened(new WarmUp(config.warmUpMs()));
+    var accepted = early.finish();
+    int waitingClients = accepted.size();
+    tenants = opened(new EdgeApi(socket, accepted, tls, edge, knowsTenants));
     // Last, so that its health answer also says that the tenants' port serves.
+    startAdminAndWarmUp(config, metrics, tls, waitingClients);
+  }
+
+  private void startAdminAndWarmUp(
+      ProxyConfig config, EdgeMetrics metrics, Tls tls, int waitingClients) {
+    var warmUp = opened(new WarmUp(config.warmUpMs()));
     admin =
         opened(
             AdminApi.start(
@@ -169,7 +178,8 @@ public final class ProxyMain implements AutoCloseable {
                 tls,
                 BuildIdentity.read(),
                 warmUp));
-    warmUp.start(metrics::requestCount, new ProxyRehearsal(config));
+    warmUp.start(
+        () -> Math.max(waitingClients, metrics.requestCount()), new ProxyRehearsal(config));
   }
 
   private static void follow(

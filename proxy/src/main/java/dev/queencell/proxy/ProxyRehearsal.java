@@ -22,6 +22,7 @@ import dev.queencell.proxy.upstream.Owners;
 import io.github.bucket4j.TimeMeter;
 import java.net.URI;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -69,7 +70,9 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 meter,
                 new Enforcement(false),
                 metrics);
-        try (var api = new EdgeApi(Listener.bind(SampleTraffic.HOST, 0), null, edge, () -> true)) {
+        try (var api =
+            new EdgeApi(
+                Listener.bind(SampleTraffic.HOST, 0), new ArrayDeque<>(), null, edge, () -> true)) {
           return new SampleTraffic(client, api.port(), "Authorization: Bearer qk_sample\r\n")
               .run(goesOn);
         }

@@ -7,8 +7,10 @@ import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -51,10 +53,11 @@ public final class WatchedConnector extends ServerConnector {
    */
   private static final int OPENING_MAX = 16;
 
-  private static final long OPENING_POLL_NANOS = 200_000;
-
-  /** After this wait a connection is accepted even though the selectors are stalled. */
-  private static final long OPENING_WAIT_NANOS_MAX = 100_000_000;
+  /**
+   * The pause before each connection beyond that number. The selectors of a busy server make few
+   * turns, and without a least rate its new clients would starve behind those that are connected.
+   */
+  private static final long OPENING_PAUSE_NANOS = 1_000_000;
 
   /** How soon the thread that accepts from a shared listener notices a hand-over. */
   private static final int SHARED_ACCEPT_TIMEOUT_MS = 200;
@@ -76,6 +79,7 @@ public final class WatchedConnector extends ServerConnector {
   private final ClientProbes probes;
   private final Consumer<WatchedConnector> onStart;
   private final CountDownLatch acceptorEnded = new CountDownLatch(ACCEPTORS);
+  private Queue<SocketChannel> accepted = new ArrayDeque<>();
   private boolean isListenerShared;
   private volatile boolean isHandedOver;
   private volatile boolean answersClose;
@@ -106,15 +110,21 @@ public final class WatchedConnector extends ServerConnector {
 
   @Override
   public void accept(int acceptorId) throws IOException {
-    long start = System.nanoTime();
-    while (opening.get() >= OPENING_MAX && System.nanoTime() - start < OPENING_WAIT_NANOS_MAX) {
-      LockSupport.parkNanos(OPENING_POLL_NANOS);
+    if (opening.get() >= OPENING_MAX) {
+      LockSupport.parkNanos(OPENING_PAUSE_NANOS);
     }
-    if (isListenerShared) {
+    if (!accepted.isEmpty()) {
+      serve(accepted.remove());
+    } else if (isListenerShared) {
       acceptShared();
     } else {
       super.accept(acceptorId);
     }
+  }
+
+  /** Names, before the start, connections that are accepted already. */
+  public void takeFirst(Queue<SocketChannel> connections) {
+    accepted = connections;
   }
 
   /** Says, before the start, that the next process of this service gets the same listener. */
@@ -165,13 +175,16 @@ public final class WatchedConnector extends ServerConnector {
     var listener = ((ServerSocketChannel) getTransport()).socket();
     listener.setSoTimeout(SHARED_ACCEPT_TIMEOUT_MS);
     try {
-      var client = listener.accept();
-      client.getChannel().configureBlocking(false);
-      configure(client);
-      getSelectorManager().accept(client.getChannel());
+      serve(listener.accept().getChannel());
     } catch (SocketTimeoutException e) {
       // Nobody connected; Jetty calls again.
     }
+  }
+
+  private void serve(SocketChannel client) throws IOException {
+    client.configureBlocking(false);
+    configure(client.socket());
+    getSelectorManager().accept(client);
   }
 
   @Override

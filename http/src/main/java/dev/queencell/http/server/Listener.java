@@ -8,7 +8,10 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -22,13 +25,15 @@ import org.eclipse.jetty.server.Server;
  * @param tls null for plain HTTP
  * @param connectionsMax a connection above this waits until another one ends
  * @param shares closes connections before that number is reached; null for nobody
+ * @param accepted connections of an {@link EarlyAcceptor}, which the server takes first
  */
 public record Listener(
     ServerSocketChannel socket,
     Tls tls,
     ClientProbes probes,
     int connectionsMax,
-    ConnectionShares shares) {
+    ConnectionShares shares,
+    Queue<SocketChannel> accepted) {
   /**
    * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
    */
@@ -74,13 +79,17 @@ public record Listener(
 
   /** Takes so many connections, first come first served. */
   public Listener(ServerSocketChannel socket, Tls tls, ClientProbes probes, int connectionsMax) {
-    this(socket, tls, probes, connectionsMax, null);
+    this(socket, tls, probes, connectionsMax, null, new ArrayDeque<>());
   }
 
   /** Shares its connections among tenants. */
   public Listener(
-      ServerSocketChannel socket, Tls tls, ClientProbes probes, ConnectionShares shares) {
-    this(socket, tls, probes, shares.connectionsMax(), shares);
+      ServerSocketChannel socket,
+      Tls tls,
+      ClientProbes probes,
+      ConnectionShares shares,
+      Queue<SocketChannel> accepted) {
+    this(socket, tls, probes, shares.connectionsMax(), shares, accepted);
   }
 
   /** Opens a port for plain HTTP with the usual probes, see {@link #bind}. */
@@ -155,6 +164,7 @@ public record Listener(
     if (inherited().filter(socket::equals).isPresent()) {
       connector.shareListener();
     }
+    connector.takeFirst(accepted);
     try {
       connector.open(socket);
     } catch (IOException e) {

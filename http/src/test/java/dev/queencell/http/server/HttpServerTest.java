@@ -22,6 +22,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -285,6 +286,36 @@ class HttpServerTest {
               HttpServer.Async.NONE)) {
         assertEquals("1", early.body());
         assertEquals(port, server.port());
+      }
+    }
+  }
+
+  @Test
+  void moreClientsThanTheAcceptQueueHoldsWaitForTheStart() throws Exception {
+    var socket =
+        ServerSocketChannel.open()
+            .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 5);
+    int port = ((InetSocketAddress) socket.getLocalAddress()).getPort();
+    var clients = new ArrayList<RawClient>();
+    try (var early = new EarlyAcceptor(socket, 12)) {
+      for (int i = 0; i < 15; i++) {
+        clients.add(new RawClient(port));
+        clients.getLast().send("GET /early HTTP/1.1\r\nHost: x\r\n\r\n");
+      }
+      var accepted = early.finish();
+      assertTrue(accepted.size() <= 12, "the others wait in the kernel's queue");
+      var listener =
+          new Listener(socket, null, ClientProbes.DEFAULT, new ConnectionShares(100), accepted);
+      Consumer<RoutesConfig> routes =
+          r -> r.get("/early", ctx -> HttpServer.json(ctx, 200, new byte[] {'1'}));
+      try (var _ = HttpServer.start(listener, 100, routes, HttpServer.Async.NONE)) {
+        for (var client : clients) {
+          assertEquals("1", client.body());
+        }
+      }
+    } finally {
+      for (var client : clients) {
+        client.close();
       }
     }
   }

@@ -16,6 +16,8 @@ import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -39,16 +41,22 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   /**
    * Starts serving on a port that is open already; whoever has connected there is answered.
    *
+   * @param accepted the connections to that port that are accepted already
    * @param tls null for plain HTTP
    */
-  public EdgeApi(ServerSocketChannel socket, Tls tls, Edge edge, BooleanSupplier knowsTenants) {
+  public EdgeApi(
+      ServerSocketChannel socket,
+      Queue<SocketChannel> accepted,
+      Tls tls,
+      Edge edge,
+      BooleanSupplier knowsTenants) {
     this.edge = edge;
     this.knowsTenants = knowsTenants;
     this.frontDoor = new FrontDoor(edge.state, edge.gatekeeper, edge.policy.trustedProxies());
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
         HttpServer.start(
-            new Listener(socket, tls, ClientProbes.DEFAULT, edge.connections),
+            new Listener(socket, tls, ClientProbes.DEFAULT, edge.connections, accepted),
             STOP_TIMEOUT_MS,
             routes -> routes.before(this::serveOwn),
             new HttpServer.Async(this, null, edge.brokers));
