@@ -9,6 +9,8 @@ from pathlib import Path
 import host
 import servers
 
+PROGRAM = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
+
 # Pairs of batch size and messages a second.
 LOADS = [(1, 2_000), (1, 6_000), (100, 50_000)]
 
@@ -39,14 +41,7 @@ class HaProxy(servers.Peer):
               bind {self.address}
               server broker {broker}
             """
-        return program(), "-db", "-f", self.write("haproxy.cfg", settings)
-
-
-def program() -> str:
-    found = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
-    if not found:
-        raise host.Failure("the row haproxy needs the program haproxy; install your distribution's package")
-    return found
+        return str(PROGRAM), "-db", "-f", self.write("haproxy.cfg", settings)
 
 
 def pid_of(group: str, word: str) -> int:

@@ -90,13 +90,14 @@ def say(text):
 
 def install(options):
     """Returns the servers of the chosen rows, ready to start."""
+    if "haproxy" in options.rows and not haproxy.PROGRAM:
+        say("The haproxy row is skipped: install your distribution's package of HAProxy.")
+        options.rows = [row for row in options.rows if row != "haproxy"]
     cells = [servers.Cell(options, *cell) for cell in options.cells or [("current", servers.ROOT)]]
     chosen = [cell for cell in cells if cell.rows or "haproxy" in options.rows]
     for row in options.rows:
         if row == "pgmq" and not options.pgmq_sql:
             say("The pgmq row is skipped: name pgmq's own file pgmq-extension/sql/pgmq.sql with --pgmq-sql.")
-        elif row == "haproxy":
-            haproxy.program()
         elif row in servers.PEERS:
             chosen.append(servers.PEERS[row](options))
     say(f"installing what is missing in {options.work}")
