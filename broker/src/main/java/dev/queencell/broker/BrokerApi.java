@@ -138,7 +138,7 @@ public final class BrokerApi implements AutoCloseable {
           beforeEveryRoute(routes, config, gates.access(), sqs);
           // Routes are tried in this order: the busiest stand first.
           new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
-          new PopRoutes(engine, pops, tenancy).register(routes);
+          new PopRoutes(engine, pops, tenancy, bodies).register(routes);
           new TransactionRoutes(calls, store, tenancy, bodies, gates.maintenance())
               .register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);

@@ -114,6 +114,8 @@ final class IsolationCases {
       GET    /api/v1/pop/queue/{queue}                   | ?consumerGroup={group}&subscriptionMode=all |
       GET    /api/v1/pop/queue/{queue}                   | ?autoAck=true&batch=100 |
       GET    /api/v1/pop/queue/{queue}/partition/{partition} | ?consumerGroup={group}&subscriptionMode=all |
+      POST   /api/v1/pop/queue/{queue}                   | ?consumerGroup={group} | {"consumerGroup":"{group}","acknowledgments":[{ack}]}
+      POST   /api/v1/pop/queue/{queue}/partition/{partition} | ?consumerGroup={group} | {"consumerGroup":"{group}","acknowledgments":[{ack}]}
       POST   /api/v1/ack                                 |  | {ack}
       POST   /api/v1/ack/batch                           |  | {"consumerGroup":"{group}","acknowledgments":[{ack}]}
       POST   /api/v1/lease/{leaseId}/extend              |  | {"seconds":1}

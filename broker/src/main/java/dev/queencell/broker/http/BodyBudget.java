@@ -107,6 +107,11 @@ public final class BodyBudget {
     return known == null ? read(ctx) : new Body(known, take(ctx, known.length));
   }
 
+  /** Lets go of the body of a request that goes on for long, and is not forwarded any more. */
+  public static void forget(Context ctx) {
+    ctx.req().removeAttribute(BODY);
+  }
+
   /**
    * Takes the share of a body that is yet to be read; null when it would have to wait for one, or
    * is over the cap. The caller closes the share when the request is done.

@@ -208,6 +208,11 @@ public record OwnerForward(
     }
 
     void answerNoMessages() throws IOException {
+      if (route.acksAndPops()) {
+        // An empty answer would pass for a confirmation of the acknowledgements.
+        var done = isAsked ? Done.UNKNOWN : Done.NO;
+        throw HttpProblem.unavailable("the owner has not answered", "standby", done);
+      }
       if (route.is(Operation.EPHEMERAL_POP)) {
         var empty = Json.object().put("queue", Query.of(ctx).text("queue"));
         empty.putArray("messages");
@@ -266,6 +271,9 @@ public record OwnerForward(
         target += "?again=true";
       } else if (query != null) {
         target += "?" + escaped(waits ? withTimeout(leftMs) : query);
+      }
+      if (inDoubt && route.acksAndPops()) {
+        target += query == null ? "?again=true" : "&again=true";
       }
       var request =
           HttpRequest.newBuilder(URI.create(ownerUrl + target))

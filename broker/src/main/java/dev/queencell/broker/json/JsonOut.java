@@ -55,6 +55,12 @@ public final class JsonOut {
     size = 0;
   }
 
+  /** Takes back the closing brace of an object, so that more fields can follow. */
+  public JsonOut reopen() {
+    size--;
+    return this;
+  }
+
   public JsonOut raw(byte[] bytes) {
     return raw(bytes, 0, bytes.length);
   }

@@ -14,8 +14,12 @@ import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.message.Messages.Call;
 import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteTable;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -37,6 +41,7 @@ public record AsyncMessages(
 
   private static final String QUEUE = "/api/v1/pop/queue/";
   private static final String PARTITION = "/partition/";
+  private static final Route ACK_AND_POP = RouteTable.row("POST", QUEUE + "{queue}");
 
   @Override
   public boolean begin(AsyncExchange exchange) {
@@ -45,7 +50,7 @@ public record AsyncMessages(
       return false;
     }
     return switch (exchange.method()) {
-      case "GET" -> pop(exchange);
+      case "GET" -> exchange.bodyBytes() == 0 && pop(exchange);
       case "POST" ->
           switch (exchange.path()) {
             // A retried push (again=true) takes a thread to look up deduplication windows.
@@ -64,7 +69,7 @@ public record AsyncMessages(
                 withBody(exchange, body -> messages.ack(tenancy.of(exchange), body, false));
             case "/api/v1/ack/batch" ->
                 withBody(exchange, body -> messages.ack(tenancy.of(exchange), body, true));
-            default -> false;
+            default -> pop(exchange);
           };
       default -> false;
     };
@@ -76,9 +81,14 @@ public record AsyncMessages(
   }
 
   private boolean withBody(AsyncExchange exchange, Function<byte[], Call<?>> begin) {
+    return readBody(
+        exchange, BODY_BYTES_MAX, (body, share) -> answer(exchange, share, begin.apply(body)));
+  }
+
+  /** Reads a body under its share of the budget; false when that needs a thread. */
+  private boolean readBody(AsyncExchange exchange, long bytesMax, BiConsumer<byte[], Share> begin) {
     long announced = exchange.bodyBytes();
-    var share =
-        announced < 0 || announced > BODY_BYTES_MAX ? null : bodies.tryTake(exchange, announced);
+    var share = announced < 0 || announced > bytesMax ? null : bodies.tryTake(exchange, announced);
     if (share == null) {
       return false;
     }
@@ -86,7 +96,7 @@ public record AsyncMessages(
         (int) announced,
         body -> {
           try {
-            answer(exchange, share, begin.apply(body));
+            begin.accept(body, share);
           } catch (RuntimeException refusal) {
             refuse(exchange, share, refusal);
           }
@@ -124,8 +134,8 @@ public record AsyncMessages(
   /** Begins a pop; false for every other path, and for those that need a thread. */
   private boolean pop(AsyncExchange exchange) {
     var path = exchange.path();
-    // A pop with escapes in its path, or with a body, takes a thread.
-    if (!path.startsWith(QUEUE) || path.indexOf('%') >= 0 || exchange.bodyBytes() != 0) {
+    // A pop with escapes in its path takes a thread.
+    if (!path.startsWith(QUEUE) || path.indexOf('%') >= 0) {
       return false;
     }
     int end = path.indexOf('/', QUEUE.length());
@@ -141,6 +151,9 @@ public record AsyncMessages(
         || (partition != null && (partition.isEmpty() || partition.contains("/")))) {
       return false;
     }
+    if (exchange.method().equals("POST")) {
+      return ackAndPop(exchange, queue, partition);
+    }
     exchange.answerHeader(Pops.CACHE_CONTROL, Pops.NO_STORE);
     try {
       pop(exchange, queue, partition);
@@ -150,16 +163,13 @@ public record AsyncMessages(
     return true;
   }
 
-  private void pop(AsyncExchange exchange, String queue, String partition) {
+  private PopQuery query(AsyncExchange exchange, String queue, String partition, Query query) {
+    var caller = Callers.of(exchange);
+    return pops.query(tenancy.of(exchange), queue, partition, query, exchange::header, caller);
+  }
 
-    var query =
-        pops.query(
-            tenancy.of(exchange),
-            queue,
-            partition,
-            Query.parse(exchange.query()),
-            exchange::header,
-            Callers.of(exchange));
+  private void pop(AsyncExchange exchange, String queue, String partition) {
+    var query = query(exchange, queue, partition, Query.parse(exchange.query()));
     var paused = pops.paused(query);
     if (paused != null) {
       paused.send(exchange, () -> {});
@@ -192,6 +202,45 @@ public record AsyncMessages(
       pop.reply(result).send(exchange, pop.share, pop::abandon);
     } catch (RuntimeException e) {
       refusals.send(exchange, e);
+    }
+  }
+
+  private boolean ackAndPop(AsyncExchange exchange, String queue, String partition) {
+    return readBody(
+        exchange,
+        ACK_AND_POP.bodyBytesMax(),
+        (body, share) -> {
+          var query = Query.parse(exchange.query());
+          var popQuery = query(exchange, queue, partition, query);
+          var call = new AckAndPop(engine, pops, popQuery, query, body);
+          var acknowledged = call.acknowledged().whenComplete((_, _) -> share.close());
+          var both = CompletableFuture.allOf(acknowledged, popEnded(exchange, call.pop));
+          var _ = both.whenCompleteAsync((_, _) -> answer(exchange, call), exchange);
+        });
+  }
+
+  /** Watches the client of a pop, if there is one; ends with the pop, or when the client leaves. */
+  private static CompletableFuture<?> popEnded(AsyncExchange exchange, Pop pop) {
+    var ended = new CompletableFuture<Void>();
+    Runnable end = () -> ended.complete(null);
+    if (pop == null) {
+      end.run();
+      return ended;
+    }
+    if (pop.waits()) {
+      pop.park(exchange::checkDisconnect, exchange::watch, end);
+    } else {
+      pop.poll(exchange::checkDisconnect, false, end);
+    }
+    var _ = pop.result().whenComplete((_, _) -> end.run());
+    return ended;
+  }
+
+  private void answer(AsyncExchange exchange, AckAndPop call) {
+    try {
+      call.reply(false).send(exchange, call.share, call::abandon);
+    } catch (RuntimeException e) {
+      refuse(exchange, call.share, e);
     }
   }
 }

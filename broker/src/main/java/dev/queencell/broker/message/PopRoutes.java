@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.QueueInPath;
@@ -17,8 +18,8 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.List;
 
-/** The three routes of {@link Pops}, for requests with a thread. */
-public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
+/** The routes of {@link Pops} and {@link AckAndPop}, for requests with a thread. */
+public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy, BodyBudget bodies) {
 
   private static final String DISCOVERY = "/api/v1/pop";
   private static final String QUEUE = DISCOVERY + "/queue/{queue}";
@@ -28,6 +29,8 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
     routes.get(QUEUE, ctx -> pop(ctx, queue(ctx), null));
     routes.get(PARTITION, ctx -> pop(ctx, queue(ctx), ctx.pathParam("partition")));
     routes.get(DISCOVERY, ctx -> pop(ctx, null, null));
+    routes.post(QUEUE, ctx -> ackAndPop(ctx, queue(ctx), null));
+    routes.post(PARTITION, ctx -> ackAndPop(ctx, queue(ctx), ctx.pathParam("partition")));
     for (var path : List.of(QUEUE, PARTITION, DISCOVERY)) {
       routes.head(path, PopRoutes::refuseHead);
     }
@@ -78,6 +81,33 @@ public record PopRoutes(Engine engine, Pops pops, Tenancy tenancy) {
     } catch (IOException | RuntimeException e) {
       pop.abandon();
       throw e;
+    }
+  }
+
+  private void ackAndPop(Context ctx, String queue, String partition) throws IOException {
+    var call = startAckAndPop(ctx, queue, partition);
+    if (call.pop != null) {
+      await(ctx, call.pop);
+    }
+    var reply = call.reply(call.pop != null && ClientWatch.hasEnded(ctx));
+    try {
+      reply.send(ctx, call.share);
+    } catch (IOException | RuntimeException e) {
+      call.abandon();
+      throw e;
+    }
+  }
+
+  /** Returns when the acknowledgements are durable, so that a waiting pop holds no body. */
+  private AckAndPop startAckAndPop(Context ctx, String queue, String partition) {
+    var query = Query.of(ctx);
+    var popQuery =
+        pops.query(tenancy.of(ctx), queue, partition, query, ctx::header, Callers.of(ctx));
+    try (var body = bodies.read(ctx)) {
+      var call = new AckAndPop(engine, pops, popQuery, query, body.bytes());
+      call.awaitAcknowledged();
+      BodyBudget.forget(ctx);
+      return call;
     }
   }
 

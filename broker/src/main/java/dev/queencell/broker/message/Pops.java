@@ -12,6 +12,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Caller;
@@ -109,13 +110,21 @@ public final class Pops implements AutoCloseable {
   /** Checks the names from the path, and starts the pop. */
   Pop start(PopQuery query) {
     var request = query.request();
-    var queue = request.queue() == null ? "" : Names.text(request.queue(), "queue");
+    checkNames(query);
+    var pop = new Pop(engine.pop(request), query, request.queue() == null ? "" : request.queue());
+    maintenance.onPopPause(pop.endWait);
+    return pop;
+  }
+
+  /** Refuses a name from the path that can't be stored. */
+  static void checkNames(PopQuery query) {
+    var request = query.request();
+    if (request.queue() != null) {
+      Names.text(request.queue(), "queue");
+    }
     if (request.partition() != null) {
       Names.text(request.partition(), "partition");
     }
-    var pop = new Pop(engine.pop(request), query, queue);
-    maintenance.onPopPause(pop.endWait);
-    return pop;
   }
 
   /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */
@@ -135,7 +144,9 @@ public final class Pops implements AutoCloseable {
     private final String queue;
     private final long deadlineNanos;
     private final AtomicBoolean over = new AtomicBoolean();
-    private final Runnable endWait;
+
+    /** As {@link PopTicket#endWait}. */
+    final Runnable endWait;
 
     /** The heap of its answer, from the result until the client has taken it. */
     final Share share;
@@ -252,16 +263,18 @@ public final class Pops implements AutoCloseable {
 
     /** The reply to a result. Whoever fails to send it calls {@link #abandon}. */
     Reply reply(PopResult result) {
-      if (result.claims().isEmpty()) {
-        return empty(result.policy());
-      }
+      return result.claims().isEmpty() ? empty(result.policy()) : Reply.of(200, write(result));
+    }
+
+    /** The answer for a result that has messages. */
+    JsonOut write(PopResult result) {
       try {
         var json = PopAnswer.write(result, queue, query.request().group(), query.chosen(), cipher);
         counters.popAnswerBytes.add(json.size());
         if (result.sharedBytes() > 0) {
           ticket.copied();
         }
-        return Reply.of(200, json);
+        return json;
       } catch (RuntimeException | Error e) {
         abandon();
         throw e;

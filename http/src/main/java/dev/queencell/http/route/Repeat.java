@@ -13,7 +13,10 @@ import tools.jackson.databind.JsonNode;
 public enum Repeat {
   /** A second try could undo another client's change, or answer that the first one had lost. */
   NEVER,
-  /** Reads, renewals and pops. Every try of a pop names the same lease. */
+  /**
+   * Reads, renewals and pops. Every try of a pop names the same lease, and so do its
+   * acknowledgements.
+   */
   ALWAYS,
   /**
    * A push whose messages all have a transaction id. The next try says {@code again=true}, and the

@@ -26,6 +26,12 @@ public record Route(
     Operation operation,
     KnownInputs takes) {
 
+  /**
+   * The query parameter by which a proxy asks for the acknowledgements alone of a request that
+   * {@link #acksAndPops}, and the field of the answer that repeats its value.
+   */
+  public static final String POP_REFUSED = "popRefused";
+
   /** The class of usage that a request counts in. */
   public enum Billing {
     PUSH,
@@ -49,9 +55,14 @@ public record Route(
     return operation == wanted;
   }
 
-  /** True for a pop of any kind: a GET that takes messages, and may wait for some. */
+  /** True for a pop of any kind: a request that takes messages, and may wait for some. */
   public boolean pops() {
     return is(Operation.POP) || is(Operation.EPHEMERAL_POP);
+  }
+
+  /** True for a pop of the native API whose body acknowledges earlier messages. */
+  public boolean acksAndPops() {
+    return is(Operation.POP) && method.equals("POST");
   }
 
   @Override

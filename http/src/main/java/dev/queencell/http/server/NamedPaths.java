@@ -20,6 +20,8 @@ final class NamedPaths {
       List.of(
           new Template("GET", "pop/queue/", "/partition/", ""),
           new Template("GET", "pop/queue/", ""),
+          new Template("POST", "pop/queue/", "/partition/", ""),
+          new Template("POST", "pop/queue/", ""),
           new Template("POST", "consumer-groups/", "/queues/", "/partitions/", "/seek"),
           new Template("POST", "consumer-groups/", "/queues/", "/seek"),
           new Template("POST", "consumer-groups/", "/subscription"),

@@ -81,7 +81,7 @@ final class Admission {
     guarded(
         () -> {
           claimConnection();
-          long pauseMs = exchange.limits.takeRequest(purpose);
+          long pauseMs = takeToken(purpose);
           exchange.limits.moved(exchange.bodyLength);
           if (pauseMs > 0) {
             exchange.after(pauseMs, () -> guarded(() -> forward(bodyRead)));
@@ -161,10 +161,16 @@ final class Admission {
   private Purpose purpose() {
     return switch (exchange.route.operation()) {
       case ACK, RENEWAL, EPHEMERAL_ACK -> Purpose.SETTLE;
-      case POP, EPHEMERAL_POP -> Purpose.CONSUME;
+      case POP, EPHEMERAL_POP -> exchange.route.acksAndPops() ? Purpose.SETTLE : Purpose.CONSUME;
       case PUSH, EPHEMERAL_PUSH, TRANSACTION, TIMERS_BATCH -> Purpose.PRODUCE;
       default -> Purpose.OTHER;
     };
+  }
+
+  private long takeToken(Purpose purpose) {
+    return exchange.route.acksAndPops()
+        ? AckAndPop.takeRequest(edge, exchange)
+        : exchange.limits.takeRequest(purpose);
   }
 
   /** Takes a token from the request bucket, and throttles the request by the cluster's rates. */
@@ -179,7 +185,7 @@ final class Admission {
       purpose = Purpose.SETTLE;
     }
     if (!isPerson) {
-      pause(limits.takeRequest(purpose));
+      pause(takeToken(purpose));
     }
     boolean isPaced = purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()));
     long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
@@ -269,6 +275,9 @@ final class Admission {
     if (body == null && exchange.hasSmallBody()) {
       readSmallBody(this::forward, Refusals::bodyCutShort);
       return;
+    }
+    if (exchange.route.acksAndPops()) {
+      AckAndPop.admitBytes(edge, exchange, body);
     }
     if (exchange.route.pops() && exchange.limits.limitsBatch()) {
       exchange.wire.limitBatch(exchange);

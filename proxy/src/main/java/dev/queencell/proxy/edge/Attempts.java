@@ -70,6 +70,11 @@ final class Attempts {
     this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
   }
 
+  /** The attempts of the same request and body, after the request's route has changed. */
+  Attempts anew() {
+    return new Attempts(edge, exchange, body);
+  }
+
   /** Whether the body passes from the client to the broker in pieces. */
   boolean uploads() {
     return upload != null;
@@ -99,17 +104,20 @@ final class Attempts {
 
   /**
    * The target of the next try: a pop that has waited for its broker waits no longer in all, and a
-   * push says that it may have been stored.
+   * push, or a pop with acknowledgements, says that it may have been carried out.
    */
   private String pathAndQuery() {
     if (inDoubt && exchange.route.is(Operation.PUSH)) {
       return exchange.path + "?again=true";
     }
+    var sent = exchange.query;
     if (again && sharesItsWait()) {
-      long leftMs = Math.max(1, leftMs(popMs()));
-      return exchange.path + "?" + PopQuery.withTimeout(exchange.query, leftMs);
+      sent = PopQuery.withTimeout(sent, Math.max(1, leftMs(popMs())));
     }
-    return exchange.query == null ? exchange.path : exchange.path + "?" + exchange.query;
+    if (inDoubt && exchange.route.acksAndPops()) {
+      sent = sent == null ? "again=true" : sent + "&again=true";
+    }
+    return sent == null ? exchange.path : exchange.path + "?" + sent;
   }
 
   /** The next try, to the broker that owns the cell now; the caller sends it. */
@@ -179,9 +187,12 @@ final class Attempts {
     call.replace(request(), timeoutMs());
   }
 
-  /** Whether an answer with this status brings messages under a lease. */
-  boolean hasLeased(int status) {
-    return leaseId != null && status == Status.OK && !PopQuery.autoAcks(exchange.sentQuery);
+  /** Whether an answer in one piece brings messages under a lease. */
+  boolean hasLeased(Relay answer) {
+    return leaseId != null
+        && answer.status() == Status.OK
+        && !PopQuery.autoAcks(exchange.sentQuery)
+        && (!exchange.route.acksAndPops() || answer.hasMessages());
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.queencell.http.link.Call;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 
@@ -60,7 +61,17 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void park() {
-    hasParkedSlot = exchange.limits.park();
+    try {
+      hasParkedSlot = exchange.limits.park();
+    } catch (Denial denial) {
+      if (!exchange.route.acksAndPops()) {
+        throw denial;
+      }
+      AckAndPop.refusePop(edge, exchange, denial);
+      attempts = attempts.anew();
+      attempt();
+      return;
+    }
     parked = true;
     edge.parkedPops.add(exchange, reason -> onSelector(() -> cut(reason)));
     attempt();
@@ -230,7 +241,7 @@ final class Forwarding implements AnswerReceiver {
   public void ends() {
     if (answer.isRefusal()) {
       guarded(this::refused);
-    } else if (clientEnded && answer.isInOnePiece() && attempts.hasLeased(answer.status())) {
+    } else if (clientEnded && answer.isInOnePiece() && attempts.hasLeased(answer)) {
       // The broker leased the messages before it heard that the client has left.
       attempts.returnLease();
       leave();

@@ -3,6 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.proxy.body.DeliveryCount;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -127,6 +128,13 @@ final class Relay {
       rest = all.flip();
     }
     http.write(rest, true, () -> {}, onLeft);
+  }
+
+  /** Whether a pop's answer in one piece has any message. */
+  boolean hasMessages() {
+    var messages = new DeliveryCount();
+    messages.feed(piece, 0, filled);
+    return messages.count() > 0;
   }
 
   boolean isRefusal() {

@@ -87,6 +87,10 @@ final class Reply {
   /** Answers a long poll that got no messages. */
   void nothing() {
     Bill.unanswered(edge, exchange);
+    if (exchange.route.acksAndPops()) {
+      refuse(AckAndPop.unconfirmed());
+      return;
+    }
     if (!exchange.route.is(Operation.POP)) {
       // The answers of the other families are never empty, and only the broker knows them.
       refuse(Refusals.brokerUnreachable());

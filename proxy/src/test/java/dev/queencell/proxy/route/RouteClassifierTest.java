@@ -124,7 +124,7 @@ class RouteClassifierTest {
     "GET, /api/v1/push",
     "PUT, /api/v1/push",
     "POST, /api/v1/push/x",
-    "POST, /api/v1/pop/queue/q",
+    "PUT, /api/v1/pop/queue/q",
     "GET, /api/v1/pop/queue",
     "GET, /api/v1/pop/queue/q/partition",
     "GET, /api/v1/pop/queue/q/other/p",

@@ -1,0 +1,57 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.Route;
+import dev.queencell.http.route.RouteTable;
+import dev.queencell.proxy.limit.Allowance.Purpose;
+import dev.queencell.proxy.limit.Denial;
+
+/**
+ * The limits of a request that {@linkplain Route#acksAndPops acknowledges and pops}. The request is
+ * a pop for as long as its cluster's limits allow a pop. Where they would refuse or delay one, the
+ * request goes on at once as a batch of acknowledgements, and its query tells the broker to pop
+ * nothing.
+ */
+final class AckAndPop {
+  private static final Route ACKS_ALONE = RouteTable.row("POST", "/api/v1/ack/batch");
+  private static final String RATE_LIMITED = Route.POP_REFUSED + "=rate_limited";
+
+  private AckAndPop() {}
+
+  /** Takes the request's token; returns the milliseconds for which the request is to pause. */
+  static long takeRequest(Edge edge, Exchange exchange) {
+    try {
+      return exchange.limits.takeRequest(Purpose.CONSUME);
+    } catch (Denial denial) {
+      refusePop(edge, exchange, denial);
+      return exchange.limits.takeRequest(Purpose.SETTLE);
+    }
+  }
+
+  /** Counts the body, and drops a pop that would have to pause for the cluster's byte rate. */
+  static void admitBytes(Edge edge, Exchange exchange, byte[] body) {
+    exchange.bytesIn = body.length;
+    if (edge.enforcement.isOn() && exchange.limits.use().bytesPauseMs() > 0) {
+      dropPop(exchange);
+    }
+  }
+
+  /** Drops a pop that a limit has denied, and counts the refusal in the cluster's usage. */
+  static void refusePop(Edge edge, Exchange exchange, Denial denial) {
+    edge.meter.add(exchange.limits.use().clusterUuid(), Refusals.usageClass(denial), 1, 0, 0, 0);
+    dropPop(exchange);
+  }
+
+  private static void dropPop(Exchange exchange) {
+    exchange.route = ACKS_ALONE;
+    exchange.query = RATE_LIMITED;
+    exchange.waiting = PopQuery.AT_ONCE;
+    exchange.limits.end();
+  }
+
+  /** Stands in for the empty answer of a pop, which would pass for the broker's confirmation. */
+  static HttpProblem unconfirmed() {
+    return Refusals.retryable(
+        503, "the acknowledgements are not confirmed; send them again", "in_doubt", 1);
+  }
+}

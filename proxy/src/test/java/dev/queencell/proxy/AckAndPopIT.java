@@ -1,0 +1,400 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.http.Json;
+import dev.queencell.proxy.EdgeClient.Answer;
+import dev.queencell.proxy.TenantState.Tenant;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.Ports;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Acknowledgements in the body of a pop, through the proxy to a real broker. A neighbour has a
+ * leased and a waiting message under the same names, and keeps both through every test.
+ */
+class AckAndPopIT {
+  private static final String POP = "/api/v1/pop/queue/";
+  private static final String ONE = "q?batch=1&leaseSeconds=3600";
+  private static final String WAIT = "&wait=true&timeout=120000";
+
+  /** The broker reads a name with an escape on a thread, and any other on its selector. */
+  private static final String ESCAPED = "a%20b";
+
+  @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
+
+  private static int brokerPort;
+  private static JavaProcess broker;
+  private static EdgeClient atBroker;
+  private static EdgeBench bench;
+  private static ProxyMain proxy;
+  private static Tenant neighbour;
+  private static JsonNode neighboursMessage;
+  private Tenant tenant;
+
+  @BeforeAll
+  static void startCell() {
+    brokerPort = Ports.free();
+    broker = startBroker();
+    bench = new EdgeBench(STATE);
+    atBroker = new EdgeClient(brokerPort);
+    bench.state.useBroker(brokerPort);
+    proxy =
+        bench.plainProxy(Map.of("QUEEN_PROXY_ENFORCE", "true", "QUEEN_PROXY_METER_FLUSH_MS", "50"));
+    neighbour = bench.state.tenant("bench");
+    Await.until(
+        "the broker serves",
+        Duration.ofSeconds(60),
+        () -> call(neighbour, "GET", POP + ONE).send().status() == 204);
+    push(neighbour, "q", 2);
+    neighboursMessage = call(neighbour, "GET", POP + ONE).send().json().at("/messages/0");
+  }
+
+  private static JavaProcess startBroker() {
+    var process = EdgeBench.brokerOn(MESSAGES).env("PORT", Integer.toString(brokerPort)).start();
+    process.awaitReady();
+    return process;
+  }
+
+  @AfterAll
+  static void stopCell() {
+    bench.close();
+    broker.close();
+  }
+
+  @BeforeEach
+  void makeTenant() {
+    tenant = bench.state.tenant("bench");
+  }
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    var depth = call(neighbour, "GET", "/api/v1/resources/queues/q/depth").send().json();
+    assertEquals(2, depth.path("pending").asInt(), depth::toString);
+    assertEquals(1, depth.path("processing").asInt(), depth::toString);
+  }
+
+  private static EdgeClient.Call call(Tenant whose, String method, String target) {
+    return new EdgeClient(proxy.port()).call(method, target).host(whose.host()).key(whose.key());
+  }
+
+  /** Pushes the numbers from 0 to one partition. */
+  private static void push(Tenant whose, String queue, int count) {
+    var items =
+        IntStream.range(0, count)
+            .mapToObj(i -> "{\"queue\":\"%s\",\"payload\":%d}".formatted(decoded(queue), i))
+            .collect(Collectors.joining(",", "{\"items\":[", "]}"));
+    assertEquals(201, call(whose, "POST", "/api/v1/push").body(items).send().status());
+  }
+
+  private static String decoded(String queue) {
+    return queue.replace("%20", " ");
+  }
+
+  private void configure(String queue, String delivery) {
+    var body =
+        "{\"queue\":\"%s\",\"options\":{\"delivery\":\"%s\",\"leaseTime\":3600}}"
+            .formatted(decoded(queue), delivery);
+    var answer = call(tenant, "POST", "/api/v1/configure").body(body).send();
+    assertEquals(200, answer.status(), answer::text);
+  }
+
+  /** Pushes so many messages, and pops the first. */
+  private JsonNode firstOf(String queue, int count) {
+    push(tenant, queue, count);
+    return pop(queue);
+  }
+
+  private JsonNode pop(String queue) {
+    return messageOf(call(tenant, "GET", POP + queue + "?batch=1&leaseSeconds=3600" + WAIT).send());
+  }
+
+  private static JsonNode messageOf(Answer answer) {
+    assertEquals(200, answer.status(), answer::text);
+    assertEquals(1, answer.json().path("messages").size(), answer::text);
+    return answer.json().at("/messages/0");
+  }
+
+  private static String acks(JsonNode message, String status) {
+    var item = Json.object().put("status", status);
+    List.of("transactionId", "partitionId", "leaseId").forEach(f -> item.set(f, message.get(f)));
+    return "{\"acknowledgments\":[" + item + "]}";
+  }
+
+  private EdgeClient.Call ackAndPop(String target, JsonNode message) {
+    return call(tenant, "POST", POP + target).body(acks(message, "completed"));
+  }
+
+  private static void assertAcknowledged(Answer answer) {
+    assertEquals(200, answer.status(), answer::text);
+    assertEquals(
+        "{\"refused\":[],\"succeeded\":1,\"deadLettered\":0}",
+        answer.json().path("acknowledged").toString());
+  }
+
+  private static void assertNothingPopped(String refusal, Answer answer) {
+    assertEquals("[]", answer.json().path("messages").toString());
+    assertEquals(refusal, answer.json().path("popRefused").asString(""), answer::text);
+  }
+
+  private static Answer answerOn(Socket socket) throws IOException {
+    return EdgeClient.read(socket.getInputStream(), "POST");
+  }
+
+  /** Asks the broker itself, so that the question counts for no limit. */
+  private void awaitPending(String queue, int messages) {
+    var depth =
+        atBroker
+            .get("/api/v1/resources/queues/" + queue + "/depth")
+            .host("127.0.0.1")
+            .header("x-queen-tenant", tenant.brokerTenantUuid());
+    Await.until(
+        messages + " are pending", () -> depth.send().json().path("pending").asInt() == messages);
+  }
+
+  private void awaitMetered(String usageClass, long requests, long messages) {
+    Await.until(
+        "%s is at %d requests and %d messages".formatted(usageClass, requests, messages),
+        () ->
+            bench.metered(tenant, "reqs", usageClass) == requests
+                && bench.metered(tenant, "msgs", usageClass) == messages);
+  }
+
+  private static double commits() {
+    var page = atBroker.get("/metrics/prometheus").host("127.0.0.1").send().text();
+    return page.lines()
+        .filter(line -> line.startsWith("queencell_commits_total"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void aMessageOfABacklogTakesOneRequestAndOneCommit(String delivery) {
+    int count = 40;
+    configure("q", delivery);
+    var message = firstOf("q", count + 1);
+    double commits = commits();
+    double direct = EdgeBench.metric(proxy, "queencell_proxy_direct_requests");
+    for (int i = 1; i <= count; i++) {
+      var answer =
+          ackAndPop(i % 2 == 0 ? ONE : "q/partition/Default?batch=1" + WAIT, message).send();
+      assertAcknowledged(answer);
+      message = messageOf(answer);
+      assertEquals(i, message.path("data").asInt());
+    }
+    // Checkpoints and the counts by minute add a few commits.
+    double each = (commits() - commits) / count;
+    assertTrue(each >= 1 && each < 1.3, each + " commits a message");
+    assertEquals(count, EdgeBench.metric(proxy, "queencell_proxy_direct_requests") - direct);
+    var last = ackAndPop(ONE, message).send();
+    assertAcknowledged(last);
+    assertNothingPopped("", last);
+    awaitMetered("delivery", count + 2, count + 1);
+    assertEquals(0, bench.metered(tenant, "reqs", "read"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"q", ESCAPED})
+  void theAcknowledgementIsDurableWhileThePopWaits(String queue) throws IOException {
+    try (var waiting = ackAndPop(queue + "?" + WAIT, firstOf(queue, 1)).open()) {
+      awaitPending(queue, 0);
+      push(tenant, queue, 1);
+      var answer = answerOn(waiting);
+      assertAcknowledged(answer);
+      assertEquals(1, messageOf(answer).path("offset").asInt());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"q", ESCAPED})
+  void aRefusedAcknowledgementEndsTheWait(String queue) {
+    var answer = ackAndPop(queue + "?" + WAIT, neighboursMessage).send();
+    assertNothingPopped("", answer);
+    assertEquals(0, answer.json().at("/acknowledged/succeeded").asInt(), answer::text);
+    assertEquals(0, answer.json().at("/acknowledged/refused/0/index").asInt(-1));
+    assertFalse(answer.json().at("/acknowledged/refused/0/error").asString("").isEmpty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"q", ESCAPED})
+  void aClientThatHalfClosesGetsTheOutcomeAndNoLease(String queue) throws IOException {
+    try (var waiting = ackAndPop(queue + "?" + WAIT, firstOf(queue, 1)).open()) {
+      awaitPending(queue, 0);
+      waiting.shutdownOutput();
+      var answer = answerOn(waiting);
+      assertAcknowledged(answer);
+      assertNothingPopped("", answer);
+    }
+    assertEquals(1, firstOf(queue, 1).path("deliveryAttempt").asInt());
+  }
+
+  /** The half-close races with the answer: whichever wins, no message stays leased unseen. */
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void aBatchOnItsWayToAClientThatHalfClosesArrivesOrGoesBack(String delivery) throws IOException {
+    configure("q", delivery);
+    var message = firstOf("q", 21);
+    for (int i = 1; i <= 20; i++) {
+      byte[] rest;
+      try (var socket = ackAndPop(ONE + WAIT, message).open()) {
+        socket.shutdownOutput();
+        rest = socket.getInputStream().readAllBytes();
+      }
+      var answer =
+          rest.length == 0 ? null : EdgeClient.read(new ByteArrayInputStream(rest), "POST");
+      if (answer == null || answer.status() != 200) {
+        var again = call(tenant, "POST", "/api/v1/ack/batch").body(acks(message, "completed"));
+        assertEquals(200, again.send().status());
+        message = null;
+      } else {
+        assertAcknowledged(answer);
+        message = answer.json().path("messages").get(0);
+      }
+      message = message == null ? pop("q") : message;
+    }
+    assertAcknowledged(ackAndPop(ONE, message).send());
+    awaitPending("q", 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"span,completed", "shared,completed", "ordered,completed", "shared,failed"})
+  void aRepeatedTryBringsTheSameMessageAndLosesNone(String delivery, String status) {
+    configure("q", delivery);
+    var request =
+        atBroker
+            .post(POP + ONE)
+            .host("127.0.0.1")
+            .header("x-queen-tenant", tenant.brokerTenantUuid())
+            .header("x-queen-lease", UUID.randomUUID().toString())
+            .body(acks(firstOf("q", 3), status));
+    var first = request.send();
+    var second = request.send();
+    assertAcknowledged(first);
+    assertEquals(messageOf(first).path("id"), messageOf(second).path("id"));
+    awaitPending("q", status.equals("completed") ? 2 : 3);
+  }
+
+  @Test
+  void aRequestThatTheProxyRepeatsSaysSo() throws IOException {
+    try (var waiting = ackAndPop(ONE + WAIT, firstOf("q", 1)).open()) {
+      awaitPending("q", 0);
+      broker.kill9();
+      broker = startBroker();
+      var answer = answerOn(waiting);
+      assertEquals(200, answer.status(), answer::text);
+      assertTrue(answer.json().at("/acknowledged/repeated").asBoolean(false), answer::text);
+    }
+    assertEquals(1, firstOf("q", 1).path("offset").asInt());
+  }
+
+  @Test
+  void withoutAWaitingPlaceOnlyThePopIsRefused() {
+    var message = firstOf("q", 2);
+    limit("{\"max_parked_pops\": 0}", "other?wait=true&timeout=1");
+    var answer = ackAndPop(ONE + WAIT, message).send();
+    assertAcknowledged(answer);
+    assertNothingPopped("rate_limited", answer);
+    assertEquals(1, messageOf(call(tenant, "GET", POP + ONE).send()).path("data").asInt());
+    awaitMetered("read", 1, 0);
+    var refusals =
+        "SELECT coalesce(sum(amount), 0) FROM queen_proxy.tally_days"
+            + " WHERE name = 'refused_parked_pops' AND cluster_id = '%s'"
+                .formatted(tenant.clusterId());
+    Await.until("both refused pops count", () -> bench.number(refusals) == 2);
+  }
+
+  @Test
+  void beyondTheRequestRateOnlyThePopIsRefused() {
+    var message = firstOf("q", 2);
+    limit("{\"max_req_per_sec\": 0}", "other");
+    var answer = ackAndPop(ONE, message).send();
+    assertAcknowledged(answer);
+    assertNothingPopped("rate_limited", answer);
+    awaitPending("q", 1);
+  }
+
+  @Test
+  void beyondTheByteRateTheAcknowledgementDoesNotPause() {
+    bench.state.overrides(tenant, "{\"max_bytes_per_sec\": 1000}");
+    var message = firstOf("q", 2);
+    var large =
+        "{\"items\":[{\"queue\":\"large\",\"payload\":\"%s\"}]}".formatted("x".repeat(900_000));
+    assertEquals(201, call(tenant, "POST", "/api/v1/push").body(large).send().status());
+    var answer = ackAndPop(ONE, message).send();
+    assertAcknowledged(answer);
+    assertNothingPopped("rate_limited", answer);
+  }
+
+  @Test
+  void theMessageRateLowersTheBatch() {
+    var message = firstOf("q", 200);
+    bench.state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 5}");
+    Await.until(
+        "the proxy knows the rate",
+        () ->
+            String.valueOf(call(tenant, "GET", POP + "other").send().header("RateLimit-Policy"))
+                .contains("q=5;"));
+    var answer = ackAndPop("q?batch=100", message).send();
+    assertAcknowledged(answer);
+    int popped = answer.json().path("messages").size();
+    assertTrue(popped >= 1 && popped <= 5, answer::text);
+  }
+
+  /** Sets limits, and waits until they refuse a pop. */
+  private void limit(String overrides, String pop) {
+    bench.state.overrides(tenant, overrides);
+    Await.until("the limit holds", () -> call(tenant, "GET", POP + pop).send().status() == 429);
+  }
+
+  @Test
+  void aPopThatTheBrokerRefusesLeavesTheAcknowledgementDone() {
+    configure("q", "shared");
+    var answer = ackAndPop("q?consumerGroup=g&conflation=true", firstOf("q", 1)).send();
+    assertAcknowledged(answer);
+    assertNothingPopped("bad_request", answer);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"q", ESCAPED})
+  void aWrongRequestDoesNothing(String queue) {
+    var message = firstOf(queue, 2);
+    var acks = acks(message, "completed");
+    var producer = new Tenant(tenant.slug(), "", "", "", bench.state.key(tenant, "produce"));
+    assertEquals(403, call(producer, "POST", POP + queue).body(acks).send().status());
+    assertEquals(400, ackAndPop(queue + "?autoAck=true", message).send().status());
+    assertEquals(400, ackAndPop(queue + "?batch=many", message).send().status());
+    for (var body : List.of("", "{\"acknowledgments\":[]}", acks.replace("leaseId", "other"))) {
+      assertEquals(400, call(tenant, "POST", POP + queue).body(body).send().status(), body);
+    }
+    awaitPending(queue, 2);
+    var chunked = call(tenant, "POST", POP + queue).chunked(acks).send();
+    assertAcknowledged(chunked);
+    assertEquals(1, messageOf(chunked).path("data").asInt());
+  }
+}
