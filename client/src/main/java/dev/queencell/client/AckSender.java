@@ -25,6 +25,7 @@ final class AckSender {
   private final Condition changed = lock.newCondition();
   private List<Waiting> waiting = new ArrayList<>();
   private boolean running;
+  private boolean sending;
   private boolean finishing;
 
   /**
@@ -59,6 +60,16 @@ final class AckSender {
     }
   }
 
+  /** Whether no ack waits or is under way, so that one sent by another way overtakes none. */
+  boolean isIdle() {
+    lock.lock();
+    try {
+      return !sending && waiting.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Waits until every ack has been sent; call it after the last {@link #add}. */
   void finish() {
     lock.lock();
@@ -87,12 +98,14 @@ final class AckSender {
   private List<Waiting> take() {
     lock.lock();
     try {
+      sending = false;
       while (waiting.isEmpty() && !finishing) {
         changed.awaitUninterruptibly();
       }
       var taken = waiting;
       waiting = new ArrayList<>();
       running = !taken.isEmpty();
+      sending = running;
       changed.signalAll();
       return taken;
     } finally {

@@ -31,6 +31,11 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     return size;
   }
 
+  /** The length of the closed document. */
+  final int sizeBytes() {
+    return json.length() + 2;
+  }
+
   /** Where the next item goes. */
   final JsonBytes next() {
     if (size++ > 0) {

@@ -43,6 +43,9 @@ final class Connection {
   /** A connection that is this close to its end is not used again. */
   private static final long IDLE_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** How long a server that may ignore a half-close gets for its answer. */
+  private static final long HALF_CLOSED_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private static final int ANSWER_MAX_BYTES = 64 * 1024 * 1024;
   private static final int BUFFER_BYTES = 4096;
 
@@ -59,12 +62,17 @@ final class Connection {
   private final SessionInputBufferImpl buffer =
       new SessionInputBufferImpl(BUFFER_BYTES, HEAD.getMaxLineLength());
   private final DefaultHttpResponseParser parser = new DefaultHttpResponseParser(HEAD);
+
+  /** The socket under TLS, or {@link #tcp} itself. */
+  private Socket socket;
+
   private InputStream in;
   private OutputStream out;
   private boolean reusable;
   private volatile long heardNanos = System.nanoTime();
   private volatile long silenceMaxNanos = Long.MAX_VALUE;
   private volatile boolean expired;
+  private volatile boolean halfClosed;
 
   /**
    * A server's answer. The body is handed over, not shared: copying it would cost every message.
@@ -81,7 +89,7 @@ final class Connection {
   void open(
       InetSocketAddress address, String host, TlsSocketStrategy tls, QueenTransport.Options options)
       throws IOException {
-    var socket = tcp;
+    socket = tcp;
     try {
       tcp.setTcpNoDelay(true);
       tcp.setKeepAlive(true);
@@ -107,13 +115,19 @@ final class Connection {
         };
   }
 
-  /** Writes the start of a request and then its rest, and reads the whole answer. */
-  Answer exchange(JsonBytes start, byte[] rest, int restLength, long timeoutMs) throws IOException {
+  /**
+   * Writes the start of a request and then its rest, and reads the whole answer.
+   *
+   * @param whenSent runs between the two
+   */
+  Answer exchange(JsonBytes start, byte[] rest, int restLength, long timeoutMs, Runnable whenSent)
+      throws IOException {
     reusable = false;
     allowSilence(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
     try {
       out.write(start.buffer(), 0, start.length());
       boolean whole = write(rest, restLength);
+      whenSent.run();
       HttpResponse head;
       do {
         // Waiting here keeps the parser's frames off the stack that a virtual thread parks with.
@@ -196,7 +210,21 @@ final class Connection {
 
   /** Whether the last exchange left the connection fit for another. */
   boolean reusable() {
-    return reusable;
+    return reusable && !halfClosed;
+  }
+
+  /**
+   * Ends the sending side under a request that has been written, and shortens the wait for its
+   * answer; callable from any thread.
+   */
+  void halfClose() {
+    halfClosed = true;
+    allowSilence(HALF_CLOSED_SILENCE_NANOS);
+    try {
+      socket.shutdownOutput();
+    } catch (IOException e) {
+      close();
+    }
   }
 
   /**

@@ -84,6 +84,14 @@ final class ConnectionPool {
     places.release();
   }
 
+  /** Half-closes a connection, and wakes the watchdog for its shorter deadline. */
+  void halfClose(Connection connection) {
+    connection.halfClose();
+    synchronized (this) {
+      LockSupport.unpark(watchdog);
+    }
+  }
+
   private void awaitPlace(long timeoutMs) throws IOException {
     try {
       if (places.tryAcquire(0, TimeUnit.MILLISECONDS)) {

@@ -8,8 +8,10 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,18 +25,18 @@ import org.slf4j.LoggerFactory;
  * handler of single messages gets the messages of a pop side by side: the {@link Dispatcher}
  * spreads them over the threads, and the {@link AckSender} acks each as soon as it is done.
  *
+ * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
+ * pop's commit. Acks never wait for a pop to leave, and are sent again alone if the request fails.
+ *
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so handlers
  * that compute would starve the renewals, and each other.
  *
- * <p>Failed requests are reported to the listener and tried again after a wait that doubles from
- * {@link #FIRST_BACKOFF_MS} to {@link #BACKOFF_MAX_MS}; acks for as long as the lease may last, so
- * that a broker that restarts delivers nothing again that was done. No exception or error ends the
- * loop; only {@link #close()} does.
+ * <p>Failed requests are reported to the listener and tried again after a {@link Backoff}; acks for
+ * as long as the lease may last, so that a broker that restarts delivers nothing again that was
+ * done. No exception or error ends the loop; only {@link #close()} does.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
-  private static final long FIRST_BACKOFF_MS = 100;
-  private static final long BACKOFF_MAX_MS = 5_000;
   private static final long WAIT_MS = 20_000;
   private static final int LEASE_SECONDS = 60;
 
@@ -102,6 +104,7 @@ public final class Consumption implements AutoCloseable {
   private final boolean oneByOne;
   private final boolean splitsPops;
   private final Dispatcher dispatcher;
+  private final AckRetries acks;
   private final AckSender ackSender;
   private final List<Worker> workers;
   private final AtomicInteger looping;
@@ -121,7 +124,10 @@ public final class Consumption implements AutoCloseable {
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
     dispatcher = new Dispatcher(request, splitsPops);
-    ackSender = new AckSender(group, this::ack, task -> new LoopThread(task, "queen-acks"));
+    acks = new AckRetries(client, settings.leaseSeconds(), stopped, this::report);
+    ackSender =
+        new AckSender(
+            group, batch -> acks.send(batch, false), task -> new LoopThread(task, "queen-acks"));
     looping = new AtomicInteger(settings.threads());
     renewals =
         new ScheduledThreadPoolExecutor(
@@ -186,13 +192,13 @@ public final class Consumption implements AutoCloseable {
   }
 
   /**
-   * Begins to close, and returns at once. Polls are cut, running handlers finish, and the messages
-   * that no handler has begun go back to the broker.
+   * Begins to close, and returns at once. Polls end, running handlers finish, and the messages that
+   * no handler has begun go back to the broker.
    */
   public void stop() {
     stopped.countDown();
     dispatcher.close();
-    workers.forEach(Worker::cutPoll);
+    workers.forEach(worker -> worker.hangup.request());
   }
 
   private boolean isStopped() {
@@ -229,32 +235,14 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
-  /** One thread of the loop. Only a thread that is inside a poll gets interrupted. */
+  /** One thread of the loop. */
   private final class Worker {
     private final Thread thread;
-    private boolean interruptible;
-    private long backoffMs = FIRST_BACKOFF_MS;
+    private final Hangup hangup = new Hangup();
+    private final Backoff backoff = new Backoff(stopped);
 
     Worker(int number) {
       thread = new LoopThread(this::run, "queen-consumer-" + number);
-    }
-
-    private synchronized void cutPoll() {
-      if (interruptible) {
-        thread.interrupt();
-      }
-    }
-
-    private synchronized boolean enterInterruptible() {
-      interruptible = !isStopped();
-      return interruptible;
-    }
-
-    private synchronized void leaveInterruptible() {
-      interruptible = false;
-      if (Thread.interrupted()) {
-        LOG.debug("a parked poll was cut");
-      }
     }
 
     private void run() {
@@ -273,9 +261,9 @@ public final class Consumption implements AutoCloseable {
 
     private void take(Dispatcher.Turn turn) {
       try {
-        switch (turn) {
-          case Dispatcher.Job job -> job.work().run();
-          case Dispatcher.Pop pop -> popJobs(pop);
+        var pop = turn instanceof Dispatcher.Job job ? job.work().get() : (Dispatcher.Pop) turn;
+        if (pop != null) {
+          popJobs(pop);
         }
       } catch (RuntimeException | Error e) {
         report(e);
@@ -286,8 +274,8 @@ public final class Consumption implements AutoCloseable {
       DeliveryMode mode = null;
       List<Dispatcher.Job> jobs = List.of();
       try {
-        var popped = poll(pop.request());
-        backoffMs = FIRST_BACKOFF_MS;
+        var popped = pop.acks() == null ? poll(pop.request()) : ackAndPoll(pop);
+        backoff.reset();
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
           jobs = mode == DeliveryMode.SPAN ? wholePop(popped) : sideBySide(popped);
@@ -295,8 +283,7 @@ public final class Consumption implements AutoCloseable {
       } catch (RuntimeException | Error e) {
         if (!isStopped()) {
           report(e);
-          backOff(backoffMs);
-          backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2);
+          backoff.await();
         }
       } finally {
         dispatcher.popped(pop, mode, jobs);
@@ -304,19 +291,43 @@ public final class Consumption implements AutoCloseable {
     }
 
     private PopResult poll(PopRequest request) {
-      if (!enterInterruptible()) {
+      if (!hangup.begin()) {
         return PopResult.EMPTY;
       }
       try {
-        var popped = client.pop(request);
+        var popped = client.pop(request, hangup);
         pollFailure = null;
         return popped;
       } catch (RuntimeException e) {
         pollFailure = isStopped() ? pollFailure : e;
         throw e;
       } finally {
-        leaveInterruptible();
+        hangup.end();
       }
+    }
+
+    /** Whatever goes wrong with the pop, the next {@link #poll} meets and reports it. */
+    private PopResult ackAndPoll(Dispatcher.Pop pop) {
+      Throwable failure = null;
+      AckAndPopResult result = null;
+      try {
+        result = hangup.begin() ? client.ackAndPop(pop.acks(), pop.request(), hangup) : null;
+      } catch (RuntimeException | Error e) {
+        failure = e;
+      } finally {
+        hangup.end();
+      }
+      if (result != null) {
+        if (!result.repeated()) {
+          acks.reportRefusal(result.acked());
+        }
+        return result.popped();
+      }
+      if (failure != null && !isStopped()) {
+        report(failure);
+      }
+      acks.send(pop.acks(), failure instanceof QueenException e && e.outcomeUnknown());
+      return PopResult.EMPTY;
     }
   }
 
@@ -328,11 +339,11 @@ public final class Consumption implements AutoCloseable {
 
   /** One job for all messages of a pop, whose acks leave together. */
   private List<Dispatcher.Job> wholePop(PopResult popped) {
-    Runnable work =
+    Supplier<Dispatcher.Pop> work =
         () -> {
-          var acks = new AckBatch(group);
+          var batch = new AckBatch(group);
           var delivery =
-              new Delivery(popped.messages(), handler, this::report, each -> each.addTo(acks));
+              new Delivery(popped.messages(), handler, this::report, each -> each.addTo(batch));
           try (var lease = renew(popped)) {
             if (oneByOne) {
               delivery.oneByOne(endOfWork(lease));
@@ -340,9 +351,11 @@ public final class Consumption implements AutoCloseable {
               delivery.together(endOfWork(lease));
             }
           }
-          if (!popped.leaseId().isEmpty()) {
-            ack(acks);
+          var next = popWith(batch);
+          if (next == null && !popped.leaseId().isEmpty()) {
+            acks.send(batch, false);
           }
+          return next;
         };
     return List.of(new Dispatcher.Job(work));
   }
@@ -350,11 +363,35 @@ public final class Consumption implements AutoCloseable {
   /** A job for each independent part of a pop; the lease is renewed until the last ack. */
   private List<Dispatcher.Job> sideBySide(PopResult popped) {
     var lease = renew(popped);
-    Consumer<Delivery.Verdict> ack = verdict -> ackSender.add(verdict::addTo, lease::messageAcked);
     return Dispatcher.independentParts(popped.messages()).stream()
-        .map(part -> new Delivery(part, handler, this::report, ack))
-        .map(delivery -> new Dispatcher.Job(() -> delivery.oneByOne(endOfWork(lease))))
+        .map(part -> new Dispatcher.Job(() -> workOn(part, lease)))
         .toList();
+  }
+
+  /** Handles a part of a pop; returns the pop that carries the last message's ack, or null. */
+  private Dispatcher.Pop workOn(List<PoppedMessage> part, Renewal lease) {
+    var next = new AtomicReference<Dispatcher.Pop>();
+    Consumer<Delivery.Verdict> ack =
+        verdict -> {
+          if (verdict.message().equals(part.getLast())) {
+            var batch = new AckBatch(group);
+            verdict.addTo(batch);
+            next.set(popWith(batch));
+          }
+          if (next.get() == null) {
+            ackSender.add(verdict::addTo, lease::messageAcked);
+          } else {
+            lease.messageAcked();
+          }
+        };
+    new Delivery(part, handler, this::report, ack).oneByOne(endOfWork(lease));
+    return next.get();
+  }
+
+  /** The calling thread's next pop with these acks; null when they have to go by themselves. */
+  private Dispatcher.Pop popWith(AckBatch batch) {
+    boolean mayCombine = client.combines(batch, settings.request()) && ackSender.isIdle();
+    return mayCombine ? dispatcher.popWith(batch) : null;
   }
 
   private Renewal renew(PopResult popped) {
@@ -363,49 +400,6 @@ public final class Consumption implements AutoCloseable {
 
   private BooleanSupplier endOfWork(Renewal lease) {
     return () -> isStopped() || lease.isLost();
-  }
-
-  /** Sends acks, and reports a failure. */
-  private void ack(AckBatch acks) {
-    try {
-      var result = sendWithRetries(acks);
-      if (!result.allSucceeded()) {
-        report(new IllegalStateException("ack refused: " + result.refused().getFirst()));
-      }
-    } catch (RuntimeException | Error e) {
-      report(e);
-    }
-  }
-
-  /** Sending an ack again is harmless: its lease is either still there or has been settled. */
-  private AckResult sendWithRetries(AckBatch acks) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
-    for (long waitMs = FIRST_BACKOFF_MS; ; waitMs = Math.min(BACKOFF_MAX_MS, waitMs * 2)) {
-      try {
-        return client.ack(acks);
-      } catch (QueenException e) {
-        if (isStopped() || !mayPass(e) || System.nanoTime() - deadline > 0) {
-          throw e;
-        }
-        report(e);
-        backOff(waitMs);
-      }
-    }
-  }
-
-  private static boolean mayPass(QueenException e) {
-    return !(e instanceof QueenStatusException refusal)
-        || refusal.status() >= 500
-        || refusal.status() == 429;
-  }
-
-  /** Waits, unless the loop is stopped meanwhile. */
-  private void backOff(long waitMs) {
-    try {
-      var ignored = stopped.await(waitMs, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      LOG.debug("closed while backing off");
-    }
   }
 
   /** A listener that fails ends nothing. */

@@ -44,7 +44,7 @@ final class Delivery {
   void together(BooleanSupplier stopped) {
     // A batch that comes again has failed before. Without a lease, nothing is handled twice.
     boolean suspect = messages.stream().anyMatch(message -> message.deliveryAttempt() > 1);
-    if (leased && (suspect || messages.size() == 1)) {
+    if (leased && (suspect || messages.size() == 1 || stopped.getAsBoolean())) {
       oneByOne(stopped);
     } else if (failureOf(messages) == null) {
       messages.forEach(message -> tell(message, AckStatus.COMPLETED, null));

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * Tells each thread of a consume loop what to do next: run a job, or pop.
@@ -20,11 +21,20 @@ final class Dispatcher {
   /** What a thread does next. */
   sealed interface Turn {}
 
-  /** Sends this pop, and then calls {@link #popped}, also after a failure. */
-  record Pop(PopRequest request, boolean forAllIdle) implements Turn {}
+  /**
+   * Sends this pop, and then calls {@link #popped}, also after a failure.
+   *
+   * @param acks of the thread's last job, which travel with the pop; null for none
+   */
+  record Pop(PopRequest request, boolean forAllIdle, AckBatch acks) implements Turn {}
 
-  /** Work for one thread, which waits in the dispatcher until a thread is idle. */
-  record Job(Runnable work) implements Turn {}
+  /**
+   * Work for one thread, which waits in the dispatcher until a thread is idle.
+   *
+   * @param work gives the pop {@linkplain #popWith with its acks}, or null when these are taken
+   *     care of
+   */
+  record Job(Supplier<Pop> work) implements Turn {}
 
   private final PopRequest request;
   private final ReentrantLock lock = new ReentrantLock();
@@ -69,7 +79,7 @@ final class Dispatcher {
       while (jobs.isEmpty() && poppingForAllIdle && !closed) {
         turnReady.awaitUninterruptibly();
       }
-      Turn turn = !jobs.isEmpty() ? jobs.remove() : closed ? null : pop();
+      Turn turn = !jobs.isEmpty() ? jobs.remove() : closed ? null : pop(idleThreads, null);
       idleThreads--;
       if (!jobs.isEmpty() || !poppingForAllIdle) {
         turnReady.signal();
@@ -80,17 +90,30 @@ final class Dispatcher {
     }
   }
 
-  private Pop pop() {
+  /**
+   * The next turn of a thread that has finished a job, if that turn is a pop which can leave at
+   * once; else null, so that no ack waits for another job or another thread's pop.
+   */
+  Pop popWith(AckBatch acks) {
+    lock.lock();
+    try {
+      return jobs.isEmpty() && !poppingForAllIdle && !closed ? pop(idleThreads + 1, acks) : null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Pop pop(int threads, AckBatch acks) {
     if (mode == DeliveryMode.SPAN) {
-      return new Pop(request, false);
+      return new Pop(request, false, acks);
     }
     if (mode == null) {
-      return new Pop(request.atMost("batch", 1), false);
+      return new Pop(request.atMost("batch", 1), false, acks);
     }
     poppingForAllIdle = true;
-    var narrowed = request.atMost("partitions", idleThreads);
+    var narrowed = request.atMost("partitions", threads);
     return new Pop(
-        mode == DeliveryMode.SHARED ? narrowed.atMost("batch", idleThreads) : narrowed, true);
+        mode == DeliveryMode.SHARED ? narrowed.atMost("batch", threads) : narrowed, true, acks);
   }
 
   /**

@@ -50,6 +50,9 @@ final class HttpExchange implements AutoCloseable {
 
   private final ConnectionPool pool;
 
+  /** Whether this server takes acks in the body of a pop. */
+  final OptionalRoute ackAndPop = new OptionalRoute();
+
   /** Headers made once and sent often. */
   static final class Headers {
     private final JsonBytes lines = new JsonBytes(0);
@@ -125,6 +128,18 @@ final class HttpExchange implements AutoCloseable {
    */
   Answer send(
       String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
+    return send(method, path, headers, body, bodyLength, timeoutMs, null);
+  }
+
+  /** The same for a request that a hangup may end early; null for none. */
+  Answer send(
+      String method,
+      String path,
+      Headers headers,
+      byte[] body,
+      int bodyLength,
+      long timeoutMs,
+      Hangup hangup) {
     int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
     var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
     writeLine(
@@ -148,8 +163,12 @@ final class HttpExchange implements AutoCloseable {
     try {
       connection = pool.lease(timeoutMs);
       try {
-        answer = connection.exchange(request, body, bodyLength - joined, timeoutMs);
+        Runnable whenSent = hangup == null ? () -> {} : attach(hangup, connection);
+        answer = connection.exchange(request, body, bodyLength - joined, timeoutMs, whenSent);
       } finally {
+        if (hangup != null) {
+          hangup.released();
+        }
         pool.release(connection);
       }
     } catch (IOException e) {
@@ -159,6 +178,12 @@ final class HttpExchange implements AutoCloseable {
       throw refusal(method + " " + path, answer);
     }
     return answer;
+  }
+
+  /** Gives a hangup its request's connection; returns what to run once the request is written. */
+  private Runnable attach(Hangup hangup, Connection connection) throws InterruptedIOException {
+    hangup.sending();
+    return () -> hangup.sent(() -> pool.halfClose(connection));
   }
 
   private static void writeLine(JsonBytes request, String method, String path) {

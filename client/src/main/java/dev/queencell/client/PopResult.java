@@ -15,7 +15,7 @@ public final class PopResult {
 
   private final String queue;
 
-  private PopResult(Rows rows, String queue) {
+  PopResult(Rows rows, String queue) {
     this.queue = queue;
     this.rows = rows;
   }

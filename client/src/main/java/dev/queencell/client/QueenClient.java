@@ -29,6 +29,12 @@ public final class QueenClient {
   /** Stands for the queue in the observation of a batch, which may name many. */
   private static final String ANY_QUEUES = "(batch)";
 
+  /** The server's bound on the acks in the body of a pop. */
+  private static final int POP_BODY_BYTES_MAX = 64 * 1024;
+
+  /** A proxy keeps a waiting pop's body, and counts a larger one against all tenants' uploads. */
+  private static final int WAITING_POP_BODY_BYTES_MAX = 2 * 1024;
+
   private final HttpExchange exchange;
   private final long timeoutMs;
   private final Caller caller;
@@ -123,7 +129,12 @@ public final class QueenClient {
 
   /** Pops; nothing there is an empty result. */
   public PopResult pop(PopRequest request) {
-    var answer = call("GET", request.target(), null, 0, timeoutMs(request.waitMs()));
+    return pop(request, null);
+  }
+
+  PopResult pop(PopRequest request, Hangup hangup) {
+    var answer =
+        call("GET", request.target(), headers, null, 0, timeoutMs(request.waitMs()), hangup);
     return answer.status() == 204
         ? PopResult.EMPTY
         : PopResult.parse(answer.body(), request.queue());
@@ -132,6 +143,55 @@ public final class QueenClient {
   /** Acks a batch. Refusals of single acks are in the result, not thrown. */
   public AckResult ack(AckBatch batch) {
     return AckResult.parse(send(ACK_BATCH, batch), batch.size());
+  }
+
+  /**
+   * Acks a batch and pops the next messages, in one request and one commit. The acks are durable
+   * before the pop waits, and a refused ack ends the wait. A refusal of the pop is in the result.
+   *
+   * <p>The acks go alone, and nothing is popped, when the server does not know the request, when
+   * the pop is by namespace or acks itself, and when the batch is empty or large: above 2 KiB for a
+   * pop that waits, else above 64 KiB.
+   *
+   * @throws QueenException when the acks are not confirmed; sending them again is harmless
+   */
+  public AckAndPopResult ackAndPop(AckBatch acks, PopRequest next) {
+    return ackAndPop(acks, next, null);
+  }
+
+  AckAndPopResult ackAndPop(AckBatch acks, PopRequest next, Hangup hangup) {
+    if (!combines(acks, next)) {
+      return ackAlone(acks);
+    }
+    long waitMs = timeoutMs(next.waitMs());
+    Function<JsonBytes, byte[]> post =
+        body ->
+            call("POST", next.target(), headers, body.buffer(), body.length(), waitMs, hangup)
+                .body();
+    try {
+      return AckAndPopResult.parse(acks.send(post), acks.size(), next.queue());
+    } catch (QueenException e) {
+      if (!OptionalRoute.mayBeMissing(e)) {
+        throw e;
+      }
+      // If the plain ack fails too, the caller was refused, and not the route.
+      var alone = ackAlone(acks);
+      exchange.ackAndPop.noteMissing();
+      return alone;
+    }
+  }
+
+  /** Whether {@link #ackAndPop} would send the pop. */
+  boolean combines(AckBatch acks, PopRequest next) {
+    return acks.size() > 0
+        && acks.sizeBytes() <= (next.waitMs() > 0 ? WAITING_POP_BODY_BYTES_MAX : POP_BODY_BYTES_MAX)
+        && !next.queue().isEmpty()
+        && !next.isAutoAck()
+        && exchange.ackAndPop.isWorthTrying();
+  }
+
+  private AckAndPopResult ackAlone(AckBatch acks) {
+    return new AckAndPopResult(ack(acks), false, PopResult.EMPTY, AckAndPopResult.NOT_SENT);
   }
 
   /** Acks one message. */
@@ -295,7 +355,7 @@ public final class QueenClient {
         context -> {
           var trace = context.get(TRACEPARENT);
           var sent = trace == null ? headers : headers.copy().with(TRACEPARENT, trace);
-          return call("POST", path, sent, body, length, timeoutMs).body();
+          return call("POST", path, sent, body, length, timeoutMs, null).body();
         });
   }
 
@@ -318,7 +378,7 @@ public final class QueenClient {
 
   private Connection.Answer call(
       String method, String path, byte[] body, int length, long responseTimeoutMs) {
-    return call(method, path, headers, body, length, responseTimeoutMs);
+    return call(method, path, headers, body, length, responseTimeoutMs, null);
   }
 
   private Connection.Answer call(
@@ -327,10 +387,11 @@ public final class QueenClient {
       HttpExchange.Headers sent,
       byte[] body,
       int length,
-      long responseTimeoutMs) {
+      long responseTimeoutMs,
+      Hangup hangup) {
     for (int attempts = 1; ; attempts++) {
       try {
-        return exchange.send(method, path, sent, body, length, responseTimeoutMs);
+        return exchange.send(method, path, sent, body, length, responseTimeoutMs, hangup);
       } catch (QueenStatusException e) {
         if (e.status() != 429 || attempts >= retry.attemptsMax()) {
           throw e;

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -12,6 +13,7 @@ import java.util.Arrays;
 final class Rows {
   private static final int CAPACITY_ROWS = 16;
   private static final byte[] MESSAGES = JsonBytes.ascii("messages\"");
+  private static final byte[][] NO_FIELDS = {};
 
   final byte[] bytes;
   private final JsonText text;
@@ -22,6 +24,11 @@ final class Rows {
 
   private int size;
 
+  /** The wanted fields beside the rows, and the start and end of each one's value. */
+  private final byte[][] fields;
+
+  private final int[] fieldBounds;
+
   /** Where the rows stand in an answer. */
   enum Shape {
     ARRAY,
@@ -31,7 +38,18 @@ final class Rows {
 
   /** Reads an answer; one of another shape is a {@link BadAnswer} to the named request. */
   Rows(String request, byte[] body, Shape shape, byte[][] columns) {
+    this(request, body, shape, columns, NO_FIELDS);
+  }
+
+  /** Reads an answer that has its rows under {@code messages}, and these fields beside them. */
+  Rows(String request, byte[] body, byte[][] columns, byte[][] fields) {
+    this(request, body, Shape.UNDER_MESSAGES, columns, fields);
+  }
+
+  private Rows(String request, byte[] body, Shape shape, byte[][] columns, byte[][] fields) {
     this.columns = columns;
+    this.fields = fields;
+    fieldBounds = new int[2 * fields.length];
     bytes = body;
     text = new JsonText(request, body);
     bounds = new int[2 * columns.length * CAPACITY_ROWS];
@@ -57,9 +75,16 @@ final class Rows {
     int at = text.afterSpace(text.after('{', 0));
     while (bytes[at] != '}') {
       int name = text.after('"', text.afterComma(at));
-      int start = text.afterSpace(text.after(':', text.afterString(name)));
+      int afterName = text.afterString(name);
+      int start = text.afterSpace(text.after(':', afterName));
       boolean found = text.startsWith(MESSAGES, name) && bytes[start] == '[';
-      at = text.afterSpace(found ? readArray(start) : text.afterValue(start));
+      int end = found ? readArray(start) : text.afterValue(start);
+      int field = indexOf(fields, name, afterName - 1);
+      if (field >= 0) {
+        fieldBounds[2 * field] = start;
+        fieldBounds[2 * field + 1] = end;
+      }
+      at = text.afterSpace(end);
     }
   }
 
@@ -82,16 +107,33 @@ final class Rows {
       int afterName = text.afterString(name);
       int start = text.afterSpace(text.after(':', afterName));
       int end = text.afterValue(start);
-      for (int i = 0; i < columns.length; i++) {
-        if (columns[i].length == afterName - 1 - name && text.startsWith(columns[i], name)) {
-          bounds[base + 2 * i] = start;
-          bounds[base + 2 * i + 1] = end;
-          break;
-        }
+      int column = indexOf(columns, name, afterName - 1);
+      if (column >= 0) {
+        bounds[base + 2 * column] = start;
+        bounds[base + 2 * column + 1] = end;
       }
       at = text.afterSpace(end);
     }
     return at + 1;
+  }
+
+  /** Which of the names stands between two positions; -1 for none. */
+  private int indexOf(byte[][] names, int from, int to) {
+    for (int i = 0; i < names.length; i++) {
+      if (names[i].length == to - from && text.startsWith(names[i], from)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** A field beside the rows as a tree, which is a missing node when the field is absent. */
+  JsonNode field(int field) {
+    int start = fieldBounds[2 * field];
+    int end = fieldBounds[2 * field + 1];
+    return start == end
+        ? MissingNode.getInstance()
+        : Json.tree(text.request(), Arrays.copyOfRange(bytes, start, end));
   }
 
   int size() {

@@ -145,6 +145,60 @@ class ConsumerIT {
     queen.configure("q", QueueOptions.UNCHANGED.delivery(mode));
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void everyAckTravelsWithThePopThatWaitsForTheNextMessage(DeliveryMode mode) {
+    configure(mode);
+    int count = 20;
+    try (var way = new CountingRelay(broker.awaitReady());
+        var counted = new QueenTransport(way.url())) {
+      try (var _ = counted.client(Caller.withTenant(tenant)).consume(settings, NUMBERS, _ -> {})) {
+        for (int i = 0; i < count; i++) {
+          pushNumbers(1);
+          Await.until("the ack is durable", () -> queen.depth("q", "").pending() == 0);
+        }
+      }
+      assertEquals(1, way.count("GET /api/v1/pop/"));
+      assertEquals(count, way.count("POST /api/v1/pop/"));
+      assertEquals(0, way.count("POST /api/v1/ack"), "closing the loop repeats no ack");
+    }
+    assertEquals(List.of(), failures);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aLoopThatIsClosedAtFullSpeedLeavesNothingLeased(DeliveryMode mode) throws Exception {
+    configure(mode);
+    pushNumbers(2_000);
+    var handled = ConcurrentHashMap.<Integer>newKeySet();
+    var oneAPop = new Consumption.Settings(settings.request().batch(1), 2, 600, failures::add);
+    for (int i = 0; i < 15; i++) {
+      var running = new CountDownLatch(3);
+      Message.Handler<Integer> handler =
+          message -> {
+            assertTrue(handled.add(message.payload()));
+            running.countDown();
+          };
+      try (var _ = queen.consume(oneAPop, NUMBERS, handler)) {
+        running.await();
+      }
+      Await.until("no message is leased", () -> queen.depth("q", "").processing() == 0);
+      assertEquals(2_000 - handled.size(), queen.depth("q", "").pending());
+    }
+    assertEquals(List.of(), failures);
+  }
+
+  @Test
+  void aRefusedAckIsToldWithoutTheWaitOfItsPop() {
+    pushNumbers(1);
+    var pop = PopRequest.fromQueue("q").waitUpTo(600_000);
+    var acks = new AckBatch("other").add(queen.pop(pop).message(0), AckStatus.COMPLETED);
+    var both = queen.ackAndPop(acks, pop);
+    assertEquals(1, both.acked().refused().size());
+    assertTrue(both.popped().isEmpty());
+    assertEquals("", both.popRefused());
+  }
+
   @Test
   void aSharedQueueHasAsManyMessagesUnderLeaseAsTheLoopHasThreads() throws InterruptedException {
     configure(DeliveryMode.SHARED);

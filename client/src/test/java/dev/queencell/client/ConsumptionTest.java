@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -11,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 class ConsumptionTest {
@@ -25,7 +28,7 @@ class ConsumptionTest {
   private final CountDownLatch never = new CountDownLatch(1);
   private final AtomicInteger pops = new AtomicInteger();
 
-  /** One batch, then a poll that parks until the client goes. */
+  /** One batch, then a poll that parks. Like Queen MQ, the server takes no acks with a pop. */
   private Reply serve(ScriptedServer.Seen request) throws InterruptedException {
     if (request.method().equals("GET")) {
       if (pops.getAndIncrement() == 0) {
@@ -34,6 +37,9 @@ class ConsumptionTest {
       parked.countDown();
       never.await(20, TimeUnit.SECONDS);
       return new Reply(204, null, Map.of());
+    }
+    if (request.target().contains("/pop/")) {
+      return Reply.json(404, "{\"error\":\"Not Found\"}");
     }
     if (request.target().endsWith("/extend")) {
       extended.countDown();
@@ -79,8 +85,8 @@ class ConsumptionTest {
                     throw new IllegalStateException("no room");
                   })) {
         assertTrue(acked.await(20, TimeUnit.SECONDS));
+        never.countDown();
       }
-      never.countDown();
       var body =
           server.seen().stream()
               .filter(r -> r.target().endsWith("/ack/batch"))
@@ -115,10 +121,87 @@ class ConsumptionTest {
               });
       try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> {})) {
         assertTrue(parked.await(20, TimeUnit.SECONDS), "the loop goes on");
+        never.countDown();
       }
-      never.countDown();
     }
     assertEquals(3, refusals.get());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {403, 404, 405, 200})
+  void aServerThatTakesNoAcksWithAPopIsAskedOnce(int status) throws Exception {
+    var failures = new ConcurrentLinkedQueue<RuntimeException>();
+    var handled = new CountDownLatch(4);
+    ScriptedServer.Script script =
+        request -> {
+          if (request.method().equals("GET")) {
+            return Reply.json(200, BATCH);
+          }
+          return request.target().contains("/pop/") ? Reply.json(status, "{}") : serve(request);
+        };
+    try (var server = new ScriptedServer(script);
+        var transport = new QueenTransport(server.url())) {
+      var settings = new Consumption.Settings(PopRequest.fromQueue("q"), 1, 60, failures::add);
+      try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> handled.countDown())) {
+        assertTrue(handled.await(20, TimeUnit.SECONDS));
+      }
+      var pop = "/api/v1/pop/queue/q?leaseSeconds=60";
+      var ack = "POST /api/v1/ack/batch";
+      assertEquals(
+          List.of("GET " + pop, "POST " + pop, ack, "GET " + pop, ack, "GET " + pop, ack),
+          server.seen().stream().map(ScriptedServer.Seen::line).limit(7).toList());
+      assertEquals(List.of(), List.copyOf(failures));
+    }
+  }
+
+  @Test
+  void acksWhosePopFailsAreSentAgainAlone() throws Exception {
+    var failures = new ConcurrentLinkedQueue<String>();
+    ScriptedServer.Script script =
+        request ->
+            request.line().startsWith("POST /api/v1/pop/")
+                ? Reply.json(503, "{\"error\":\"not confirmed\"}")
+                : serve(request);
+    try (var server = new ScriptedServer(script);
+        var transport = new QueenTransport(server.url())) {
+      var settings =
+          new Consumption.Settings(
+              PopRequest.fromQueue("q"), 1, 60, e -> failures.add(e.getMessage()));
+      try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> {})) {
+        assertTrue(parked.await(20, TimeUnit.SECONDS));
+        never.countDown();
+      }
+      assertEquals("POST /api/v1/ack/batch", server.seen().get(2).line());
+      assertEquals(server.seen().get(1).body(), server.seen().get(2).body());
+      assertEquals(1, failures.size(), failures::toString);
+    }
+  }
+
+  @Test
+  void aBatchThatArrivesWhileTheLoopStopsGoesBack() throws Exception {
+    var handled = new AtomicInteger();
+    ScriptedServer.Script script =
+        request -> {
+          if (!request.method().equals("GET")) {
+            return serve(request);
+          }
+          parked.countDown();
+          never.await(20, TimeUnit.SECONDS);
+          return Reply.json(200, BATCH);
+        };
+    try (var server = new ScriptedServer(script);
+        var transport = new QueenTransport(server.url())) {
+      var settings = Consumption.Settings.of("q", "g");
+      try (var loop =
+          transport.client(Caller.ANONYMOUS).consume(settings, _ -> handled.incrementAndGet())) {
+        assertTrue(parked.await(20, TimeUnit.SECONDS));
+        loop.stop();
+        never.countDown();
+      }
+      assertEquals(0, handled.get());
+      var body = server.seen().getLast().body();
+      assertEquals(3, body.split("\"retry\"", -1).length, "one for each partition: " + body);
+    }
   }
 
   @Test

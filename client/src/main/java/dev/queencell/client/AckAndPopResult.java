@@ -1,0 +1,44 @@
+package dev.queencell.client;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The answer to {@link QueenClient#ackAndPop}.
+ *
+ * @param repeated the proxy has sent the request twice, as after a restart of the broker, so the
+ *     first try may have carried out the acks that are refused now
+ * @param popped empty when there was no message, when an ack was refused before one came, and when
+ *     no pop was made
+ * @param popRefused empty when the pop was made; else the code of the server's refusal, such as
+ *     {@code rate_limited}, or {@link #NOT_SENT}. A {@link QueenClient#pop} then gets the messages
+ *     or the whole refusal
+ */
+public record AckAndPopResult(
+    AckResult acked, boolean repeated, PopResult popped, String popRefused) {
+  /** The acks went alone, because this server or this pop can't be combined with them. */
+  public static final String NOT_SENT = "not_sent";
+
+  private static final byte[][] FIELDS = Rows.columns("acknowledged", "popRefused");
+  private static final int ACKNOWLEDGED = 0;
+  private static final int POP_REFUSED = 1;
+
+  static AckAndPopResult parse(byte[] body, int expected, String queue) {
+    var rows = new Rows("pop", body, PoppedMessage.COLUMNS, FIELDS);
+    var acknowledged = rows.field(ACKNOWLEDGED);
+    var refused = new ArrayList<AckResult.Refused>();
+    for (var each : acknowledged.path("refused")) {
+      refused.add(new AckResult.Refused(each.path("index").asInt(), each.path("error").asText()));
+    }
+    int succeeded = acknowledged.path("succeeded").asInt();
+    if (succeeded + refused.size() != expected) {
+      throw BadAnswer.of(
+          "pop", "%d outcomes for %d acks".formatted(succeeded + refused.size(), expected));
+    }
+    return new AckAndPopResult(
+        new AckResult(succeeded, acknowledged.path("deadLettered").asInt(), List.copyOf(refused)),
+        acknowledged.path("repeated").asBoolean(),
+        new PopResult(rows, queue),
+        rows.field(POP_REFUSED).asText(""));
+  }
+}

@@ -1,0 +1,56 @@
+package dev.queencell.client;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Sends a consume loop's acks until they are answered, the loop stops, or their lease is over for
+ * certain. Sending an ack again is harmless: its lease is either still there or has been settled.
+ * Thread-safe.
+ */
+record AckRetries(
+    QueenClient client, int leaseSeconds, CountDownLatch stopped, Consumer<Throwable> onFailure) {
+
+  /**
+   * Sends acks, and reports a failure; never throws.
+   *
+   * @param mayBeDone an earlier request may have carried them out, so a refusal means nothing
+   */
+  void send(AckBatch acks, boolean mayBeDone) {
+    try {
+      var result = sendUntilAnswered(acks);
+      if (!mayBeDone) {
+        reportRefusal(result);
+      }
+    } catch (RuntimeException | Error e) {
+      onFailure.accept(e);
+    }
+  }
+
+  void reportRefusal(AckResult result) {
+    if (!result.allSucceeded()) {
+      onFailure.accept(new IllegalStateException("ack refused: " + result.refused().getFirst()));
+    }
+  }
+
+  private AckResult sendUntilAnswered(AckBatch acks) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(leaseSeconds);
+    for (var backoff = new Backoff(stopped); ; backoff.await()) {
+      try {
+        return client.ack(acks);
+      } catch (QueenException e) {
+        if (stopped.getCount() == 0 || !mayPass(e) || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        onFailure.accept(e);
+      }
+    }
+  }
+
+  private static boolean mayPass(QueenException e) {
+    return !(e instanceof QueenStatusException refusal)
+        || refusal.status() >= 500
+        || refusal.status() == 429;
+  }
+}

@@ -1,0 +1,34 @@
+package dev.queencell.client;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The waits between a consume loop's attempts, which double up to a bound. Used by one thread. */
+final class Backoff {
+  private static final Logger LOG = LoggerFactory.getLogger(Backoff.class);
+  private static final long FIRST_MS = 100;
+  private static final long MAX_MS = 5_000;
+
+  private final CountDownLatch stopped;
+  private long waitMs = FIRST_MS;
+
+  Backoff(CountDownLatch stopped) {
+    this.stopped = stopped;
+  }
+
+  /** Waits, unless the loop is stopped meanwhile. */
+  void await() {
+    try {
+      var ignored = stopped.await(waitMs, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      LOG.debug("closed while backing off");
+    }
+    waitMs = Math.min(MAX_MS, waitMs * 2);
+  }
+
+  void reset() {
+    waitMs = FIRST_MS;
+  }
+}

@@ -1,0 +1,69 @@
+package dev.queencell.client;
+
+import java.io.InterruptedIOException;
+
+/**
+ * Ends one thread's polls early from another thread, without losing an answer that is on its way.
+ *
+ * <p>A poll that has been sent is half-closed. The server then answers at once without messages, or
+ * has answered already, and the thread still reads that answer: no message stays leased to a
+ * consumer that never saw it. Only a thread that has sent nothing yet is interrupted. Thread-safe.
+ */
+final class Hangup {
+  /** The thread that is inside a poll; null between polls. */
+  private Thread polling;
+
+  private boolean onConnection;
+
+  /** Half-closes the connection of the request that has been sent; null for none. */
+  private Runnable halfClose;
+
+  private boolean requested;
+
+  /** Ends the poll under way, and prevents all later ones. */
+  synchronized void request() {
+    if (requested) {
+      return;
+    }
+    requested = true;
+    if (halfClose != null) {
+      halfClose.run();
+    } else if (polling != null && !onConnection) {
+      polling.interrupt();
+    }
+  }
+
+  /** Begins a poll of the calling thread, which calls {@link #end}; false after a hangup. */
+  synchronized boolean begin() {
+    polling = requested ? null : Thread.currentThread();
+    return !requested;
+  }
+
+  /** The request has a connection, and is about to be written. */
+  synchronized void sending() throws InterruptedIOException {
+    if (requested) {
+      throw new InterruptedIOException("the consumer is closing");
+    }
+    onConnection = true;
+  }
+
+  /** The whole request has been written. */
+  synchronized void sent(Runnable halfCloseOfConnection) {
+    halfClose = halfCloseOfConnection;
+    if (requested) {
+      halfClose.run();
+    }
+  }
+
+  /** The connection goes back to its pool. */
+  synchronized void released() {
+    halfClose = null;
+    onConnection = false;
+  }
+
+  /** Ends a poll, and clears the interrupt that a hangup may have left. */
+  synchronized void end() {
+    polling = null;
+    var ignored = Thread.interrupted();
+  }
+}

@@ -1,0 +1,34 @@
+package dev.queencell.client;
+
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Remembers that a server lacks a route, as earlier releases and Queen MQ do. The route is tried
+ * again after some minutes, so that a long-running client notices an upgrade. Thread-safe.
+ */
+final class OptionalRoute {
+  private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  /** How servers and gateways refuse a path or a method that they don't know. */
+  private static final Set<Integer> UNKNOWN_ROUTE = Set.of(403, 404, 405, 501);
+
+  private volatile long retryAtNanos = System.nanoTime();
+
+  /** Whether a failure may mean that the server does not know the route. */
+  static boolean mayBeMissing(QueenException failure) {
+    return switch (failure) {
+      case QueenStatusException refusal -> UNKNOWN_ROUTE.contains(refusal.status());
+      case QueenTransportException broken ->
+          broken.failure() == QueenTransportException.Failure.BAD_ANSWER;
+    };
+  }
+
+  boolean isWorthTrying() {
+    return System.nanoTime() - retryAtNanos >= 0;
+  }
+
+  void noteMissing() {
+    retryAtNanos = System.nanoTime() + RETRY_NANOS;
+  }
+}
