@@ -85,7 +85,8 @@ final class CloudOptions {
           .with(RunOptions.PENDING_RETENTION, RunOptions.LEASE_TIME, RunOptions.DEDUP_WINDOW)
           .with(MIN_POP_WAIT, SKIP_CONFIGURE, RunOptions.VERIFY, RunOptions.FAIL_ON_VERIFY)
           .with(RunOptions.FAULT, RunOptions.FAULT_TENANT, RunOptions.OUT, RunOptions.RUN_ID)
-          .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER);
+          .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER)
+          .with(RunOptions.ACK_AND_POP);
 
   private CloudOptions() {}
 }

@@ -42,7 +42,10 @@ final class WorkOptions {
           .with(RunOptions.PAYLOAD, RunOptions.PAYLOAD_FILL, RunOptions.DURATION)
           .with(RunOptions.DRAIN.withDefault(45), RunOptions.REPORT, RunOptions.TIMEOUT)
           .with(RunOptions.COMPLETED_RETENTION, RunOptions.PENDING_RETENTION)
-          .with(RunOptions.LEASE_TIME.withDefault(15), RunOptions.DEDUP_WINDOW)
+          .with(
+              RunOptions.LEASE_TIME.withDefault(15),
+              RunOptions.DEDUP_WINDOW,
+              RunOptions.ACK_AND_POP)
           .with(RunOptions.FAIL_ON_VERIFY, RunOptions.OUT, RunOptions.RUN_ID, RunOptions.NOTE);
 
   private WorkOptions() {}

@@ -45,6 +45,7 @@ public abstract class PollingWorker {
   private final PopRequest[] pops;
   private final int popBatch;
   private final int emptySleepMs;
+  private final boolean acksWithPop;
   private volatile Thread thread;
   private int turn;
   private boolean parked;
@@ -52,6 +53,9 @@ public abstract class PollingWorker {
 
   /** How long the next long poll waits, where that differs from the option; else 0. */
   private int nextWaitMs;
+
+  /** What the last acks' request has popped, and the worker has not handled yet; null for none. */
+  private PopResult poppedWithAcks;
 
   /** Makes a worker that is not started yet, and that asks these pops in turn. */
   protected PollingWorker(Bench bench, Member member, PopRequest... pops) {
@@ -63,6 +67,7 @@ public abstract class PollingWorker {
     popBatch = bench.options.get(RunOptions.POP_BATCH, 1);
     int sleepMs = bench.options.get(RunOptions.EMPTY_SLEEP);
     emptySleepMs = bench.options.get(RunOptions.POP_WAIT) ? 0 : sleepMs;
+    acksWithPop = bench.options.get(RunOptions.ACK_AND_POP, false);
   }
 
   /** Deals with a pop that is not empty. */
@@ -134,6 +139,11 @@ public abstract class PollingWorker {
 
   /** Null when the request failed. */
   private PopResult pop() {
+    if (poppedWithAcks != null) {
+      var popped = poppedWithAcks;
+      poppedWithAcks = null;
+      return popped;
+    }
     // The messages of a cut poll come again when their lease ends, unless the poll acks itself.
     if (!park(!bench.autoAck)) {
       return PopResult.EMPTY;
@@ -240,14 +250,44 @@ public abstract class PollingWorker {
   protected final AckResult send(AckBatch acks, int messages) {
     long sent = bench.now();
     bench.meter.count(Counter.ACK_REQUESTS, 1, sent);
-    var result = member.client().ack(acks);
-    bench.meter.time(Series.ACK, bench.now() - sent, sent);
+    var result = acksWithPop ? ackAndPop(acks) : null;
+    if (result == null) {
+      sent = bench.now();
+      result = member.client().ack(acks);
+      bench.meter.time(Series.ACK, bench.now() - sent, sent);
+    }
     bench.meter.count(Counter.ACKED, result.succeeded(), sent);
     for (var refused : result.refused()) {
       account.causes.add(expired(refused) ? Cause.LEASES_EXPIRED : Cause.ACKS_REFUSED, 1);
     }
     account.causes.add(Cause.EXPLAINABLE, result.allSucceeded() ? 0 : messages);
     return result;
+  }
+
+  /** Not timed, since the request waits for messages. Null when the worker has stopped. */
+  private AckResult ackAndPop(AckBatch acks) {
+    if (!park(true)) {
+      return null;
+    }
+    try {
+      turn = (turn + 1) % pops.length;
+      popSentNanos = bench.now();
+      var both = member.client().ackAndPop(acks, pops[turn]);
+      poppedWithAcks = both.popRefused().isEmpty() ? both.popped() : null;
+      return both.acked();
+    } catch (QueenException e) {
+      if (!stopped) {
+        if (e.outcomeUnknown()) {
+          account.caused(Cause.POPS_LOST, popBatch);
+        }
+        throw e;
+      }
+    } finally {
+      unpark();
+    }
+    // The stop has cut the request. The broker refuses these acks if it has carried them out.
+    member.client().ack(acks);
+    return new AckResult(acks.size(), 0, List.of());
   }
 
   static boolean expired(AckResult.Refused refused) {

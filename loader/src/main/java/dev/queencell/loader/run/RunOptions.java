@@ -56,6 +56,8 @@ public final class RunOptions {
           "manual-ack", false, "pops lease and every message is acked; else the pop acks itself");
   public static final Option<Boolean> ACK_ASYNC =
       Option.flag("ack-async", false, "consumers go on popping while their acks are underway");
+  public static final Option<Boolean> ACK_AND_POP =
+      Option.flag("ack-and-pop", false, "acks travel in the request of the next pop");
   public static final Option<Integer> ACK_INFLIGHT =
       Option.integer(
           "ack-inflight", 256, 1, 100_000, "requests", "most acks underway per consumer, if async");

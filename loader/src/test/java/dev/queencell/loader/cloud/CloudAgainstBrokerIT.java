@@ -119,11 +119,14 @@ class CloudAgainstBrokerIT {
 
   @Test
   void aHealthyBrokerPasses() throws IOException {
-    try (var loader = load("healthy", "-duration 4")) {
+    try (var loader = load("healthy", "-duration 4 -ack-and-pop -pop-batch 5")) {
       assertEquals(0, loader.exitCode(PATIENCE), () -> said(loader));
       var record = record("healthy");
       assertEquals("PASS", record.path("verdict").asString());
       assertEquals(400, record.at("/totals/delivered").asInt());
+      // Only a consumer's first pop, and one after a long poll that ended empty, goes alone.
+      int alone = record.at("/totals/popRequests").asInt();
+      assertTrue(2 * alone < record.at("/totals/ackRequests").asInt(), () -> said(loader));
       assertTrue(record.at("/builds/broker/version").isString());
     }
   }
@@ -150,7 +153,7 @@ class CloudAgainstBrokerIT {
   @CsvSource({
     "killed, -lease-time 5",
     "jobs, -lease-time 3 -mode work -tenants 2 -rate 60 -pop-timeout 1000 -stuck 1 -fail-share 0.2"
-        + " -partition-concurrency 3 -partition-rate 30"
+        + " -partition-concurrency 3 -partition-rate 30 -ack-and-pop"
   })
   void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn(String runId, String options)
       throws Exception {
