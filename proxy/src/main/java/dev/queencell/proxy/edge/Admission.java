@@ -8,6 +8,7 @@ import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
@@ -29,6 +30,9 @@ import java.util.function.Supplier;
  * <p>Serves one request, one step at a time.
  */
 final class Admission {
+  /** The prefix of the memory share of acknowledgements, which must not wait behind pushes. */
+  private static final String SETTLING = "settling ";
+
   private static final long READ_TURN_WAIT_MS_MAX = 20_000;
 
   private final Edge edge;
@@ -140,11 +144,17 @@ final class Admission {
 
   private void enter(ClusterView cluster) {
     exchange.limits = new Allowance(edge.rules, cluster, edge.cell.ofRequest(cluster));
+    var holder = acknowledgesMany() ? SETTLING + cluster.id() : cluster.id();
     if (exchange.share == null) {
-      exchange.share = edge.memory.share(cluster.id());
+      exchange.share = edge.memory.share(holder);
     } else {
-      exchange.share.passTo(cluster.id());
+      exchange.share.passTo(holder);
     }
+  }
+
+  private boolean acknowledgesMany() {
+    return exchange.bodyLength > BodyMemory.UNCOUNTED_BYTES_MAX
+        && (purpose() == Purpose.SETTLE || purpose() == Purpose.CONSUME);
   }
 
   /** A connection beyond the cluster's limit serves this request, and then ends. */

@@ -22,7 +22,8 @@ import java.util.function.LongSupplier;
  * <p>A free permit goes to the waiting tenant whose calls have cost least since it became busy. A
  * few spare permits are for tenants with hardly any calls running, so that they don't wait even for
  * one slow call to end. Within a tenant pushes come after everything else: a flood of pushes must
- * not keep the consumers from draining it.
+ * not keep the consumers from draining it. A full broker holds the answers to pushes, so pushes may
+ * keep every permit for seconds; other calls have some permits beyond those.
  *
  * <p>A call waits at most 30 s for its permit, also when the broker hangs and none comes free:
  * while anybody waits, one sweep after the other ends the waits that are late.
@@ -32,6 +33,9 @@ import java.util.function.LongSupplier;
 final class CallGate {
   private static final int CALLS_MAX = 256;
   private static final int SPARE_CALLS = 64;
+
+  /** So many calls that are no pushes may always run. */
+  private static final int OTHER_CALLS_MIN = 64;
 
   /** A tenant with fewer calls running may take a spare permit. */
   private static final int SPARE_THRESHOLD_CALLS = 4;
@@ -63,6 +67,7 @@ final class CallGate {
   private long floorNs;
 
   private int running;
+  private int othersRunning;
   private int waiting;
   private boolean sweeping;
 
@@ -106,12 +111,12 @@ final class CallGate {
    */
   synchronized boolean enter(String tenant, boolean isPush, Runnable permitted, Runnable late) {
     var line = lines.computeIfAbsent(tenant, Line::new);
+    boolean isFirst = isPush ? !line.waits() : line.others.isEmpty();
+    if (isFirst && mayRun(line, isPush)) {
+      count(line, isPush, 1);
+      return true;
+    }
     if (!line.waits()) {
-      if (mayRun(line)) {
-        running++;
-        line.running++;
-        return true;
-      }
       line.costNs = Math.max(line.costNs, floorNs);
       turns.add(line);
     }
@@ -125,33 +130,40 @@ final class CallGate {
   }
 
   /** Charges a tenant for the time and bytes of its call, and passes the permit on. */
-  void leave(String tenant, long tookNs, long bytes) {
+  void leave(String tenant, boolean isPush, long tookNs, long bytes) {
     Waiter next;
     synchronized (this) {
       var line = lines.get(tenant);
-      running--;
-      line.running--;
+      count(line, isPush, -1);
       // A call is charged only while other calls wait for a permit.
       charge(line, turns.isEmpty() ? 0 : tookNs + bytes * BYTE_COST_NS);
       next = next();
     }
-    if (next != null) {
+    // The end of a call that is no push may make room for one call of each kind.
+    for (; next != null; next = isPush ? null : next()) {
       next.permitted().run();
     }
   }
 
-  private boolean mayRun(Line line) {
-    return running < (line.running < SPARE_THRESHOLD_CALLS ? CALLS_MAX + SPARE_CALLS : CALLS_MAX);
+  private boolean mayRun(Line line, boolean isPush) {
+    return (!isPush && othersRunning < OTHER_CALLS_MIN)
+        || running < (line.running < SPARE_THRESHOLD_CALLS ? CALLS_MAX + SPARE_CALLS : CALLS_MAX);
+  }
+
+  private void count(Line line, boolean isPush, int calls) {
+    running += calls;
+    line.running += calls;
+    othersRunning += isPush ? 0 : calls;
   }
 
   /** Gives a permit to the call whose turn it is; null when none may run. */
-  private Waiter next() {
+  private synchronized Waiter next() {
     for (var line : turns) {
-      if (mayRun(line)) {
-        var next = line.others.isEmpty() ? line.pushes.remove() : line.others.remove();
+      boolean isPush = line.others.isEmpty();
+      if (mayRun(line, isPush)) {
+        var next = (isPush ? line.pushes : line.others).remove();
         waiting--;
-        running++;
-        line.running++;
+        count(line, isPush, 1);
         floorNs = Math.max(floorNs, line.costNs);
         charge(line, TURN_COST_NS);
         return next;

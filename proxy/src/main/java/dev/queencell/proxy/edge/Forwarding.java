@@ -87,7 +87,6 @@ final class Forwarding implements AnswerReceiver {
       // From here on the request is carried out even if its client disconnects.
       unwatch();
     }
-    boolean isPush = exchange.limits.pushItems() > 0;
     if (cut) {
       cancelled();
     } else if (edge.room.isGone(attempts.cell())) {
@@ -97,11 +96,15 @@ final class Forwarding implements AnswerReceiver {
       send();
     } else if (edge.gate.enter(
         exchange.cluster().id(),
-        isPush,
+        isPush(),
         () -> onSelector(this::permitted),
         () -> onSelector(this::permitWaitExpired))) {
       permitted();
     }
+  }
+
+  private boolean isPush() {
+    return exchange.limits.pushItems() > 0;
   }
 
   private void permitted() {
@@ -353,7 +356,7 @@ final class Forwarding implements AnswerReceiver {
       hasPermit = false;
       long tookNs = System.nanoTime() - permitAtNs;
       exchange.brokerNs += tookNs;
-      edge.gate.leave(exchange.cluster().id(), tookNs, exchange.bytesIn + answerBytes);
+      edge.gate.leave(exchange.cluster().id(), isPush(), tookNs, exchange.bytesIn + answerBytes);
     }
   }
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class CallGateTest {
   private static final int PERMITS = 256;
+  private static final int OTHER_CALLS = 64;
 
   private final AtomicLong nanoTime = new AtomicLong();
   private final List<Runnable> sweeps = new ArrayList<>();
@@ -34,11 +35,27 @@ class CallGateTest {
     waits(false, "ack 2");
     assertEquals(4, gate.waiting());
     for (int i = 0; i < 4; i++) {
-      gate.leave("busy", 0, 0);
+      gate.leave("busy", true, 0, 0);
     }
     assertEquals(List.of("ack 1", "ack 2", "push 1", "push 2"), permitted);
     assertEquals(PERMITS, gate.running());
     assertEquals(0, gate.waiting());
+  }
+
+  @Test
+  void acknowledgementsAndPopsRunWhileHeldPushesKeepEveryPermit() {
+    for (int i = 0; i < PERMITS; i++) {
+      assertTrue(gate.enter("busy", true, () -> {}, () -> {}));
+    }
+    waits(true, "push");
+    for (int i = 0; i < OTHER_CALLS; i++) {
+      assertTrue(gate.enter("busy", false, () -> {}, () -> {}));
+    }
+    waits(false, "ack");
+
+    gate.leave("busy", false, 0, 0);
+    gate.leave("busy", false, 0, 0);
+    assertEquals(List.of("ack"), permitted);
   }
 
   @Test
@@ -58,11 +75,11 @@ class CallGateTest {
               most.accumulateAndGet(running.incrementAndGet(), Math::max);
               LockSupport.parkNanos(1);
               running.decrementAndGet();
-              gate.leave("busy", 0, 0);
+              gate.leave("busy", isPush, 0, 0);
             });
       }
     }
-    assertTrue(most.get() <= PERMITS, most + " at once");
+    assertTrue(most.get() <= PERMITS + OTHER_CALLS, most + " at once");
     assertEquals(0, gate.running());
   }
 
@@ -105,9 +122,9 @@ class CallGateTest {
       assertFalse(gate.enter(tenant, false, () -> permitted.add(tenant), () -> fail("is late")));
     }
 
-    gate.leave("heavy", TimeUnit.MILLISECONDS.toNanos(200), 0);
+    gate.leave("heavy", false, TimeUnit.MILLISECONDS.toNanos(200), 0);
     for (int i = 0; i < 4; i++) {
-      gate.leave("light", TimeUnit.MILLISECONDS.toNanos(2), 100);
+      gate.leave("light", false, TimeUnit.MILLISECONDS.toNanos(2), 100);
     }
 
     assertEquals(List.of("light", "light", "light", "heavy", "heavy"), permitted);
@@ -124,7 +141,10 @@ class CallGateTest {
     for (int i = 0; i < PERMITS; i++) {
       assertTrue(
           gate.enter(
-              "busy", true, () -> fail("has its permit already"), () -> fail("is not late")));
+              "busy",
+              i >= OTHER_CALLS,
+              () -> fail("has its permit already"),
+              () -> fail("is not late")));
     }
   }
 
