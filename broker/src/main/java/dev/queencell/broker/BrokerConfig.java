@@ -35,6 +35,7 @@ record BrokerConfig(
   private static final int PORT_MAX = 65_535;
   private static final int LANES_MAX = 64;
   private static final int COMMIT_WAIT_MS_MAX = 20;
+  private static final int PUSH_HOLD_MS_MAX = 15_000;
   private static final int POLL_HOLD_MS_MAX = 200;
   private static final long MIB = 1024 * 1024;
   private static final long BYTES_MAX = 1L << 40;
@@ -151,7 +152,9 @@ record BrokerConfig(
         settings.integer(
             "QUEENCELL_COMMIT_WAIT_MS", PaceConfig.WAIT_MS_DEFAULT, 0, COMMIT_WAIT_MS_MAX),
         settings.integer(
-            "QUEENCELL_POLL_HOLD_MS", PaceConfig.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX));
+            "QUEENCELL_POLL_HOLD_MS", PaceConfig.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX),
+        settings.integer(
+            "QUEENCELL_PUSH_HOLD_MS", PaceConfig.PUSH_HOLD_MS_DEFAULT, 0, PUSH_HOLD_MS_MAX));
   }
 
   /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */

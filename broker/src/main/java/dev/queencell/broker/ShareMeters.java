@@ -20,6 +20,13 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "queencell.open.messages",
         "Open messages of shared and ordered queues",
         ofTerm(Term::openMessages));
+    meters.gauge(
+        "queencell.slowed.queues",
+        "Queues whose producers are slowed because the cell is full",
+        shares.pushHolds::slowedQueues);
+    meters.counter(
+        "queencell.held.pushes", "Pushes whose answer was held", shares.pushHolds::heldEver);
+    waiting("pushes", shares.pushHolds::heldNow);
     waiting("bodies", bodies::waiting);
     waiting(
         "answers", () -> shares.answers.waiting() + ofTerm(Term::popsWithoutRoom).getAsDouble());

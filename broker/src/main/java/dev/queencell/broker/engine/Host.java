@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import java.util.concurrent.ExecutorService;
 
 /**
- * What makes two runs of a writer differ: time, threads and chance. A simulation supplies all three
- * from a seed, and so repeats a run exactly.
+ * What makes two runs of a writer differ: time, threads, chance and the load of the CPU. A
+ * simulation supplies them all, and so repeats a run exactly.
  */
 public interface Host {
   /** The process that the broker runs in. */
@@ -19,6 +19,9 @@ public interface Host {
 
   /** Runs a term's cold reads one at a time, and drops those that come after its shutdown. */
   ExecutorService newReadExecutor();
+
+  /** Tells a term whether the cell has CPU to spare. */
+  CpuGauge newCpuGauge();
 
   /**
    * Work was put into the writer's inbox. A writer with a thread of its own wakes by itself; one

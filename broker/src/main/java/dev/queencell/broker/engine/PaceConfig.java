@@ -1,23 +1,33 @@
 package dev.queencell.broker.engine;
 
 /**
- * The bounds of the writer's pause between commits.
+ * The bounds of the writer's pause between commits, and of the holds of requests.
  *
  * @param cpus that commits may take. A commit counts with its whole duration, because the CPU time
  *     of PostgreSQL can't be seen from here.
  * @param waitMsMax between the end of a commit and the next one
  * @param pollHoldMs how long a pop without a wait may be held for the next messages
+ * @param pushHoldMs how long the answer to a push may be held in a full cell
  */
-public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs) {
+public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs, int pushHoldMs) {
   public static final int PERCENT_DEFAULT = 20;
   public static final int WAIT_MS_DEFAULT = 4;
   public static final int POLL_HOLD_MS_DEFAULT = 50;
+  public static final int PUSH_HOLD_MS_DEFAULT = 5_000;
   public static final PaceConfig DEFAULT =
-      of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT);
+      of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT, PUSH_HOLD_MS_DEFAULT);
+
+  /** A pace that holds no push. */
+  public PaceConfig(double cpus, int waitMsMax, int pollHoldMs) {
+    this(cpus, waitMsMax, pollHoldMs, 0);
+  }
 
   /** A share of the processors that this JVM may use. */
-  public static PaceConfig of(int percent, int waitMsMax, int pollHoldMs) {
+  public static PaceConfig of(int percent, int waitMsMax, int pollHoldMs, int pushHoldMs) {
     return new PaceConfig(
-        Runtime.getRuntime().availableProcessors() * percent / 100.0, waitMsMax, pollHoldMs);
+        Runtime.getRuntime().availableProcessors() * percent / 100.0,
+        waitMsMax,
+        pollHoldMs,
+        pushHoldMs);
   }
 }

@@ -1,12 +1,13 @@
 package dev.queencell.broker.engine;
 
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The operating system's clock, threads and entropy. */
+/** The operating system's clock, threads, entropy and account of CPU time. */
 final class SystemHost implements Host {
   @Override
   public Clock clock() {
@@ -16,6 +17,17 @@ final class SystemHost implements Host {
   @Override
   public long randomSeed() {
     return new SecureRandom().nextLong();
+  }
+
+  @Override
+  public CpuGauge newCpuGauge() {
+    return new KernelCpuGauge(
+        Path.of("/"),
+        clock()::nanoTime,
+        () -> {
+          var cpu = ProcessUse.cpu();
+          return cpu.userMicros() + cpu.systemMicros();
+        });
   }
 
   @Override

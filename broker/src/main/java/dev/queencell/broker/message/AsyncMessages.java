@@ -116,6 +116,13 @@ public record AsyncMessages(
                   }
                   Reply reply;
                   try {
+                    var held = call.held().apply(outcome);
+                    if (held != null) {
+                      // Acknowledgements need the tenant's budget of bodies meanwhile.
+                      share.resize(0);
+                      answer(exchange, share, held);
+                      return;
+                    }
                     reply = call.reply().apply(outcome);
                   } catch (RuntimeException refusal) {
                     refuse(exchange, share, refusal);

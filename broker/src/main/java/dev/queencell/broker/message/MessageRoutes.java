@@ -12,6 +12,7 @@ import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.MessageHeaders;
+import dev.queencell.broker.message.Messages.Call;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.http.Json;
 import io.javalin.config.RoutesConfig;
@@ -32,14 +33,26 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
   }
 
   private void push(Context ctx) throws IOException {
+    var held = answerUnlessHeld(ctx);
+    if (held != null) {
+      held.await().send(ctx);
+    }
+  }
+
+  /** Stores a push, and lets go of its body. Returns null when the push has been answered. */
+  private Call<?> answerUnlessHeld(Context ctx) throws IOException {
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx)) {
       boolean again = Query.of(ctx).flag("again");
       var traceparent = ctx.header(MessageHeaders.TRACEPARENT);
-      messages
-          .push(tenant, body.bytes(), AccessGate.subject(ctx), traceparent, again)
-          .await()
-          .send(ctx);
+      var call = messages.push(tenant, body.bytes(), AccessGate.subject(ctx), traceparent, again);
+      var held = call.awaitHeld();
+      if (held == null) {
+        call.await().send(ctx);
+      } else {
+        BodyBudget.forget(ctx);
+      }
+      return held;
     }
   }
 

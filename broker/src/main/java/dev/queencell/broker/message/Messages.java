@@ -29,8 +29,21 @@ public record Messages(Engine engine, Pushes pushes) {
   /**
    * A call under way. The outcome comes on a thread that must not be held up: another one writes
    * the reply.
+   *
+   * @param held gives the call that goes on in this one's place when the reply must wait, and needs
+   *     the body no more; else null
    */
-  record Call<T>(CompletableFuture<T> outcome, Function<T, Reply> reply) {
+  record Call<T>(
+      CompletableFuture<T> outcome, Function<T, Reply> reply, Function<T, Call<?>> held) {
+    Call(CompletableFuture<T> outcome, Function<T, Reply> reply) {
+      this(outcome, reply, _ -> null);
+    }
+
+    /** Waits for the outcome, and then does as {@link #held}. */
+    Call<?> awaitHeld() {
+      return held.apply(Answers.await(outcome));
+    }
+
     Reply await() {
       return reply.apply(Answers.await(outcome));
     }
@@ -50,7 +63,16 @@ public record Messages(Engine engine, Pushes pushes) {
     }
     return new Call<>(
         pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
-        result -> Reply.of(status(result), PushAnswer.write(items, result.outcomes())));
+        result -> reply(items, result),
+        result -> held(HeldPush.of(engine.shares().pushHolds, tenant, items, result)));
+  }
+
+  private static Call<?> held(HeldPush push) {
+    return push == null ? null : new Call<>(push.turn(), _ -> reply(push.items(), push.result()));
+  }
+
+  private static Reply reply(List<PushItem> items, Pushes.Result result) {
+    return Reply.of(status(result), PushAnswer.write(items, result.outcomes()));
   }
 
   /** Gives a push to the engine; the spool gets only the items that the engine fails. */

@@ -22,6 +22,9 @@ public final class Shares {
 
   public final WorkPace pace;
 
+  /** The answers to pushes that are held in a full cell. */
+  public final PushHolds pushHolds = new PushHolds(Runtime.getRuntime().maxMemory() / 8);
+
   /** The sessions for reads on the threads of requests. */
   public final Turns sessions;
 

@@ -5,6 +5,7 @@ import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Segment;
 
 /**
  * Decides when a partition is ready for a group, and when its delivery is suspended. Nothing polls:
@@ -32,6 +33,7 @@ final class Deliveries {
   final RecentErrors errors = new RecentErrors();
   final OpenBudget budget = new OpenBudget(this, Runtime.getRuntime().maxMemory());
   final OpenChores chores;
+  final Overload overload;
   final TenantShares answers;
   final Clock clock;
   private final MessageClock messageClock;
@@ -56,6 +58,7 @@ final class Deliveries {
     this.commit = commit;
     this.messageClock = messageClock;
     this.chores = new OpenChores(this, appender);
+    this.overload = new Overload(alarms, counters, config);
     this.alarms = alarms;
     this.reader = reader;
     this.directory = directory;
@@ -101,7 +104,8 @@ final class Deliveries {
   }
 
   /** Makes a partition with new messages ready for every group that reads it. */
-  void appended(Partition partition) {
+  void appended(Partition partition, Segment segment) {
+    overload.appended(partition.queue, segment);
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
       if (cursor == null && (group.subscribes() || group.pinned.containsKey(partition.name))) {

@@ -172,6 +172,7 @@ final class Ownership {
     writer.journal().close();
     thread.join(JOIN_MS);
     writer.reader.close();
+    writer.delivery.overload.end();
     var left = new ArrayList<>(writer.notRepeated());
     left.addAll(writer.waiting());
     left.addAll(writer.inbox.close());

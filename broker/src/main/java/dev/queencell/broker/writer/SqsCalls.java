@@ -113,17 +113,29 @@ public record SqsCalls(WriterCalls calls) {
   }
 
   /**
-   * Appends messages; one outcome for each, in order.
+   * Appends messages; one outcome for each, in order. In a full cell the outcomes may be held.
    *
    * @param groupsMax the partitions that the tenant's FIFO queues may have together
    */
   public CompletableFuture<List<Sent>> send(SqsQueue queue, List<Send> sends, int groupsMax) {
-    return calls.start(
-        queue.tenant(),
-        term -> {
-          term.counters.pushRequests.increment();
-          term.counters.pushMessages.add(sends.size());
-          return term.start(new SqsSendWork(queue, sends, groupsMax));
+    var sent =
+        calls.start(
+            queue.tenant(),
+            term -> {
+              term.counters.pushRequests.increment();
+              term.counters.pushMessages.add(sends.size());
+              return term.start(new SqsSendWork(queue, sends, groupsMax));
+            });
+    var holds = calls.shares().pushHolds;
+    if (!holds.slows(queue.tenant(), queue.name())) {
+      return sent;
+    }
+    // A held send keeps its body and the messages that were made of it.
+    long bytes = 2 * sends.stream().mapToLong(send -> send.item().contentBytes()).sum();
+    return sent.thenCompose(
+        outcomes -> {
+          var turn = holds.hold(queue.tenant(), queue.name(), sends.size(), bytes);
+          return turn == null ? sent : turn.thenApply(_ -> outcomes);
         });
   }
 

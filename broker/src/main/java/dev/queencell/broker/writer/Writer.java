@@ -292,7 +292,7 @@ final class Writer {
     partition.sealed(createdAt, packed.bytes().length);
     commit.checkpointDue(partition);
     retention.watch(partition);
-    delivery.appended(partition);
+    delivery.appended(partition, segment);
     appends.appended(partition);
   }
 

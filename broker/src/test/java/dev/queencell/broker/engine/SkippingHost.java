@@ -38,6 +38,12 @@ public final class SkippingHost implements Host, Clock {
     return system.newReadExecutor();
   }
 
+  /** The cell is never full, whatever else runs on the machine. */
+  @Override
+  public CpuGauge newCpuGauge() {
+    return () -> false;
+  }
+
   @Override
   public long nanoTime() {
     return System.nanoTime() + skippedNanos.get();

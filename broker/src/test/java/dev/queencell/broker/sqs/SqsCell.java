@@ -4,6 +4,7 @@ import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.engine.CpuGauge;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -44,6 +45,11 @@ final class SqsCell implements AutoCloseable {
     @Override
     public long randomSeed() {
       return system.randomSeed();
+    }
+
+    @Override
+    public CpuGauge newCpuGauge() {
+      return () -> false;
     }
 
     @Override

@@ -4,14 +4,17 @@ import static dev.queencell.broker.sqs.SqsClient.each;
 import static dev.queencell.broker.sqs.SqsClient.fields;
 import static dev.queencell.broker.sqs.SqsClient.json;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.testsupport.Await;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -37,6 +40,19 @@ class SqsSendIT extends SqsCase {
           .put("MessageBody", bodies[i]);
     }
     return parameters;
+  }
+
+  @Test
+  void aSendToASlowedQueueIsDeliveredAtOnceAndAnsweredAtItsTurn() {
+    var holds = cell.engine.shares().pushHolds;
+    holds.slow(sqs.tenant(), Q, 1, Long.MAX_VALUE / 2, 0);
+    var sent = CompletableFuture.supplyAsync(() -> send(Q, "held", ""));
+    Await.until("the answer is held", () -> holds.heldNow() == 1);
+
+    assertEquals(List.of("held"), sqs.bodies(Q, ""));
+    assertFalse(sent.isDone());
+    holds.freeAll();
+    assertEquals(OK, sent.join());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.CpuGauge;
 import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.engine.VirtualClock;
 import java.util.ArrayDeque;
@@ -18,6 +19,8 @@ final class SimulatedHost implements Host {
 
   /** The cold reads that the term has started, and that have not run yet. */
   final ArrayDeque<Runnable> reads = new ArrayDeque<>();
+
+  CpuGauge cpu = () -> false;
 
   private final VirtualClock clock;
   private final Runnable onWork;
@@ -39,6 +42,11 @@ final class SimulatedHost implements Host {
   @Override
   public long randomSeed() {
     return random.nextLong();
+  }
+
+  @Override
+  public CpuGauge newCpuGauge() {
+    return () -> cpu.wasFull();
   }
 
   @Override

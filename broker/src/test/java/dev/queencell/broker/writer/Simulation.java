@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.CpuGauge;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitWatch;
@@ -108,6 +109,11 @@ public final class Simulation implements AutoCloseable {
 
   public synchronized void listen(Listener other) {
     listener = other;
+  }
+
+  /** Sets what tells the writer whether the cell is full; without this it never is. */
+  public synchronized void gaugeCpu(CpuGauge gauge) {
+    host.cpu = gauge;
   }
 
   public synchronized void plant(PlantedFault fault) {

@@ -1,0 +1,185 @@
+package dev.queencell.broker.engine;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Reads from the kernel whether the cell's CPU is used up. Two bounds count: the cap of any control
+ * group above the broker, in version 1 or 2, and the machine's own CPUs. Every user may read the
+ * files; a bound whose files are missing is never reached. For one thread, whose waits for a CPU it
+ * reads.
+ */
+final class KernelCpuGauge implements CpuGauge {
+  /** A capped group is throttled in some periods well before it averages its whole quota. */
+  private static final double CAP_SHARE_FULL = 0.85;
+
+  private static final double MACHINE_SHARE_FULL = 0.9;
+
+  /** On a machine that others keep busy, a broker that takes fewer CPUs is not what fills it. */
+  private static final double BROKER_CPUS_MIN = 0.2;
+
+  /** Nor is a busy machine a bound for a thread that waits for a CPU less than this of its time. */
+  private static final double WAIT_SHARE_FULL = 0.2;
+
+  /** The columns of {@code /proc/stat} up to stolen time; two of them are idle time. */
+  private static final int TICK_COLUMNS = 8;
+
+  private static final int IDLE_COLUMN = 4;
+  private static final int IO_WAIT_COLUMN = 5;
+
+  /** A control group, with the CPU time that it had used at the last reading. */
+  private static final class Group {
+    final Path cpu;
+
+    /** Its folder in the hierarchy {@code cpuacct}; null in version 2. */
+    final Path account;
+
+    double usedMicros = Double.NaN;
+
+    Group(Path cpu, Path account) {
+      this.cpu = cpu;
+      this.account = account;
+    }
+
+    /** NaN without a cap. */
+    double capCpus() {
+      if (account == null) {
+        var max = words(cpu.resolve("cpu.max"));
+        return number(max, 0) / number(max, 1);
+      }
+      double quota = number(words(cpu.resolve("cpu.cfs_quota_us")), 0);
+      return quota > 0 ? quota / number(words(cpu.resolve("cpu.cfs_period_us")), 0) : Double.NaN;
+    }
+
+    double readUsedMicros() {
+      if (account == null) {
+        var stat = words(cpu.resolve("cpu.stat"));
+        return number(stat, stat.indexOf("usage_usec") + 1);
+      }
+      return number(words(account.resolve("cpuacct.usage")), 0) / 1_000;
+    }
+  }
+
+  private final Path root;
+  private final LongSupplier nanoTime;
+  private final LongSupplier brokerMicros;
+
+  /** Found at the first reading: a broker may be moved into its group just after its start. */
+  private List<Group> groups;
+
+  private long readAtNanos;
+  private long brokerMicrosBefore;
+  private double ticksBefore = Double.NaN;
+  private double idleTicksBefore;
+  private double waitedMicrosBefore;
+
+  /**
+   * Makes a gauge without reading anything.
+   *
+   * @param root holds {@code proc} and {@code sys}
+   * @param brokerMicros tells the CPU time of this process
+   */
+  KernelCpuGauge(Path root, LongSupplier nanoTime, LongSupplier brokerMicros) {
+    this.root = root;
+    this.nanoTime = nanoTime;
+    this.brokerMicros = brokerMicros;
+  }
+
+  @Override
+  public boolean wasFull() {
+    if (groups == null) {
+      groups = findGroups();
+    }
+    long now = nanoTime.getAsLong();
+    double passedMicros = (now - readAtNanos) / 1e3;
+    readAtNanos = now;
+    boolean full = wasMachineFull(passedMicros);
+    for (var group : groups) {
+      // The cap is read each time, since an operator may change it while the cell runs.
+      double capCpus = group.capCpus();
+      double usedMicros = Double.isNaN(capCpus) ? Double.NaN : group.readUsedMicros();
+      full |= usedMicros - group.usedMicros >= CAP_SHARE_FULL * capCpus * passedMicros;
+      group.usedMicros = usedMicros;
+    }
+    return full;
+  }
+
+  private boolean wasMachineFull(double passedMicros) {
+    var columns = firstLine(root.resolve("proc/stat"));
+    double ticks = 0;
+    for (int column = 1; column <= TICK_COLUMNS; column++) {
+      ticks += number(columns, column);
+    }
+    double idleTicks = number(columns, IDLE_COLUMN) + number(columns, IO_WAIT_COLUMN);
+    long broker = brokerMicros.getAsLong();
+    double waitedMicros = number(words(root.resolve("proc/thread-self/schedstat")), 1) / 1_000;
+    // False also where the kernel does not count the wait.
+    boolean getsCpu = waitedMicros - waitedMicrosBefore < WAIT_SHARE_FULL * passedMicros;
+    waitedMicrosBefore = waitedMicros;
+    boolean full =
+        !getsCpu
+            && idleTicks - idleTicksBefore < (1 - MACHINE_SHARE_FULL) * (ticks - ticksBefore)
+            && broker - brokerMicrosBefore >= BROKER_CPUS_MIN * passedMicros;
+    ticksBefore = ticks;
+    idleTicksBefore = idleTicks;
+    brokerMicrosBefore = broker;
+    return full;
+  }
+
+  /**
+   * The broker's group and those above it. In a container of version 1 only the top one exists, and
+   * that is the container's.
+   */
+  private List<Group> findGroups() {
+    var mount = root.resolve("sys/fs/cgroup");
+    boolean unified = Files.exists(mount.resolve("cgroup.controllers"));
+    var found = new ArrayList<Group>();
+    for (var line : lines(root.resolve("proc/self/cgroup"))) {
+      var fields = line.split(":", 3);
+      if (fields.length == 3 && List.of(fields[1].split(",", -1)).contains(unified ? "" : "cpu")) {
+        for (var path = Path.of(fields[2]); path != null; path = path.getParent()) {
+          var name = path.toString().substring(1);
+          found.add(
+              unified
+                  ? new Group(mount.resolve(name), null)
+                  : new Group(mount.resolve("cpu", name), mount.resolve("cpuacct", name)));
+        }
+      }
+    }
+    return found;
+  }
+
+  /** NaN for a word that is missing or no number, such as {@code max}. */
+  private static double number(List<String> words, int index) {
+    try {
+      return index < words.size() ? Long.parseLong(words.get(index)) : Double.NaN;
+    } catch (NumberFormatException e) {
+      return Double.NaN;
+    }
+  }
+
+  private static List<String> words(Path file) {
+    return List.of(String.join(" ", lines(file)).split(" +", -1));
+  }
+
+  private static List<String> firstLine(Path file) {
+    try (var reader = Files.newBufferedReader(file)) {
+      var line = reader.readLine();
+      return line == null ? List.of() : List.of(line.split(" +", -1));
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  private static List<String> lines(Path file) {
+    try {
+      return Files.readAllLines(file);
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+}

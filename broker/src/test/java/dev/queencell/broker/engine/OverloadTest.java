@@ -1,0 +1,133 @@
+package dev.queencell.broker.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.BusyCell.Tenant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Who is slowed in a full cell, and what it then delivers. All time is simulated. */
+class OverloadTest {
+  private static final int HOLD_MS = PaceConfig.PUSH_HOLD_MS_DEFAULT;
+  private static final double TOP = BusyCell.TOP_MESSAGES_PER_SECOND;
+
+  @ParameterizedTest
+  @ValueSource(doubles = {1.5, 2.2})
+  void aCellThatIsOfferedMoreThanItsTopRateDeliversNineTenthsOfIt(double times) {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      assertTrue(deliveredShare(cell, times) >= 0.9, cell.toString());
+      assertTrue(cell.backlog() < TOP, "less than a second of messages waits: " + cell);
+    }
+  }
+
+  @Test
+  void withoutHoldsTheSameCellCollapses() {
+    try (var cell = new BusyCell(0)) {
+      assertTrue(deliveredShare(cell, 2.2) < 0.6, cell.toString());
+      assertEquals(0, cell.holds().heldEver());
+    }
+  }
+
+  private static double deliveredShare(BusyCell cell, double times) {
+    var tenants = new Tenant[] {cell.tenant().consumes(0), cell.tenant().consumes(0)};
+    for (var tenant : tenants) {
+      tenant.offers(times * TOP / tenants.length);
+    }
+    cell.run(3);
+    long before = cell.delivered();
+    cell.run(5);
+    return (cell.delivered() - before) / 5.0 / TOP;
+  }
+
+  @Test
+  void aTenantWithoutConsumersAndAQuietOneWithASlowConsumerAreNotSlowed() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var flood = cell.tenant().consumes(0).offers(2 * TOP);
+      var unread = cell.tenant().offers(TOP / 2);
+      var quiet = cell.tenant().consumes(1_500).offers(TOP / 10);
+      cell.run(6);
+
+      assertTrue(flood.held > 0, cell.toString());
+      assertEquals(0, unread.held, cell.toString());
+      assertTrue(quiet.backlog() > TOP / 10, "the slow consumer falls behind: " + cell);
+      assertEquals(0, quiet.held, cell.toString());
+    }
+  }
+
+  @Test
+  void aSlowConsumerSlowsNoProducerWhileTheCellHasRoom() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var tenant = cell.tenant().consumes(500).offers(TOP / 2);
+      cell.run(6);
+
+      assertTrue(tenant.backlog() > TOP, "the consumer falls behind: " + cell);
+      assertEquals(0, tenant.held);
+    }
+  }
+
+  @Test
+  void aSlowConsumerDoesNotSetTheRateOfAProducerThatFillsTheCell() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var tenant = cell.tenant().consumes(500).offers(3 * TOP);
+      cell.run(8);
+
+      assertTrue(tenant.pushed > 8 * TOP, "pushes keep more than half of the cell: " + cell);
+    }
+  }
+
+  @Test
+  void aTenantThatFillsTheCellByDrainingAnOldBacklogPushesFreely() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var tenant = cell.tenant().offers(2 * TOP);
+      cell.run(4);
+      tenant.offers(TOP / 4).consumes(0);
+      cell.run(3);
+
+      assertTrue(tenant.delivered > 4 * TOP && tenant.backlog() > TOP, cell.toString());
+      assertEquals(0, tenant.held);
+    }
+  }
+
+  @Test
+  void theProducersOfAConsumerThatStopsAreFreed() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var tenant = cell.tenant().consumes(0).offers(2.2 * TOP);
+      cell.run(3);
+      assertTrue(cell.holds().slowsAny());
+
+      tenant.stopsConsuming();
+      cell.run(7);
+      assertFalse(cell.holds().slowsAny(), cell.toString());
+    }
+  }
+
+  @Test
+  void aConsumerThatPushesTwiceWhatItTakesIntoItsOwnQueueGoesOn() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var tenant = cell.tenant().consumes(0).pushesForEachMessage(2).offers(2.2 * TOP);
+      for (int i = 0; i < 4; i++) {
+        long before = tenant.delivered;
+        cell.run(2);
+        assertTrue(tenant.delivered > before, cell.toString());
+      }
+      assertTrue(tenant.held > 0, cell.toString());
+    }
+  }
+
+  @Test
+  void theEndOfATermLetsEveryHeldAnswerGo() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      cell.tenant().consumes(0).offers(2.2 * TOP);
+      cell.run(3);
+      var holds = cell.holds();
+      assertTrue(holds.heldNow() > 0);
+
+      cell.simulation.restart();
+      assertEquals(0, holds.heldNow());
+      assertFalse(holds.slowsAny());
+    }
+  }
+}

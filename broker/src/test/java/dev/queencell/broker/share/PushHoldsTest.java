@@ -1,0 +1,79 @@
+package dev.queencell.broker.share;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class PushHoldsTest {
+  private static final UUID TENANT = new UUID(1, 1);
+  private static final long MS = 1_000_000;
+  private static final long HOLD_NANOS_MAX = 5_000 * MS;
+
+  /** The clock wraps around during each test. */
+  private long nanoTime = Long.MAX_VALUE - 20 * MS;
+
+  private final PushHolds holds = new PushHolds(1 << 20);
+
+  @Test
+  void answersLeaveAtTheRateOldestFirst() {
+    holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
+    var turns = hold(10, 100, 0);
+
+    pass(250);
+    assertEquals(3, turns.stream().takeWhile(CompletableFuture::isDone).count());
+    assertEquals(7, holds.heldNow());
+    pass(700);
+    assertEquals(0, holds.heldNow());
+    assertEquals(10, holds.heldEver());
+  }
+
+  @Test
+  void otherQueuesAndTenantsAndPushesWithinTheRateAreNotHeld() {
+    holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
+    assertNull(holds.hold(TENANT, "other", 1, 0));
+    assertNull(holds.hold(new UUID(2, 2), "q", 1, 0));
+    for (int i = 0; i < 100; i++) {
+      pass(10);
+      assertNull(holds.hold(TENANT, "q", 9, 0));
+    }
+  }
+
+  @Test
+  void noAnswerIsHeldBeyondTheLongestHold() {
+    holds.slow(TENANT, "q", 50, HOLD_NANOS_MAX, nanoTime);
+    var turns = hold(20, 1_000, 0);
+
+    pass(4_990);
+    assertFalse(turns.getLast().isDone());
+    pass(10);
+    assertTrue(turns.getLast().isDone());
+  }
+
+  @Test
+  void theOldestAnswersLeaveWhenTheHeapIsTaken() {
+    holds.slow(TENANT, "q", 50, HOLD_NANOS_MAX, nanoTime);
+    var turns = hold(5, 1, 300_000);
+
+    assertEquals(
+        List.of(true, true, false, false, false),
+        turns.stream().map(CompletableFuture::isDone).toList());
+  }
+
+  private List<CompletableFuture<Void>> hold(int pushes, int messages, long bytes) {
+    return Stream.generate(() -> holds.hold(TENANT, "q", messages, bytes)).limit(pushes).toList();
+  }
+
+  private void pass(int ms) {
+    for (int passed = 0; passed < ms; passed += 10) {
+      nanoTime += 10 * MS;
+      PushHolds.give(holds.due(nanoTime));
+    }
+  }
+}
