@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 /**
  * The works that wait for the writer. Tenants take turns: each gather takes a share of every
  * tenant's queue in rotation, so that one tenant's flood can't starve another's acknowledgement;
- * within a tenant order is kept. Thread-safe for many producers and the writer's thread.
+ * within a tenant, {@link TenantWorks} has the order. Thread-safe for many producers and the
+ * writer's thread.
  *
  * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
  */
@@ -48,7 +49,7 @@ final class Inbox {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition filled = lock.newCondition();
-  private final Map<UUID, ArrayDeque<Work>> byTenant = new HashMap<>();
+  private final Map<UUID, TenantWorks> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
 
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
@@ -81,7 +82,7 @@ final class Inbox {
       }
       var queue = byTenant.get(work.tenant);
       if (queue == null) {
-        queue = new ArrayDeque<>();
+        queue = new TenantWorks();
         byTenant.put(work.tenant, queue);
         turns.add(work.tenant);
       }
@@ -252,7 +253,7 @@ final class Inbox {
     try {
       closed = true;
       var left = new ArrayList<Work>();
-      byTenant.values().forEach(left::addAll);
+      byTenant.values().forEach(queue -> queue.addAllTo(left));
       left.forEach(meters::refused);
       byTenant.clear();
       turns.clear();

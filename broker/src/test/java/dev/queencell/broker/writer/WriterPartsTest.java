@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.store.Frames;
@@ -214,6 +215,27 @@ class WriterPartsTest {
     assertEquals(
         List.of("large", "modest"), first.stream().map(work -> ((Item) work).name).toList());
     assertEquals(1, inbox.close().size());
+  }
+
+  @Test
+  void anAcknowledgementPassesAFloodOfItsTenantsPushesWhichKeepTheirOrder()
+      throws InterruptedException {
+    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    var tenant = UUID.randomUUID();
+    var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
+    var pushes = new ArrayList<Work>();
+    for (int i = 0; i < 200; i++) {
+      pushes.add(new PushWork(tenant, List.of(item)));
+      inbox.put(pushes.getLast());
+    }
+    var ack = new AckWork(tenant, "g", null, List.of());
+    inbox.put(ack);
+
+    var taken = new ArrayList<Work>();
+    inbox.gather(taken, 0, 4_096, 2 << 20);
+    assertTrue(taken.remove(ack));
+    taken.addAll(inbox.close());
+    assertEquals(pushes, taken);
   }
 
   @Test
