@@ -13,7 +13,7 @@ public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs, int pushHol
   public static final int PERCENT_DEFAULT = 20;
   public static final int WAIT_MS_DEFAULT = 4;
   public static final int POLL_HOLD_MS_DEFAULT = 50;
-  public static final int PUSH_HOLD_MS_DEFAULT = 5_000;
+  public static final int PUSH_HOLD_MS_DEFAULT = 10_000;
   public static final PaceConfig DEFAULT =
       of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT, PUSH_HOLD_MS_DEFAULT);
 

@@ -66,6 +66,12 @@ public final class PushHolds {
     return slowsAny() && lines.containsKey(new Key(tenant, queue));
   }
 
+  /** Whether an answer to a push to this queue is held now. */
+  public synchronized boolean isHolding(UUID tenant, String queue) {
+    var line = lines.get(new Key(tenant, queue));
+    return line != null && !line.held.isEmpty();
+  }
+
   /**
    * Asks for the turn of a push's answer.
    *

@@ -112,7 +112,8 @@ final class Overload {
     watched.forEach(
         (queue, flow) -> {
           boolean wasSlowed = flow.isSlowed();
-          flow.review(seconds, now, full, shares.fillsCell(queue));
+          boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
+          flow.review(seconds, now, full, shares.fillsCell(queue), holding);
           if (flow.isSlowed()) {
             holds.slow(queue.key.tenant(), queue.key.name(), flow.limit(), holdNanosMax, now);
           } else if (wasSlowed) {

@@ -9,9 +9,10 @@ import java.util.Map;
  *
  * <p>A group <em>falls behind</em> when its pops are late and its backlog has grown since they
  * became late. A group that drains an old backlog is late, but does not fall behind. While a group
- * falls behind in a full cell, the rate sinks to somewhat less than the group takes. At all other
- * times the rate rises, so consumers that are slow by themselves set no rate: their producers keep
- * whatever CPU is left. Used by the writer's thread.
+ * falls behind in a full cell, the rate follows what the group takes, and keeps a short backlog:
+ * that fills the pops' batches, and leaves no CPU idle. At all other times the rate rises, so
+ * consumers that are slow by themselves set no rate: their producers keep whatever CPU is left.
+ * Used by the writer's thread.
  */
 final class QueueFlow {
   /** The growth of a backlog that counts, in seconds of the group's deliveries and in messages. */
@@ -22,20 +23,24 @@ final class QueueFlow {
   /** A group without a pop for so long is paused or gone, and no producer waits for it. */
   private static final long ABSENT_NANOS = 2_000_000_000L;
 
-  /** Producers get this part of what the slowest group takes; the rest drains the backlog. */
+  /** The time in which the rate corrects a backlog that is too long or too short. */
+  private static final double CORRECTION_SECONDS = 1;
+
+  /** Producers get at least this part of what a group takes; the rest drains the backlog. */
   private static final double DRAIN_FACTOR = 0.8;
 
-  /** The most that one review takes off the rate, and what it adds in a full cell and with room. */
+  /** The most that one review takes off the rate. */
   private static final double CUT_FACTOR = 0.7;
 
-  private static final double PROBE_FACTOR = 1.05;
   private static final double RISE_FACTOR = 1.25;
 
   /** No queue is slowed below this. */
   private static final double MESSAGES_PER_SECOND_MIN = 50;
 
-  /** After so many reviews in a row with room in the cell, the producers are free. */
-  private static final int ROOMY_REVIEWS = 5;
+  /** After so many reviews in a row with room in the cell, the rate rises faster. */
+  private static final int ROOMY_REVIEWS = 3;
+
+  private static final double FAST_RISE_FACTOR = 2;
 
   /** A rate of so many times what is pushed slows nobody, and ends. */
   private static final double SLACK_FACTOR = 2;
@@ -62,7 +67,17 @@ final class QueueFlow {
     }
 
     boolean fallsBehind() {
-      return growth > Math.max(GROWTH_MESSAGES_MIN, GROWTH_SECONDS * takenPerSecond);
+      return growth > growthAllowed();
+    }
+
+    /** The rate of pushes that brings the growth to what is allowed, and keeps it there. */
+    double steadyRate() {
+      double correction = (growthAllowed() - growth) / CORRECTION_SECONDS;
+      return Math.max(DRAIN_FACTOR * takenPerSecond, takenPerSecond + correction);
+    }
+
+    private double growthAllowed() {
+      return Math.max(GROWTH_MESSAGES_MIN, GROWTH_SECONDS * takenPerSecond);
     }
   }
 
@@ -92,28 +107,27 @@ final class QueueFlow {
    *
    * @param full the cell had no CPU to spare
    * @param fillsCell the queue's pushes are a large part of all
+   * @param holding answers to the queue's pushes are held now
    */
-  void review(double seconds, long nanoTime, boolean full, boolean fillsCell) {
+  void review(double seconds, long nanoTime, boolean full, boolean fillsCell, boolean holding) {
     readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > ABSENT_NANOS);
-    double slowest = UNLIMITED;
-    boolean late = false;
+    double wanted = UNLIMITED;
     for (var reader : readers.values()) {
-      late |= reader.lateSinceReview;
       reader.review(appended, seconds);
-      if (reader.fallsBehind()) {
-        slowest = Math.min(slowest, reader.takenPerSecond);
+      if (reader.fallsBehind() || (holding && reader.growth > 0)) {
+        wanted = Math.min(wanted, reader.steadyRate());
       }
     }
     appendedPerSecond = smoothed(appendedPerSecond, appended / seconds);
     appended = 0;
     roomyReviews = full ? 0 : roomyReviews + 1;
-    if (full && fillsCell && slowest != UNLIMITED) {
+    if (full && fillsCell && wanted != UNLIMITED) {
       double cut = CUT_FACTOR * Math.min(limit, appendedPerSecond);
-      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, DRAIN_FACTOR * slowest));
-    } else if (roomyReviews >= ROOMY_REVIEWS || limit > SLACK_FACTOR * appendedPerSecond) {
+      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, wanted));
+    } else if (!holding && limit > SLACK_FACTOR * appendedPerSecond) {
       limit = UNLIMITED;
     } else {
-      limit *= full && late ? PROBE_FACTOR : RISE_FACTOR;
+      limit *= roomyReviews < ROOMY_REVIEWS ? RISE_FACTOR : FAST_RISE_FACTOR;
     }
   }
 
