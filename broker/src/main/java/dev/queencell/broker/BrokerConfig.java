@@ -154,7 +154,8 @@ record BrokerConfig(
         settings.integer(
             "QUEENCELL_POLL_HOLD_MS", PaceConfig.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX),
         settings.integer(
-            "QUEENCELL_PUSH_HOLD_MS", PaceConfig.PUSH_HOLD_MS_DEFAULT, 0, PUSH_HOLD_MS_MAX));
+            "QUEENCELL_PUSH_HOLD_MS", PaceConfig.PUSH_HOLD_MS_DEFAULT, 0, PUSH_HOLD_MS_MAX),
+        settings.integer("QUEENCELL_COMMIT_LOAD_PERCENT", PaceConfig.LOAD_PERCENT_DEFAULT, 0, 100));
   }
 
   /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Reads from the kernel whether the cell's CPU is used up. Two bounds count: the cap of any control
- * group above the broker, in version 1 or 2, and the machine's own CPUs. Every user may read the
- * files; a bound whose files are missing is never reached. For one thread, whose waits for a CPU it
- * reads.
+ * Reads from the kernel how much of the cell's CPU is used. Two bounds count: the cap of any
+ * control group above the broker, in version 1 or 2, and the machine's own CPUs. Every user may
+ * read the files; a bound whose files are missing is never reached. For one thread, whose waits for
+ * a CPU it reads.
  */
 final class KernelCpuGauge implements CpuGauge {
   /** A capped group is throttled in some periods well before it averages its whole quota. */
@@ -64,6 +64,15 @@ final class KernelCpuGauge implements CpuGauge {
     }
   }
 
+  /**
+   * Shares of the time between two readings; NaN where the kernel does not tell.
+   *
+   * @param cap of the most used cap; 0 without a cap
+   * @param machine of all CPUs
+   * @param waited that the reading thread waited for a CPU
+   */
+  private record Use(double cap, double machine, double waited, double brokerCpus) {}
+
   private final Path root;
   private final LongSupplier nanoTime;
   private final LongSupplier brokerMicros;
@@ -91,43 +100,64 @@ final class KernelCpuGauge implements CpuGauge {
 
   @Override
   public boolean wasFull() {
+    var use = read();
+    boolean lacksCpu = Double.isNaN(use.waited) || use.waited >= WAIT_SHARE_FULL;
+    return use.cap >= CAP_SHARE_FULL
+        || (lacksCpu && use.machine > MACHINE_SHARE_FULL && use.brokerCpus >= BROKER_CPUS_MIN);
+  }
+
+  @Override
+  public double load() {
+    var use = read();
+    // A cell without a cap may be confined to some of the machine's CPUs, and have filled those.
+    boolean queues = use.cap == 0 && use.waited >= WAIT_SHARE_FULL;
+    return queues || Double.isNaN(use.machine) ? 1 : Math.max(use.cap, use.machine);
+  }
+
+  private Use read() {
     if (groups == null) {
       groups = findGroups();
     }
     long now = nanoTime.getAsLong();
     double passedMicros = (now - readAtNanos) / 1e3;
     readAtNanos = now;
-    boolean full = wasMachineFull(passedMicros);
+    long broker = brokerMicros.getAsLong();
+    double waitedMicros = number(words(root.resolve("proc/thread-self/schedstat")), 1) / 1_000;
+    var use =
+        new Use(
+            capShare(passedMicros),
+            machineShare(),
+            (waitedMicros - waitedMicrosBefore) / passedMicros,
+            (broker - brokerMicrosBefore) / passedMicros);
+    waitedMicrosBefore = waitedMicros;
+    brokerMicrosBefore = broker;
+    return use;
+  }
+
+  private double capShare(double passedMicros) {
+    double highest = 0;
     for (var group : groups) {
       // The cap is read each time, since an operator may change it while the cell runs.
       double capCpus = group.capCpus();
       double usedMicros = Double.isNaN(capCpus) ? Double.NaN : group.readUsedMicros();
-      full |= usedMicros - group.usedMicros >= CAP_SHARE_FULL * capCpus * passedMicros;
+      double share = (usedMicros - group.usedMicros) / (capCpus * passedMicros);
+      highest = Double.isNaN(share) ? highest : Math.max(highest, share);
       group.usedMicros = usedMicros;
     }
-    return full;
+    return highest;
   }
 
-  private boolean wasMachineFull(double passedMicros) {
+  private double machineShare() {
     var columns = firstLine(root.resolve("proc/stat"));
     double ticks = 0;
     for (int column = 1; column <= TICK_COLUMNS; column++) {
       ticks += number(columns, column);
     }
     double idleTicks = number(columns, IDLE_COLUMN) + number(columns, IO_WAIT_COLUMN);
-    long broker = brokerMicros.getAsLong();
-    double waitedMicros = number(words(root.resolve("proc/thread-self/schedstat")), 1) / 1_000;
-    // False also where the kernel does not count the wait.
-    boolean getsCpu = waitedMicros - waitedMicrosBefore < WAIT_SHARE_FULL * passedMicros;
-    waitedMicrosBefore = waitedMicros;
-    boolean full =
-        !getsCpu
-            && idleTicks - idleTicksBefore < (1 - MACHINE_SHARE_FULL) * (ticks - ticksBefore)
-            && broker - brokerMicrosBefore >= BROKER_CPUS_MIN * passedMicros;
+    double share = 1 - (idleTicks - idleTicksBefore) / (ticks - ticksBefore);
     ticksBefore = ticks;
     idleTicksBefore = idleTicks;
-    brokerMicrosBefore = broker;
-    return full;
+    return share;
   }
 
   /**
