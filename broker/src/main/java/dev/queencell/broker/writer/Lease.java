@@ -43,7 +43,6 @@ final class Lease {
   private long[] keys;
   private long[] offsets;
   private int count;
-  private int hint;
   private Map<TransactionKey, Integer> firstIndex;
 
   Lease(UUID id, long end, long deadlineNanos) {
@@ -98,17 +97,28 @@ final class Lease {
     return found;
   }
 
+  /**
+   * Finds the offsets of keys that name the next leased messages above {@code committed} in their
+   * order, as most acknowledgements do. False for any other keys; {@code into} is then unchanged.
+   */
+  boolean findInOrder(TransactionKey[] wanted, long committed, long[] into) {
+    int found = Arrays.binarySearch(offsets, committed + 1);
+    int first = found < 0 ? -found - 1 : found;
+    if (wanted.length > count - first) {
+      return false;
+    }
+    for (int i = 0; i < wanted.length; i++) {
+      if (!matches(first + i, wanted[i])) {
+        return false;
+      }
+    }
+    System.arraycopy(offsets, first, into, 0, wanted.length);
+    return true;
+  }
+
   /** The smallest leased offset above {@code committed} with this key; -1 when there is none. */
   long find(TransactionKey key, long committed) {
-    // Consumers acknowledge in order: the next one is most often where the last one ended. An equal
-    // key further up front would be at or below the cursor by then, or found by the scan.
-    if (count > SCAN_MAX) {
-      return findIndexed(key, committed);
-    }
-    if (hint < count && matches(hint, key) && offsets[hint] == committed + 1) {
-      return offsets[hint++];
-    }
-    return scan(key, committed, 0);
+    return count > SCAN_MAX ? findIndexed(key, committed) : scan(key, committed, 0);
   }
 
   private long findIndexed(TransactionKey key, long committed) {
@@ -125,7 +135,6 @@ final class Lease {
   private long scan(TransactionKey key, long committed, int from) {
     for (int i = from; i < count; i++) {
       if (offsets[i] > committed && matches(i, key)) {
-        hint = i + 1;
         return offsets[i];
       }
     }

@@ -97,9 +97,12 @@ final class SpanAcks implements Acks {
 
   /** Finds the offsets of the items; false when one is unknown. */
   private boolean resolve() {
+    var lease = cursor.lease;
+    if (lease != null && lease.findInOrder(keys, cursor.committed, offsets)) {
+      return true;
+    }
     boolean all = true;
     boolean ascending = true;
-    var lease = cursor.lease;
     for (int i = 0; i < keys.length; i++) {
       offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
       if (offsets[i] < 0 && request.lookedUp() != null) {

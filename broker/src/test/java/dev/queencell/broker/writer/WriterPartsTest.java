@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -111,6 +113,24 @@ class WriterPartsTest {
     assertEquals(3, lease.find(TransactionKey.of(Slice.utf8("c")), 0));
     assertEquals(-1, lease.find(TransactionKey.of(Slice.utf8("b")), 1));
     assertEquals(-1, lease.find(TransactionKey.of(Slice.utf8("z")), -1));
+  }
+
+  @Test
+  void aLeaseFindsItsNextMessagesInOrderAndNoOthers() {
+    var lease = leaseOf("a", "b", "a", "c");
+    var offsets = new long[3];
+    assertTrue(lease.findInOrder(keys("a", "b", "a"), -1, offsets));
+    assertArrayEquals(new long[] {0, 1, 2}, offsets);
+    assertTrue(lease.findInOrder(keys("b", "a", "c"), 0, offsets));
+    assertFalse(lease.findInOrder(keys("a", "b", "c"), -1, offsets));
+    assertFalse(lease.findInOrder(keys("b", "a", "c"), -1, offsets));
+    assertFalse(lease.findInOrder(keys("a", "c", "c"), 1, offsets));
+    assertFalse(lease.findInOrder(keys("c"), 3, offsets));
+    assertArrayEquals(new long[] {1, 2, 3}, offsets);
+  }
+
+  private static TransactionKey[] keys(String... ids) {
+    return Stream.of(ids).map(Slice::utf8).map(TransactionKey::of).toArray(TransactionKey[]::new);
   }
 
   @Test
