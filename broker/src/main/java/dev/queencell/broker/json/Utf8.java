@@ -5,11 +5,12 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.regex.Pattern;
 
-/** Checks bytes for well-formed UTF-8 (RFC 3629), eight ASCII bytes at a step. */
+/** Checks bytes for well-formed UTF-8 (RFC 3629), many ASCII bytes at a step. */
 public final class Utf8 {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
   private static final long HIGH_BITS = 0x8080808080808080L;
+  private static final int BLOCK_BYTES = 4 * Long.BYTES;
 
   private static final Pattern UNSTORABLE = Pattern.compile("[\\x00\\p{Cs}]");
 
@@ -18,8 +19,13 @@ public final class Utf8 {
   /** The index of the first byte that is no part of well-formed UTF-8, or -1. */
   public static int firstInvalid(byte[] bytes) {
     int at = 0;
+    // Most bodies are ASCII alone.
+    int lastBlock = bytes.length - BLOCK_BYTES;
+    while (at <= lastBlock && isAsciiBlock(bytes, at)) {
+      at += BLOCK_BYTES;
+    }
     while (at < bytes.length) {
-      if (at + Long.BYTES <= bytes.length && ((long) LONG.get(bytes, at) & HIGH_BITS) == 0) {
+      if (at + Long.BYTES <= bytes.length && (word(bytes, at) & HIGH_BITS) == 0) {
         at += Long.BYTES;
         continue;
       }
@@ -30,6 +36,15 @@ public final class Utf8 {
       at += length;
     }
     return -1;
+  }
+
+  private static boolean isAsciiBlock(byte[] bytes, int at) {
+    long all = word(bytes, at) | word(bytes, at + 8) | word(bytes, at + 16) | word(bytes, at + 24);
+    return (all & HIGH_BITS) == 0;
+  }
+
+  private static long word(byte[] bytes, int at) {
+    return (long) LONG.get(bytes, at);
   }
 
   /** How many bytes {@code text} takes as UTF-8; -1 when it holds a lone surrogate. */

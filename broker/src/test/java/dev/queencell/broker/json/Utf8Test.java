@@ -32,6 +32,15 @@ class Utf8Test {
     assertEquals(18, Utf8.firstInvalid(bytes));
   }
 
+  @Test
+  void aBadByteIsFoundWhereverItStandsInLongAscii() {
+    for (int at = 0; at < 100; at++) {
+      var bytes = "a".repeat(100).getBytes(StandardCharsets.UTF_8);
+      bytes[at] = (byte) 0x80;
+      assertEquals(at, Utf8.firstInvalid(bytes));
+    }
+  }
+
   /** Random bytes are almost never UTF-8; these are about as often as not. */
   @Provide
   Arbitrary<byte[]> nearlyUtf8() {
