@@ -194,12 +194,16 @@ public final class BodyScan {
         : new String(body, start + 1, at - start - 2, StandardCharsets.UTF_8);
   }
 
-  /** Moves on if the body continues with the very bytes that stand between two earlier marks. */
+  /**
+   * Moves on if the body continues with the very bytes that stand between two earlier marks, the
+   * second of them behind a value.
+   */
   public boolean skipRepeated(int from, int to) {
     int end = at + (to - from);
     boolean repeated = end <= body.length && Arrays.equals(body, from, to, body, at, end);
     if (repeated) {
       at = end;
+      first = false;
     }
     return repeated;
   }

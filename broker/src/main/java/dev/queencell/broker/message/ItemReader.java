@@ -63,6 +63,11 @@ final class ItemReader {
   private String lastPartitionId;
   private String lastLeaseId;
 
+  /** Where the last push has its queue and partition; the end is 0 unless both came first. */
+  private int lastNamesFrom;
+
+  private int lastNamesTo;
+
   /** The last acknowledgement if its id came first, and where the text behind that id stands. */
   private Ack lastAck;
 
@@ -135,6 +140,15 @@ final class ItemReader {
     Slice headers = null;
     var traceparent = requestTraceparent;
     scan.open();
+    int from = scan.mark();
+    // The items of a batch mostly begin with the same names.
+    boolean repeated = lastNamesTo > 0 && scan.skipRepeated(lastNamesFrom, lastNamesTo);
+    if (repeated) {
+      queue = lastQueue;
+      partition = lastPartition;
+    }
+    int namesTo = repeated ? scan.mark() : 0;
+    boolean onlyNames = true;
     for (var field = scan.nextField(fields); field != null; field = scan.nextField(fields)) {
       switch (field) {
         case "queue" ->
@@ -149,10 +163,17 @@ final class ItemReader {
         case "traceparent" -> traceparent = scan.raw();
         default -> scan.skip();
       }
+      if (field.equals("queue") || field.equals("partition")) {
+        namesTo = onlyNames ? scan.mark() : 0;
+      } else {
+        onlyNames = false;
+      }
     }
     if (queue == null) {
       throw wrong("queue", inTransaction ? "is missing or empty" : "is missing");
     }
+    lastNamesFrom = from;
+    lastNamesTo = namesTo;
     lastQueue = queue;
     lastPartition = partition;
     payload = checkedPayload(payload == null ? data : payload);

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -36,6 +37,45 @@ class PushBodyTest {
     var items = parse(body);
     assertEquals(first, items.get(0).payload().text());
     assertEquals(second, items.get(1).payload().text());
+  }
+
+  @Property
+  void anItemMeansTheSameWhateverItemsStandBeforeIt(@ForAll("items") List<String> items) {
+    var together = parse(items(items.toArray(String[]::new)));
+    for (int i = 0; i < items.size(); i++) {
+      var alone = onlyItem(items.get(i));
+      assertEquals(alone.queue(), together.get(i).queue());
+      assertEquals(alone.partition(), together.get(i).partition());
+      assertEquals(alone.payload().text(), together.get(i).payload().text());
+    }
+  }
+
+  /** Items that often begin alike, with fields in any order and some of them twice. */
+  @Provide("items")
+  Arbitrary<List<String>> similarItems() {
+    var field =
+        Arbitraries.of(
+            "\"queue\":\"q\"",
+            "\"queue\":\"r\"",
+            "\"partition\":\"p\"",
+            "\"partition\":null",
+            " \"payload\":1");
+    return field
+        .list()
+        .ofMaxSize(4)
+        .map(fields -> String.join(",", fields))
+        .filter(fields -> fields.contains("queue"))
+        .map(fields -> "{" + fields + (fields.contains("payload") ? "}" : ",\"payload\":2}"))
+        .list()
+        .ofMaxSize(30);
+  }
+
+  @Test
+  void anItemThatBeginsLikeTheOneBeforeItIsCheckedToItsEnd() {
+    var first = item("q", "p");
+    assertEquals(
+        refusal(items(first.replace("\"q\"", "\"r\""), first.replace(",\"payload", "\"payload"))),
+        refusal(items(first, first.replace(",\"payload", "\"payload"))));
   }
 
   @ParameterizedTest
