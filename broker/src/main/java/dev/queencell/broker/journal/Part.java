@@ -3,6 +3,7 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -18,6 +19,31 @@ import java.util.function.ToLongFunction;
 record Part(String statement, List<Object> parameters) {
   static Part of(String statement, Object... parameters) {
     return new Part(statement, Arrays.asList(parameters));
+  }
+
+  /** A single row goes as plain values, which costs PostgreSQL less than seven arrays. */
+  static Part segments(List<SegmentRow> rows) {
+    if (rows.size() == 1) {
+      var row = rows.getFirst();
+      return of(
+          "insert_segment",
+          row.partitionId(),
+          row.base(),
+          row.count(),
+          row.codec(),
+          row.slot(),
+          row.createdAtMicros(),
+          row.frames());
+    }
+    return of(
+        "insert_segments",
+        longs(rows, SegmentRow::partitionId),
+        longs(rows, SegmentRow::base),
+        ints(rows, SegmentRow::count),
+        rows.stream().map(SegmentRow::codec).toArray(Short[]::new),
+        rows.stream().map(SegmentRow::slot).toArray(Short[]::new),
+        longs(rows, SegmentRow::createdAtMicros),
+        rows.stream().map(SegmentRow::frames).toArray(byte[][]::new));
   }
 
   static Part newCursors(List<CursorRow> rows) {

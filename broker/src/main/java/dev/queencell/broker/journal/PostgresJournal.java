@@ -19,16 +19,16 @@ import java.util.Map;
  *
  * <p>The hot path is a single round trip: segments, entries, transaction keys and cursors go as one
  * compound statement, which PostgreSQL runs as one implicit transaction and commits at its end.
- * Every part is prepared once per number of rows. Large gatherings go by binary COPY in an explicit
+ * Every combination of parts is prepared once. Large gatherings go by binary COPY in an explicit
  * transaction, as does everything rare.
  */
 final class PostgresJournal implements Journal {
   private static final Statements SQL = Statements.beside(PostgresJournal.class);
 
-  /** Up to so many segment rows are inserted as VALUES, more by COPY. */
-  private static final int VALUES_ROWS_MAX = 64;
+  /** Up to so many segment rows go in the compound statement; for more, COPY is as cheap. */
+  private static final int COMPOUND_ROWS_MAX = 512;
 
-  private static final long VALUES_BYTES_MAX = 1024 * 1024;
+  private static final long COMPOUND_BYTES_MAX = 1024 * 1024;
 
   /**
    * Cursors are locked in the order of the sorted arrays, which only a nested loop over the primary
@@ -39,20 +39,15 @@ final class PostgresJournal implements Journal {
           + " SET plan_cache_mode = force_generic_plan; SET jit = off;"
           + " SET statement_timeout = '30s'";
 
-  private static final String SEGMENT_ROW = "(?, ?, ?, ?, ?, ?, ?)";
-
   private static final Comparator<CursorRow> KEY_ORDER =
       Comparator.comparingLong(CursorRow::partitionId).thenComparingLong(CursorRow::groupId);
 
   private final Connection connection;
   private final Statements statements;
   private final CommitWatch watch;
-  private final Map<Shape, String> compounds = new HashMap<>();
+  private final Map<List<String>, String> compounds = new HashMap<>();
   private long commits;
   private volatile long commitUnderWay;
-
-  /** The key of a compound statement's text. */
-  private record Shape(int segments, List<String> statements) {}
 
   private PostgresJournal(Connection connection, Statements statements, CommitWatch watch) {
     this.connection = connection;
@@ -90,8 +85,8 @@ final class PostgresJournal implements Journal {
     watch.beforeSend(commit);
     commitUnderWay = ++commits;
     if (commit.isPlain()
-        && commit.segments.size() <= VALUES_ROWS_MAX
-        && commit.segmentBytes <= VALUES_BYTES_MAX) {
+        && commit.segments.size() <= COMPOUND_ROWS_MAX
+        && commit.segmentBytes <= COMPOUND_BYTES_MAX) {
       writeCompound(commit);
     } else {
       writeTransaction(commit);
@@ -126,20 +121,14 @@ final class PostgresJournal implements Journal {
 
   private void writeCompound(Commit commit) throws SQLException {
     var parts = hotParts(commit);
+    if (!commit.segments.isEmpty()) {
+      parts.addFirst(Part.segments(commit.segments));
+    }
     var names = new ArrayList<String>(parts.size());
     parts.forEach(part -> names.add(part.statement()));
-    var sql = compounds.computeIfAbsent(new Shape(commit.segments.size(), names), this::compound);
+    var sql = compounds.computeIfAbsent(names, this::compound);
     try (var statement = connection.prepareStatement(sql)) {
       int at = 1;
-      for (var row : commit.segments) {
-        statement.setLong(at++, row.partitionId());
-        statement.setLong(at++, row.base());
-        statement.setInt(at++, row.count());
-        statement.setShort(at++, row.codec());
-        statement.setShort(at++, row.slot());
-        statement.setLong(at++, row.createdAtMicros());
-        statement.setBytes(at++, row.frames());
-      }
       for (var part : parts) {
         for (var parameter : part.parameters()) {
           statement.setObject(at++, parameter);
@@ -150,13 +139,9 @@ final class PostgresJournal implements Journal {
     }
   }
 
-  private String compound(Shape shape) {
+  private String compound(List<String> names) {
     var sql = new StringBuilder();
-    if (shape.segments > 0) {
-      sql.append(statements.named("insert_segments")).append('\n').append(SEGMENT_ROW);
-      sql.repeat(", " + SEGMENT_ROW, shape.segments - 1).append(";\n");
-    }
-    shape.statements.forEach(name -> sql.append(statements.named(name)).append(";\n"));
+    names.forEach(name -> sql.append(statements.named(name)).append(";\n"));
     return sql.toString();
   }
 

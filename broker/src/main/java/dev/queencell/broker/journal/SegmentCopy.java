@@ -10,7 +10,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyIn;
 
 /**
- * Writes many segments by binary COPY: the cheapest way into PostgreSQL from a few dozen rows on.
+ * Writes many segments by binary COPY: the cheapest way into PostgreSQL from some hundred rows on.
  * The format is that of the PostgreSQL manual, "COPY, Binary Format".
  */
 final class SegmentCopy {

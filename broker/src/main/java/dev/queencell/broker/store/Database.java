@@ -21,7 +21,7 @@ public final class Database {
 
   private static final String SCHEMA = "queen";
 
-  /** The journal's statements differ by their number of rows; all of them stay prepared. */
+  /** The journal's statements differ by their combination of parts; all of them stay prepared. */
   private static final int PREPARED_STATEMENTS_MAX = 2048;
 
   private static final Map<String, String> DRIVER_SETTINGS =

@@ -40,7 +40,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What the writer may expect of a {@link Storage}. The simulation is worth as much as its storage
@@ -259,6 +262,23 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(List.of(2L), bases(segments.backward(source, 2, 4, 0, 9, 1_000)));
     assertEquals(List.of(4L, 2L), bases(segments.backward(source, 0, 6, start + 20, 9, 1_000)));
     assertEquals(List.of(4L), bases(segments.backward(source, 0, 6, 0, 9, 1)));
+  }
+
+  /** PostgreSQL gets one segment as values, several as arrays, and very many by COPY. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 600})
+  void aCommitStoresEachOfItsSegmentsWhole(int count) throws SQLException {
+    var rows = IntStream.range(0, count).mapToObj(i -> segment(2L * i, 2, i)).toList();
+    write(commit -> rows.forEach(commit::segment));
+    var read = reader.segments().forward(new Source(id, SLOT), 0, 2L * count, count, 1_000_000);
+    assertEquals(count, read.size());
+    for (int i = 0; i < count; i++) {
+      var segment = read.get(i);
+      assertEquals(
+          List.of(2L * i, 2L * i + 2, start + i),
+          List.of(segment.base(), segment.end(), segment.createdAtMicros()));
+      assertArrayEquals(rows.get(i).frames(), segment.frames());
+    }
   }
 
   @Test

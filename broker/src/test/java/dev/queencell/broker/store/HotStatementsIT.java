@@ -114,28 +114,28 @@ class HotStatementsIT {
     statement.execute("VACUUM ANALYZE");
   }
 
-  /** The broker's statements; what stands behind the name is how its parameters are numbered. */
+  /** The broker's statements. */
   private static void prepareAll(Statement statement) throws SQLException {
-    prepare(statement, SegmentReader.class, "read_segments", "");
-    prepare(statement, SegmentReader.class, "read_segments_back", "");
-    prepare(statement, SegmentReader.class, "segment_at", "");
-    prepare(statement, RetentionStore.class, "retention_heads", "");
-    prepare(statement, RetentionStore.class, "retention_sweep", "");
-    prepare(statement, KeyReader.class, "read_hashes", "");
-    prepare(statement, KeyReader.class, "key_mark", "");
-    prepare(statement, KeyReader.class, "hashes_at", "");
-    prepare(statement, KeyReader.class, "probe_keys", "");
-    prepare(statement, KeyReader.class, "index_keys", "");
-    prepare(statement, Journal.class, "insert_segments", "(?, ?, ?, ?, ?, ?, ?)");
-    prepare(statement, Journal.class, "insert_hashes", "");
-    prepare(statement, Journal.class, "insert_cursors", "");
-    prepare(statement, Journal.class, "update_cursors", "");
-    prepare(statement, Journal.class, "checkpoint_partitions", "");
-    prepare(statement, Journal.class, "open_messages/update", "");
-    prepare(statement, Journal.class, "open_messages/delete", "");
+    prepare(statement, SegmentReader.class, "read_segments");
+    prepare(statement, SegmentReader.class, "read_segments_back");
+    prepare(statement, SegmentReader.class, "segment_at");
+    prepare(statement, RetentionStore.class, "retention_heads");
+    prepare(statement, RetentionStore.class, "retention_sweep");
+    prepare(statement, KeyReader.class, "read_hashes");
+    prepare(statement, KeyReader.class, "key_mark");
+    prepare(statement, KeyReader.class, "hashes_at");
+    prepare(statement, KeyReader.class, "probe_keys");
+    prepare(statement, KeyReader.class, "index_keys");
+    prepare(statement, Journal.class, "insert_segment");
+    prepare(statement, Journal.class, "insert_hashes");
+    prepare(statement, Journal.class, "insert_cursors");
+    prepare(statement, Journal.class, "update_cursors");
+    prepare(statement, Journal.class, "checkpoint_partitions");
+    prepare(statement, Journal.class, "open_messages/update");
+    prepare(statement, Journal.class, "open_messages/delete");
   }
 
-  private static void prepare(Statement statement, Class<?> owner, String name, String behind)
+  private static void prepare(Statement statement, Class<?> owner, String name)
       throws SQLException {
     var sql = new StringBuilder();
     Statements.beside(owner)
@@ -143,7 +143,6 @@ class HotStatementsIT {
         .lines()
         .filter(line -> !line.stripLeading().startsWith("--"))
         .forEach(line -> sql.append(line).append('\n'));
-    sql.append(behind);
     var numbered = new StringBuilder();
     var matcher = PARAMETER.matcher(sql);
     for (int n = 1; matcher.find(); n++) {
@@ -169,7 +168,7 @@ class HotStatementsIT {
     explain(statement, "retention_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10");
     explainKeys(statement, backlog);
     explainOpenMessages(statement);
-    explain(statement, "insert_segments", "2000001, 0, 1, 0, 0, 5, '\\x00'");
+    explain(statement, "insert_segment", "2000001, 0, 1, 0, 0, 5, '\\x00'");
     explain(
         statement,
         "insert_hashes",
