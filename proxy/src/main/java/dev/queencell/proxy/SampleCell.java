@@ -2,6 +2,7 @@ package dev.queencell.proxy;
 
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.selector.MessageCount;
 import dev.queencell.http.warmup.SampleTraffic;
 import io.javalin.config.RoutesConfig;
 import java.nio.charset.StandardCharsets;
@@ -49,6 +50,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
   @Override
   public boolean begin(AsyncExchange exchange) {
     if (exchange.path().equals("/api/v1/push")) {
+      exchange.answerCount(MessageCount.stored(1, 0));
       send(exchange, 201, queued);
     } else if (exchange.path().equals("/api/v1/ack/batch")) {
       send(exchange, 200, acknowledged);
@@ -58,6 +60,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
       exchange.sendNothing();
     } else {
       exchange.answerHeader("Cache-Control", "no-store");
+      exchange.answerCount(MessageCount.delivered(new int[] {0}, 1));
       send(exchange, 200, exchange.query().contains("batch=1&") ? single : batch);
     }
     return true;

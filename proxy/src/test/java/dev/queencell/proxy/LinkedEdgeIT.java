@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.MessageCount;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.testsupport.Await;
@@ -16,6 +17,7 @@ import dev.queencell.testsupport.Ports;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -93,6 +95,41 @@ class LinkedEdgeIT extends EdgeFixture {
     assertEquals("application/json", ack.header("content-type"));
     assertEquals(before + 3, broker.linked.get());
     Await.until("the push is billed", () -> bench.metered(tenant, "msgs", "push") == 1);
+  }
+
+  @Test
+  void theBrokersCountIsBilledInsteadOfAScanAndTheClientSeesNothingOfIt() throws Exception {
+    try (var socket = call("POST", "/api/v1/push").body("{\"items\":[\"held\"]}").open()) {
+      var push = broker.parked.take();
+      push.answerCount(MessageCount.stored(7, 0));
+      push.send(201, LinkedBroker.QUEUED, LinkedBroker.QUEUED.length, () -> {});
+      assertArrayEquals(
+          LinkedBroker.QUEUED, EdgeClient.read(socket.getInputStream(), "POST").body());
+    }
+    try (var socket = call("GET", POP + "parked").open()) {
+      var pop = broker.parked.take();
+      var answer = Arrays.copyOf(broker.large, 1_000_000);
+      pop.answerCount(MessageCount.delivered(new int[] {0, 500_000, 999_999}, 3));
+      pop.send(200, answer, answer.length, () -> {});
+      assertArrayEquals(answer, EdgeClient.read(socket.getInputStream(), "GET").body());
+    }
+    Await.until("the pop is billed", () -> bench.metered(tenant, "msgs", "delivery") == 3);
+    assertEquals(7, bench.metered(tenant, "msgs", "push"));
+  }
+
+  @Test
+  void aClientThatLeavesAmidAnAnswerIsNotBilledForTheMessagesOfTheRest() throws Exception {
+    var lost = new CompletableFuture<Void>();
+    try (var socket = call("GET", POP + "parked").open()) {
+      var pop = broker.parked.take();
+      pop.answerCount(MessageCount.delivered(new int[] {0, 1, LARGE_BYTES - 1}, 3));
+      pop.send(200, broker.large, LARGE_BYTES, () -> lost.complete(null));
+      assertTrue(socket.getInputStream().read() > 0);
+    }
+    lost.get();
+    assertEquals(201, push());
+    Await.until("the later push is billed", () -> bench.metered(tenant, "msgs", "push") == 1);
+    assertEquals(2, bench.metered(tenant, "msgs", "delivery"));
   }
 
   @Test

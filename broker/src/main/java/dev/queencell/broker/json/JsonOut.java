@@ -1,6 +1,7 @@
 package dev.queencell.broker.json;
 
 import dev.queencell.broker.store.Slice;
+import dev.queencell.http.selector.MessageCount;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -25,10 +26,16 @@ public final class JsonOut {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
   private static final long ONES = 0x0101010101010101L;
   private static final long MICROS_PER_SECOND = 1_000_000;
+  private static final int MARKS_AT_FIRST = 16;
   public static final int UUID_CHARS = 36;
 
   private byte[] buffer;
   private int size;
+
+  /** The offsets that {@link #mark} has noted; null before the first. */
+  private int[] marks;
+
+  private int markCount;
 
   public JsonOut(int capacityBytes) {
     buffer = new byte[Math.max(capacityBytes, 64)];
@@ -53,6 +60,23 @@ public final class JsonOut {
 
   public void clear() {
     size = 0;
+    markCount = 0;
+  }
+
+  /** Notes that a delivered message begins here. */
+  public JsonOut mark() {
+    if (marks == null) {
+      marks = new int[MARKS_AT_FIRST];
+    } else if (markCount == marks.length) {
+      marks = Arrays.copyOf(marks, 2 * markCount);
+    }
+    marks[markCount++] = size;
+    return this;
+  }
+
+  /** The marked messages; null for none. */
+  public MessageCount marked() {
+    return markCount == 0 ? null : MessageCount.delivered(marks, markCount);
   }
 
   /** Takes back the closing brace of an object, so that more fields can follow. */

@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.selector.MessageCount;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
@@ -72,7 +73,17 @@ public record Messages(Engine engine, Pushes pushes) {
   }
 
   private static Reply reply(List<PushItem> items, Pushes.Result result) {
-    return Reply.of(status(result), PushAnswer.write(items, result.outcomes()));
+    return Reply.of(status(result), PushAnswer.write(items, result.outcomes()), stored(result));
+  }
+
+  private static MessageCount stored(Pushes.Result result) {
+    int queued = 0;
+    int spooled = 0;
+    for (var outcome : result.outcomes()) {
+      queued += outcome.status() == PushOutcome.Status.QUEUED ? 1 : 0;
+      spooled += outcome.status() == PushOutcome.Status.BUFFERED ? 1 : 0;
+    }
+    return MessageCount.stored(queued + spooled, spooled);
   }
 
   /** Gives a push to the engine; the spool gets only the items that the engine fails. */

@@ -172,7 +172,7 @@ final class PopAnswer {
   }
 
   private void message(Frames.Reader frame) {
-    out.comma().raw(ID);
+    out.comma().mark().raw(ID);
     int idAt = out.size();
     out.uuid(frame.idHigh(), frame.idLow()).raw(TRANSACTION_ID);
     if (frame.transactionIsId()) {

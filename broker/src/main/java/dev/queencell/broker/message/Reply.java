@@ -6,6 +6,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.MessageCount;
 import io.javalin.http.Context;
 import java.io.IOException;
 
@@ -13,16 +14,21 @@ import java.io.IOException;
  * The answer to a push, a pop or an acknowledgement, ready to be sent.
  *
  * @param json its first {@code length} bytes are the body; null for none
+ * @param count the messages that a proxy bills; null leaves the counting to the proxy
  */
-record Reply(int status, byte[] json, int length) {
-  static final Reply NOTHING = new Reply(204, null, 0);
+record Reply(int status, byte[] json, int length, MessageCount count) {
+  static final Reply NOTHING = new Reply(204, null, 0, null);
 
   static Reply of(int status, JsonOut json) {
-    return new Reply(status, json.buffer(), json.size());
+    return of(status, json, json.marked());
+  }
+
+  static Reply of(int status, JsonOut json, MessageCount count) {
+    return new Reply(status, json.buffer(), json.size(), count);
   }
 
   static Reply ok(byte[] json) {
-    return new Reply(200, json, json.length);
+    return new Reply(200, json, json.length, null);
   }
 
   /** Sends the reply under a share, which is closed once the reply has left memory. */
@@ -60,6 +66,7 @@ record Reply(int status, byte[] json, int length) {
     if (json == null) {
       exchange.sendNothing();
     } else {
+      exchange.answerCount(count);
       exchange.send(status, json, length, onFailed);
     }
   }

@@ -36,6 +36,14 @@ public interface AnswerReceiver {
    */
   void begins(int status, Headers headers, long lengthBytes);
 
+  /**
+   * The server's own count of the answer's messages. Comes before each piece of the body, or never.
+   *
+   * @param messages from the start of the body to the end of that piece
+   * @param spooled those of them that wait on the broker's disk
+   */
+  default void counted(int messages, int spooled) {}
+
   /** The next bytes of the body; the buffer is valid only until this method returns. */
   void body(ByteBuffer bytes);
 

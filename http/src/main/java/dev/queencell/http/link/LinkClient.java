@@ -134,6 +134,15 @@ final class LinkClient extends LinkEnd implements Transport {
           take(call, content);
         }
         case PIECE -> take(call, content);
+        case COUNTED_ANSWER, COUNTED_PIECE -> {
+          int messages = content.getInt();
+          int spooled = content.getInt();
+          if (kind == Kind.COUNTED_ANSWER) {
+            begins(call, content);
+          }
+          call.receiver.counted(messages, spooled);
+          take(call, content);
+        }
         case ELSEWHERE -> {
           over(number);
           outlet.sendOverHttp(call);

@@ -38,6 +38,12 @@ abstract class LinkEnd extends AbstractConnection {
   /** The header of an upgrade by an end that knows {@link Kind#LAST}. */
   static final String KNOWS_LAST = "Queencell-Link-Last";
 
+  /**
+   * The header of an upgrade, and of its answer, by an end that knows the kinds after {@link
+   * Kind#LAST}. Those kinds are used only if both ends have sent the header.
+   */
+  static final String KNOWS_COUNTS = "Queencell-Link-Counts";
+
   /** Where the upgrade is asked for. */
   static final String PATH = "/link";
 
@@ -66,7 +72,14 @@ abstract class LinkEnd extends AbstractConnection {
      * The server is shutting down: it answers the open requests and takes no new one. Belongs to no
      * request; sent only to a client that has announced {@link #KNOWS_LAST}.
      */
-    LAST(9);
+    LAST(9),
+    /**
+     * An {@link #ANSWER} behind two numbers: the billed messages up to the end of this piece, and
+     * the spooled ones among them.
+     */
+    COUNTED_ANSWER(10),
+    /** A {@link #PIECE} behind the same two numbers. */
+    COUNTED_PIECE(11);
 
     private static final List<Kind> ALL = List.of(values());
 

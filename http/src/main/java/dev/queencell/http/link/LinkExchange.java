@@ -1,8 +1,10 @@
 package dev.queencell.http.link;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.link.LinkEnd.Kind;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.selector.MessageCount;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -18,6 +20,7 @@ final class LinkExchange implements AsyncExchange {
   /** Status, length of the header fields, whether the body is JSON, length of the body. */
   static final int ANSWER_HEAD_BYTES = Short.BYTES + Short.BYTES + 1 + Integer.BYTES;
 
+  private static final int COUNT_BYTES = 2 * Integer.BYTES;
   private static final int NO_CONTENT = 204;
   private static final byte[] NOTHING = new byte[0];
 
@@ -32,6 +35,9 @@ final class LinkExchange implements AsyncExchange {
   private byte[] body;
   private String subject;
   private String answerFields = "";
+
+  /** Null when the client has to count the answer's messages itself. */
+  private MessageCount count;
 
   // The answer, while pieces of it are still to be sent.
   private byte[] answer;
@@ -169,6 +175,11 @@ final class LinkExchange implements AsyncExchange {
   }
 
   @Override
+  public void answerCount(MessageCount stated) {
+    count = link.knowsCounts ? stated : null;
+  }
+
+  @Override
   public void send(int status, byte[] json, int length, Runnable failed) {
     link.selector.soonest(() -> link.whenWritable(() -> begin(status, json, length, failed)));
   }
@@ -267,7 +278,7 @@ final class LinkExchange implements AsyncExchange {
     }
     var extra = answerFields.getBytes(StandardCharsets.ISO_8859_1);
     int first = Math.min(length, LinkEnd.PIECE_BYTES_MAX);
-    link.writeFrame(LinkEnd.Kind.ANSWER, number, ANSWER_HEAD_BYTES + extra.length + first)
+    writeFrame(ANSWER_HEAD_BYTES + extra.length, first)
         .putShort((short) status)
         .putShort((short) extra.length)
         .put((byte) (status == NO_CONTENT ? 0 : 1))
@@ -277,7 +288,6 @@ final class LinkExchange implements AsyncExchange {
     if (first < length) {
       answer = json;
       answerLength = length;
-      sent = first;
       onFailed = failed;
     } else {
       link.ifLost(failed);
@@ -291,14 +301,27 @@ final class LinkExchange implements AsyncExchange {
       return;
     }
     int next = Math.min(answerLength - sent, LinkEnd.PIECE_BYTES_MAX);
-    link.writeFrame(LinkEnd.Kind.PIECE, number, next).put(answer, sent, next);
-    sent += next;
+    int from = sent;
+    writeFrame(0, next).put(answer, from, next);
     pieceNanos = System.nanoTime();
     if (sent == answerLength) {
       link.ifLost(onFailed);
       answer = null;
       end();
     }
+  }
+
+  /** Begins the frame of the body's next piece; only the first piece has a head. */
+  private ByteBuffer writeFrame(int headBytes, int pieceBytes) {
+    sent += pieceBytes;
+    int bytes = headBytes + pieceBytes;
+    if (count == null) {
+      return link.writeFrame(headBytes > 0 ? Kind.ANSWER : Kind.PIECE, number, bytes);
+    }
+    var kind = headBytes > 0 ? Kind.COUNTED_ANSWER : Kind.COUNTED_PIECE;
+    return link.writeFrame(kind, number, COUNT_BYTES + bytes)
+        .putInt(count.within(sent))
+        .putInt(count.spooled());
   }
 
   private void fail(Runnable failed) {
@@ -310,7 +333,7 @@ final class LinkExchange implements AsyncExchange {
   }
 
   private void broken() {
-    link.writeFrame(LinkEnd.Kind.BROKEN, number);
+    link.writeFrame(Kind.BROKEN, number);
     end();
   }
 

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -41,14 +42,16 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
 
   private final Handler handler;
   private final boolean knowsLast;
+  final boolean knowsCounts;
   private volatile boolean shutdownAnnounced;
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
   private LinkServer(
-      WatchedEndPoint endPoint, Connector connector, Handler handler, boolean knowsLast) {
+      WatchedEndPoint endPoint, Connector connector, Handler handler, HttpFields upgrade) {
     super(endPoint, connector.getExecutor(), endPoint.selector(), connector.getScheduler());
     this.handler = handler;
-    this.knowsLast = knowsLast;
+    this.knowsLast = upgrade.contains(KNOWS_LAST);
+    this.knowsCounts = upgrade.contains(KNOWS_COUNTS);
   }
 
   /** Whether a request asks for a link. */
@@ -63,14 +66,11 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
       Request request, Response response, Callback callback, Handler handler) {
     var connector = request.getConnectionMetaData().getConnector();
     var link =
-        new LinkServer(
-            WatchedEndPoint.of(request),
-            connector,
-            handler,
-            request.getHeaders().contains(KNOWS_LAST));
+        new LinkServer(WatchedEndPoint.of(request), connector, handler, request.getHeaders());
     request.setAttribute(HttpStream.UPGRADE_CONNECTION_ATTRIBUTE, link);
     response.setStatus(HttpStatus.SWITCHING_PROTOCOLS_101);
     response.getHeaders().put(HttpHeader.UPGRADE, PROTOCOL).put(HttpHeader.CONNECTION, "Upgrade");
+    response.getHeaders().put(KNOWS_COUNTS, "1");
     callback.succeeded();
   }
 

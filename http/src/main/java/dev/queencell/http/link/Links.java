@@ -90,13 +90,14 @@ final class Links {
         var socket = channel.socket();
         socket.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
         var request =
-            "GET %s HTTP/1.1\r\nHost: %s:%d\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: 1\r\n\r\n"
+            "GET %s HTTP/1.1\r\nHost: %s:%d\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: 1\r\n%s: 1\r\n\r\n"
                 .formatted(
                     LinkEnd.PATH,
                     address.host(),
                     address.port(),
                     LinkEnd.PROTOCOL,
-                    LinkEnd.KNOWS_LAST);
+                    LinkEnd.KNOWS_LAST,
+                    LinkEnd.KNOWS_COUNTS);
         socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
         var head = head(socket.getInputStream());
         return head.substring(head.indexOf(' ') + 1);

@@ -42,6 +42,13 @@ public interface AsyncExchange extends Executor {
   AsyncExchange answerHeader(String name, String value);
 
   /**
+   * States the messages of the answer that is about to be sent. Only a link carries the count.
+   *
+   * @param count null states nothing
+   */
+  default void answerCount(MessageCount count) {}
+
+  /**
    * Answers with JSON, or over HTTP with the {@code Content-Type} that was set before.
    *
    * @param json must be left alone from here on

@@ -7,8 +7,12 @@ package dev.queencell.proxy.body;
  * <p>Not thread-safe; one use.
  */
 public interface AnswerCount {
-  /** The count of an answer that states it in a header, and whose body need not be read. */
-  record Stated(long count) implements AnswerCount {
+  /** The count that the broker has stated, so that the answer's body need not be read. */
+  record Stated(long count, long buffered) implements AnswerCount {
+    public Stated(long count) {
+      this(count, 0);
+    }
+
     @Override
     public void feed(byte[] bytes, int offset, int length) {}
   }
@@ -18,4 +22,9 @@ public interface AnswerCount {
 
   /** Messages so far; final once the whole answer was fed. */
   long count();
+
+  /** Of a push, the messages that wait on the broker's disk. */
+  default long buffered() {
+    return 0;
+  }
 }

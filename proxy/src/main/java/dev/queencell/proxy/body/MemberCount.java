@@ -101,7 +101,7 @@ public final class MemberCount extends ScalarScan {
     return failed ? 0 : Math.max(0, count);
   }
 
-  /** Of a push, the messages that wait on the broker's disk. */
+  @Override
   public long buffered() {
     return buffered;
   }

@@ -5,7 +5,6 @@ import dev.queencell.http.Numbers;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.proxy.body.AnswerCount;
-import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.meter.UsageClass;
 
 /**
@@ -22,7 +21,7 @@ final class Bill {
   private final Edge edge;
   private final Exchange exchange;
   private final UsageClass usageClass;
-  private final AnswerCount counter;
+  private AnswerCount counter;
   private boolean requestMetered;
   private boolean settled;
   private long messagesMetered;
@@ -58,6 +57,13 @@ final class Bill {
     }
   }
 
+  /** Takes the broker's own count up to the end of the next piece, which is then not scanned. */
+  void stated(int messages, int spooled) {
+    if (counter != null) {
+      counter = new AnswerCount.Stated(messages, spooled);
+    }
+  }
+
   /** Counts the next piece; {@link #meter} or {@link #settle} must follow before it goes out. */
   void feed(byte[] piece, int length) {
     bytesUnmetered += length;
@@ -73,7 +79,7 @@ final class Bill {
     }
     settled = true;
     meter();
-    if (counter instanceof MemberCount push && 2 * push.buffered() > exchange.limits.pushItems()) {
+    if (counter != null && 2 * counter.buffered() > exchange.limits.pushItems()) {
       edge.notes.spooling(exchange.cluster());
     }
     exchange.limits.stored(messagesMetered);

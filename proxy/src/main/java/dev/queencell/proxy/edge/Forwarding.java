@@ -231,6 +231,11 @@ final class Forwarding implements AnswerReceiver {
   }
 
   @Override
+  public void counted(int messages, int spooled) {
+    answer.counted(messages, spooled);
+  }
+
+  @Override
   public void body(ByteBuffer bytes) {
     answer.take(bytes);
   }

@@ -62,6 +62,11 @@ final class Relay {
     return begun;
   }
 
+  /** See {@link Bill#stated}. */
+  void counted(int messages, int spooled) {
+    bill.stated(messages, spooled);
+  }
+
   /** Appends bytes of the answer. No more come at once than a piece holds. */
   void take(ByteBuffer bytes) {
     int length = bytes.remaining();

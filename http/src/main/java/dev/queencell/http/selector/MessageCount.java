@@ -1,0 +1,53 @@
+package dev.queencell.http.selector;
+
+import java.util.Arrays;
+
+/**
+ * The billed messages of a broker's answer. A link carries the count beside the answer, so that the
+ * proxy need not read the answer's body. Immutable.
+ */
+public final class MessageCount {
+  /** Null when the messages count however much of the answer arrives. */
+  private final int[] starts;
+
+  private final int total;
+  private final int spooled;
+
+  private MessageCount(int[] starts, int total, int spooled) {
+    this.starts = starts;
+    this.total = total;
+    this.spooled = spooled;
+  }
+
+  /**
+   * The messages that a push has stored.
+   *
+   * @param spooled those of them that wait on the broker's disk
+   */
+  public static MessageCount stored(int total, int spooled) {
+    return new MessageCount(null, total, spooled);
+  }
+
+  /**
+   * The messages that an answer delivers. A message counts when its first byte is sent.
+   *
+   * @param starts its first {@code total} elements are the messages' offsets in the body,
+   *     ascending; must be left alone from here on
+   */
+  public static MessageCount delivered(int[] starts, int total) {
+    return new MessageCount(starts, total, 0);
+  }
+
+  /** The messages that count when the first so many bytes of the body have been sent. */
+  public int within(int bytes) {
+    if (starts == null) {
+      return total;
+    }
+    int found = Arrays.binarySearch(starts, 0, total, bytes);
+    return found < 0 ? -found - 1 : found;
+  }
+
+  public int spooled() {
+    return spooled;
+  }
+}
