@@ -48,6 +48,14 @@ public interface AnswerReceiver {
   void body(ByteBuffer bytes);
 
   /**
+   * A whole piece of the body. The buffer is valid until the call of {@link #more} or {@link #ends}
+   * that follows at once has returned.
+   */
+  default void piece(ByteBuffer bytes) {
+    body(bytes);
+  }
+
+  /**
    * All bytes of the body that have arrived so far were delivered.
    *
    * @return false to pause the body until {@link Call#resume}

@@ -70,10 +70,10 @@ public final class Call {
     return overHttp();
   }
 
-  /** Attaches a body that is too large to be copied into the buffer of the head. */
-  public Call with(byte[] large) {
-    body = ByteBuffer.wrap(large);
-    return overHttp();
+  /** Attaches a body, which is not copied into the buffer of the head. */
+  public Call with(byte[] bytes) {
+    body = ByteBuffer.wrap(bytes);
+    return this;
   }
 
   /** Attaches a streamed body. The answer is not read before the whole body is sent. */
@@ -172,6 +172,17 @@ public final class Call {
     held = false;
     if (!whole) {
       fail(AnswerReceiver.Failure.CUT_SHORT);
+    }
+  }
+
+  int requestBytes() {
+    return request.remaining() + (body == null ? 0 : body.remaining());
+  }
+
+  void putRequest(ByteBuffer frame) {
+    frame.put(request.array(), request.arrayOffset() + request.position(), request.remaining());
+    if (body != null) {
+      frame.put(body.array());
     }
   }
 

@@ -30,7 +30,18 @@ final class LinkClient extends LinkEnd implements Transport {
 
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  /**
+   * Bounds the memory that large pieces take: the room that the server has not used, together with
+   * what the selector's clients have yet to take. Beyond it answers come in small pieces.
+   */
+  static final int ROOM_BYTES = 1024 * 1024;
+
   private final Outlet outlet;
+  private final boolean givesRoom;
+
+  /** The room that the server has not used yet. */
+  private long roomBytes;
+
   private final Map<Integer, Call> calls = new HashMap<>();
   private int lastNumber;
 
@@ -39,9 +50,10 @@ final class LinkClient extends LinkEnd implements Transport {
 
   private long leavingSinceNanos;
 
-  LinkClient(EndPoint endPoint, Executor executor, Outlet outlet) {
+  LinkClient(EndPoint endPoint, Executor executor, Outlet outlet, boolean givesRoom) {
     super(endPoint, executor, outlet.selector, outlet.scheduler());
     this.outlet = outlet;
+    this.givesRoom = givesRoom;
   }
 
   /** True when the server is shutting down, and would refuse a call over HTTP too. */
@@ -56,20 +68,34 @@ final class LinkClient extends LinkEnd implements Transport {
 
   /** Sends a call over this link; false when the link is closed or full, or the call too large. */
   boolean begin(Call call) {
-    var request = call.request()[0];
-    if (isClosed()
-        || request.remaining() > REQUEST_BYTES_MAX
-        || backlogBytes() > REQUESTS_BYTES_MAX) {
+    int bytes = call.requestBytes();
+    if (isClosed() || bytes > REQUEST_BYTES_MAX || backlogBytes() > REQUESTS_BYTES_MAX) {
       return false;
     }
     int number = ++lastNumber;
     call.sentOver(this, number);
     calls.put(number, call);
-    writeFrame(Kind.REQUEST, number, request.remaining()).put(request);
+    giveRoom();
+    call.putRequest(writeFrame(Kind.REQUEST, number, bytes));
     if (call.halfClosed) {
       halfClose(call);
     }
     return true;
+  }
+
+  /** Renews the server's room. Only along with another frame, so that it costs no write. */
+  private void giveRoom() {
+    long free = ROOM_BYTES - roomBytes - selector.unwrittenBytes();
+    if (givesRoom && free >= LARGE_PIECE_BYTES_MAX) {
+      int given = (int) Math.min(free, ROOM_BYTES);
+      roomBytes += given;
+      writeFrame(Kind.ROOM, given);
+    }
+  }
+
+  private void askForMore(Call call) {
+    giveRoom();
+    writeFrame(Kind.MORE, call.number);
   }
 
   @Override
@@ -89,7 +115,7 @@ final class LinkClient extends LinkEnd implements Transport {
     selector.later(
         () -> {
           if (calls.containsKey(call.number)) {
-            writeFrame(Kind.MORE, call.number);
+            askForMore(call);
           }
         });
   }
@@ -122,6 +148,7 @@ final class LinkClient extends LinkEnd implements Transport {
       closeIfDrained();
       return;
     }
+    roomBytes -= excessBytes(content.remaining());
     var call = calls.get(number);
     if (call == null) {
       // The call was cancelled or has timed out.
@@ -193,13 +220,13 @@ final class LinkClient extends LinkEnd implements Transport {
       throw new IOException("more of an answer than was announced");
     }
     if (content.hasRemaining()) {
-      call.receiver.body(content);
+      call.receiver.piece(content);
     }
     if (call.bytesToCome == 0) {
       over(call.number);
       call.ended();
     } else if (call.more()) {
-      writeFrame(Kind.MORE, call.number);
+      askForMore(call);
     }
   }
 

@@ -79,7 +79,12 @@ abstract class LinkEnd extends AbstractConnection {
      */
     COUNTED_ANSWER(10),
     /** A {@link #PIECE} behind the same two numbers. */
-    COUNTED_PIECE(11);
+    COUNTED_PIECE(11),
+    /**
+     * The client has room for so many more bytes of {@linkplain #excessBytes large frames}. Belongs
+     * to no request: the frame's number is the bytes.
+     */
+    ROOM(12);
 
     private static final List<Kind> ALL = List.of(values());
 
@@ -100,8 +105,11 @@ abstract class LinkEnd extends AbstractConnection {
 
   private static final Logger LOG = LoggerFactory.getLogger(LinkEnd.class);
 
-  /** The most bytes of an answer's body in one frame. */
+  /** The most bytes of an answer's body in one frame, unless the client has {@link Kind#ROOM}. */
   static final int PIECE_BYTES_MAX = 32 * 1024;
+
+  /** The same with room. */
+  static final int LARGE_PIECE_BYTES_MAX = 192 * 1024;
 
   /** The size of a frame's kind and request number. */
   private static final int FRAME_HEADER_BYTES = 1 + Integer.BYTES;
@@ -182,6 +190,11 @@ abstract class LinkEnd extends AbstractConnection {
 
   /** Called once when the link has closed, for whatever reason. */
   abstract void ended();
+
+  /** How much {@link Kind#ROOM} a frame from the server takes, by the size of its content. */
+  static int excessBytes(int contentBytes) {
+    return Math.max(0, contentBytes - PIECE_BYTES_MAX);
+  }
 
   final boolean isClosed() {
     return closed;

@@ -50,6 +50,9 @@ final class LinkExchange implements AsyncExchange {
   private long pieceNanos;
   private Scheduler.Task nextStallCheck;
 
+  /** A large piece may take as long as the small ones that it replaces. */
+  private int stallsAllowed = 1;
+
   private boolean over;
 
   /** Guarded by this: a watch begins on another thread. */
@@ -195,7 +198,7 @@ final class LinkExchange implements AsyncExchange {
   }
 
   private void cutIfStalled(long stallNanosMax) {
-    long leftNanos = pieceNanos + stallNanosMax - System.nanoTime();
+    long leftNanos = pieceNanos + stallsAllowed * stallNanosMax - System.nanoTime();
     if (leftNanos <= 0) {
       gone();
     } else if (!over) {
@@ -277,7 +280,7 @@ final class LinkExchange implements AsyncExchange {
       return;
     }
     var extra = answerFields.getBytes(StandardCharsets.ISO_8859_1);
-    int first = Math.min(length, LinkEnd.PIECE_BYTES_MAX);
+    int first = Math.min(length, link.pieceBytesMax());
     writeFrame(ANSWER_HEAD_BYTES + extra.length, first)
         .putShort((short) status)
         .putShort((short) extra.length)
@@ -300,7 +303,7 @@ final class LinkExchange implements AsyncExchange {
     if (answer == null) {
       return;
     }
-    int next = Math.min(answerLength - sent, LinkEnd.PIECE_BYTES_MAX);
+    int next = Math.min(answerLength - sent, link.pieceBytesMax());
     int from = sent;
     writeFrame(0, next).put(answer, from, next);
     pieceNanos = System.nanoTime();
@@ -314,12 +317,13 @@ final class LinkExchange implements AsyncExchange {
   /** Begins the frame of the body's next piece; only the first piece has a head. */
   private ByteBuffer writeFrame(int headBytes, int pieceBytes) {
     sent += pieceBytes;
+    stallsAllowed = Math.max(1, Math.ceilDiv(pieceBytes, LinkEnd.PIECE_BYTES_MAX));
     int bytes = headBytes + pieceBytes;
     if (count == null) {
-      return link.writeFrame(headBytes > 0 ? Kind.ANSWER : Kind.PIECE, number, bytes);
+      return link.writePiece(headBytes > 0 ? Kind.ANSWER : Kind.PIECE, number, bytes);
     }
     var kind = headBytes > 0 ? Kind.COUNTED_ANSWER : Kind.COUNTED_PIECE;
-    return link.writeFrame(kind, number, COUNT_BYTES + bytes)
+    return link.writePiece(kind, number, COUNT_BYTES + bytes)
         .putInt(count.within(sent))
         .putInt(count.spooled());
   }

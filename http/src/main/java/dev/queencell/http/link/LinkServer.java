@@ -44,6 +44,10 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   private final boolean knowsLast;
   final boolean knowsCounts;
   private volatile boolean shutdownAnnounced;
+
+  /** What is left of the client's {@link Kind#ROOM}; may be a little below 0. */
+  private long roomBytes;
+
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
   private LinkServer(
@@ -115,6 +119,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
           exchange.sendPiece();
         }
       }
+      case ROOM -> roomBytes += number;
       default -> throw new IOException(kind + " from the end that asks");
     }
   }
@@ -144,6 +149,17 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
    */
   public boolean isNeeded() {
     return shutdownAnnounced || hasUnwrittenFrames();
+  }
+
+  /** The most bytes of an answer's body that the next frame may carry. */
+  int pieceBytesMax() {
+    return Math.clamp(PIECE_BYTES_MAX + roomBytes, PIECE_BYTES_MAX, LARGE_PIECE_BYTES_MAX);
+  }
+
+  /** Begins the frame of an answer or of its next piece. */
+  ByteBuffer writePiece(Kind kind, int number, int contentBytes) {
+    roomBytes -= excessBytes(contentBytes);
+    return writeFrame(kind, number, contentBytes);
   }
 
   /** A request has had its answer. */

@@ -61,6 +61,8 @@ final class Links {
     /** Made on another thread, and {@link #link} once the selector serves it. */
     private volatile LinkClient made;
 
+    private volatile boolean knowsCounts;
+
     private long notBeforeNanos = System.nanoTime();
 
     Peer(AsyncClient.Address address) {
@@ -100,6 +102,7 @@ final class Links {
                     LinkEnd.KNOWS_COUNTS);
         socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
         var head = head(socket.getInputStream());
+        knowsCounts = head.contains("\r\n" + LinkEnd.KNOWS_COUNTS + ":");
         return head.substring(head.indexOf(' ') + 1);
       } catch (IOException | RuntimeException e) {
         channel.close();
@@ -122,7 +125,7 @@ final class Links {
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      made = new LinkClient(endPoint, executor, outlet);
+      made = new LinkClient(endPoint, executor, outlet, knowsCounts);
       return made;
     }
 

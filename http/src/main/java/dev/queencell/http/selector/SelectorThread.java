@@ -1,5 +1,6 @@
 package dev.queencell.http.selector;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 
@@ -7,8 +8,20 @@ import org.eclipse.jetty.io.SelectorManager;
  * One of a listener's selectors. A connection stays with its selector, so its state needs no lock.
  */
 public final class SelectorThread extends ManagedSelector {
+  private final AtomicInteger unwrittenBytes = new AtomicInteger();
+
   SelectorThread(SelectorManager manager, int id) {
     super(manager, id);
+  }
+
+  /** The bytes of relayed answers that this selector's clients have yet to take. */
+  public int unwrittenBytes() {
+    return unwrittenBytes.get();
+  }
+
+  /** Changes {@link #unwrittenBytes}; any thread may. */
+  public void addUnwritten(int bytes) {
+    unwrittenBytes.addAndGet(bytes);
   }
 
   /** Runs a task in a later {@link SelectorTurn}; any thread may ask. */

@@ -70,6 +70,9 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
   /** A write is incomplete, so the selector's interest has to be updated. */
   private volatile boolean writing;
 
+  /** See {@link #lend}. Confined to the selector's thread. */
+  private boolean lending;
+
   WatchedEndPoint(
       SocketChannel channel,
       SelectorThread selector,
@@ -179,6 +182,38 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     }
     notIdle();
     setIdleTimeout(idleTimeoutMs);
+  }
+
+  /**
+   * While this is set, a write keeps no reference to its buffers: the bytes that the socket does
+   * not take at once are copied. Only on the selector's thread, and not under TLS.
+   */
+  public void lend(boolean buffersAreLent) {
+    lending = buffersAreLent;
+  }
+
+  @Override
+  public void write(Callback callback, ByteBuffer... buffers) {
+    if (!lending) {
+      super.write(callback, buffers);
+      return;
+    }
+    boolean complete;
+    try {
+      complete = flush(buffers);
+    } catch (IOException e) {
+      callback.failed(e);
+      return;
+    }
+    if (complete) {
+      callback.succeeded();
+      return;
+    }
+    var rest = ByteBuffer.allocate(Math.toIntExact(BufferUtil.remaining(buffers)));
+    for (var buffer : buffers) {
+      rest.put(buffer);
+    }
+    super.write(callback, rest.flip());
   }
 
   @Override

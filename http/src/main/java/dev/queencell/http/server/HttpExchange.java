@@ -300,9 +300,37 @@ public final class HttpExchange implements AsyncExchange {
    * @param onFailed is called instead when the connection has broken, which ends the exchange
    */
   public void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
-    var ended =
-        last && idleTimeoutMs > 0 ? Callback.from(this::restoreIdleTimeout, callback) : callback;
-    response.write(last, piece, new Written(ended, last ? null : onWritten, onFailed));
+    response.write(last, piece, new Written(null, 0, last ? null : onWritten, onFailed));
+  }
+
+  /**
+   * Like {@link #write}, for a piece that is valid only until this method returns. What the client
+   * does not take at once is copied, and the piece counts as {@link SelectorThread#unwrittenBytes}
+   * until the client has taken it. Only on the selector's thread.
+   */
+  public void writeLent(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
+    var endPoint = WatchedEndPoint.of(request);
+    var written =
+        new Written(endPoint.selector(), piece.remaining(), last ? null : onWritten, onFailed);
+    endPoint.selector().addUnwritten(piece.remaining());
+    if (isSecure() || response instanceof UnreadBody.Draining) {
+      // Both may write later.
+      response.write(last, ByteBuffer.allocate(piece.remaining()).put(piece).flip(), written);
+      return;
+    }
+    endPoint.lend(true);
+    try {
+      response.write(last, piece, written);
+    } catch (RuntimeException e) {
+      written.over();
+      throw e;
+    } finally {
+      endPoint.lend(false);
+      if (piece.hasRemaining()) {
+        // The write has failed. A later one would send what the lender puts there for others.
+        endPoint.close();
+      }
+    }
   }
 
   @Override
@@ -370,8 +398,30 @@ public final class HttpExchange implements AsyncExchange {
   }
 
   /** Ends the request after a failed write, or after the last one, which has no {@code onPiece}. */
-  private record Written(Callback request, Runnable onPiece, Runnable onFailed)
-      implements Callback {
+  private final class Written implements Callback {
+    private int lentBytes;
+    private final SelectorThread selector;
+    private final Runnable onPiece;
+    private final Runnable onFailed;
+
+    /** The selector is null unless the piece was lent. */
+    Written(SelectorThread selector, int lentBytes, Runnable onPiece, Runnable onFailed) {
+      this.selector = selector;
+      this.lentBytes = lentBytes;
+      this.onPiece = onPiece;
+      this.onFailed = onFailed;
+    }
+
+    private void over() {
+      if (selector != null) {
+        selector.addUnwritten(-lentBytes);
+        lentBytes = 0;
+      }
+      if (onPiece == null) {
+        restoreIdleTimeout();
+      }
+    }
+
     @Override
     public InvocationType getInvocationType() {
       return InvocationType.NON_BLOCKING;
@@ -379,8 +429,9 @@ public final class HttpExchange implements AsyncExchange {
 
     @Override
     public void succeeded() {
+      over();
       if (onPiece == null) {
-        request.succeeded();
+        callback.succeeded();
       } else {
         onPiece.run();
       }
@@ -390,9 +441,10 @@ public final class HttpExchange implements AsyncExchange {
     public void failed(Throwable cause) {
       LOG.debug("client left before its answer: {}", cause.toString());
       try {
+        over();
         onFailed.run();
       } finally {
-        request.failed(cause);
+        callback.failed(cause);
       }
     }
   }

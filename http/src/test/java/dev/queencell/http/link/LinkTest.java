@@ -19,6 +19,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -222,7 +223,7 @@ class LinkTest {
   @Test
   void aSlowReaderOfALargeAnswerHoldsOnePieceAndNobodyElse() throws Exception {
     var slow = call("GET", "/large", "", "", TIMEOUT_MS, true);
-    assertEquals(LinkEnd.PIECE_BYTES_MAX, slow.pieces.take());
+    assertEquals(LinkEnd.LARGE_PIECE_BYTES_MAX, slow.pieces.take());
     assertEquals("meanwhile", call("GET", "/query?meanwhile", "", "").text());
     assertArrayEquals(large, call("GET", "/large", "", "").outcome.get());
     assertTrue(slow.pieces.isEmpty(), "nothing came unasked");
@@ -231,6 +232,21 @@ class LinkTest {
       slow.pieces.poll(100, TimeUnit.MILLISECONDS);
     }
     assertArrayEquals(large, slow.outcome.get());
+  }
+
+  @Test
+  void largePiecesEndWhenTheirRoomIsUnwrittenAndReturnWhenItIsWritten() throws Exception {
+    var selector = client.outlet(null).selector;
+    selector.addUnwritten(LinkClient.ROOM_BYTES);
+    var crowded = call("GET", "/large", "", "");
+    assertArrayEquals(large, crowded.outcome.get());
+    int excess = crowded.pieces.stream().mapToInt(LinkEnd::excessBytes).sum();
+    assertTrue(excess > 0 && excess <= LinkClient.ROOM_BYTES, "bytes: " + excess);
+
+    selector.addUnwritten(-LinkClient.ROOM_BYTES);
+    var free = call("GET", "/large", "", "");
+    assertArrayEquals(large, free.outcome.get());
+    assertEquals(Set.of(LinkEnd.LARGE_PIECE_BYTES_MAX), Set.copyOf(free.pieces));
   }
 
   @Test

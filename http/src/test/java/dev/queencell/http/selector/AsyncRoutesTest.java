@@ -5,12 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
+import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -203,6 +207,31 @@ class AsyncRoutesTest {
         assertEquals('"' + text + '"', client.body());
         assertEquals("\"route\"", client.body());
       }
+    }
+  }
+
+  @Test
+  void aLentPieceComesUnchangedThoughItsBufferIsOverwrittenBeforeTheClientReads() throws Exception {
+    try (var client = new RawClient(server.port())) {
+      client.send("GET /glance HTTP/1.1\r\nHost: x\r\n\r\n");
+      var exchange = (HttpExchange) begun.take();
+      // More than the kernel's buffers take.
+      var text = "0123456789abcdef".repeat(1 << 20);
+      var unwritten = new CompletableFuture<Integer>();
+      exchange.execute(
+          () -> {
+            var lent = ascii(text);
+            exchange.answerHeader("Content-Length", Integer.toString(lent.length));
+            exchange.writeLent(ByteBuffer.wrap(lent), true, null, () -> {});
+            Arrays.fill(lent, (byte) '!');
+            unwritten.complete(exchange.selector().unwrittenBytes());
+          });
+      var selector = exchange.selector();
+      assertEquals(text.length(), unwritten.get());
+      assertTrue(text.equals(client.body()), "the answer has changed");
+      client.send("GET /route HTTP/1.1\r\nHost: x\r\n\r\n");
+      assertEquals("\"route\"", client.body());
+      assertEquals(0, selector.unwrittenBytes());
     }
   }
 

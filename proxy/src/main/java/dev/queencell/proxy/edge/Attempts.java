@@ -131,19 +131,20 @@ final class Attempts {
         edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
     if (uploads()) {
       call.with(upload);
-    } else if (isBodyApart()) {
+    } else if (body.length > 0) {
       call.with(body);
     }
     if (exchange.method.equals("HEAD")) {
       call.forHead();
     }
-    return exchange.route.operation().isFrequent() ? call : call.overHttp();
+    boolean fitsLink =
+        exchange.route.operation().isFrequent() && body.length <= Exchange.ONE_PIECE_BYTES_MAX;
+    return fitsLink ? call : call.overHttp();
   }
 
-  /** The head of the next try, and its body unless that is sent apart. */
+  /** The head of the next try. */
   private ByteBuffer request() {
-    var inline = isBodyApart() ? NOTHING : body;
-    var head = new RequestBytes(exchange.method, pathAndQuery(), owner, inline);
+    var head = new RequestBytes(exchange.method, pathAndQuery(), owner);
     exchange.wire.toBroker(exchange, head);
     cluster.identify(policy.tenantHeader(), head::header);
     // On every call: the broker knows which of them make a group.
@@ -163,11 +164,7 @@ final class Attempts {
     } else if (body.length > 0 || !exchange.reads()) {
       head.header("Content-Length", Integer.toString(body.length));
     }
-    return head.end(inline);
-  }
-
-  private boolean isBodyApart() {
-    return body.length > Exchange.ONE_PIECE_BYTES_MAX;
+    return head.end();
   }
 
   /** Counts a broken connection, once for each try: an immediate retry meets the same crash. */

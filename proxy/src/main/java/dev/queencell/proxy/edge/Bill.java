@@ -6,6 +6,7 @@ import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.meter.UsageClass;
+import java.nio.ByteBuffer;
 
 /**
  * What one answered request costs its cluster: counted from what the broker says that it did, piece
@@ -65,10 +66,10 @@ final class Bill {
   }
 
   /** Counts the next piece; {@link #meter} or {@link #settle} must follow before it goes out. */
-  void feed(byte[] piece, int length) {
-    bytesUnmetered += length;
+  void feed(ByteBuffer piece) {
+    bytesUnmetered += piece.remaining();
     if (counter != null) {
-      counter.feed(piece, 0, length);
+      counter.feed(piece.array(), piece.arrayOffset() + piece.position(), piece.remaining());
     }
   }
 

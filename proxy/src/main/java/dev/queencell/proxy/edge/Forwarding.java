@@ -241,6 +241,11 @@ final class Forwarding implements AnswerReceiver {
   }
 
   @Override
+  public void piece(ByteBuffer bytes) {
+    answer.borrow(bytes);
+  }
+
+  @Override
   public boolean more() {
     return answer.isInOnePiece() || answer.pass(call::resume, this::clientLeft);
   }

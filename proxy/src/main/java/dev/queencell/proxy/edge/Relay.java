@@ -10,7 +10,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * A broker's answer on its way to the client. A short one of known length crosses in one piece; of
  * any other one the next piece is read when the client has taken the last, so that a slow client
- * holds no more than a piece. What the answer costs is counted before the client sees it.
+ * holds no more than a piece. What the answer costs is counted before the client sees it. A piece
+ * that comes over a link goes to the client's socket straight from the link's buffer.
  *
  * <p>Serves one answer, one step at a time.
  */
@@ -21,14 +22,22 @@ final class Relay {
   /** An answer of which the client takes nothing for so long is cut. */
   private static final long UNREAD_MS_MAX = 15_000;
 
+  /** Never read from or written to. */
+  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+
   private final Exchange exchange;
   private final HttpExchange http;
   private final int status;
   private final Headers headers;
   private final Bill bill;
   private final boolean inOnePiece;
-  private byte[] piece;
-  private int filled;
+  private final int pieceBytes;
+
+  /** The copied bytes that have not been sent, in fill mode; null for none. */
+  private ByteBuffer copied;
+
+  /** The bytes that have not been sent, in the link's buffer; null for none. */
+  private ByteBuffer lent;
 
   /** The piece that is held back because the bill needs the end of the answer; null for none. */
   private ByteBuffer held;
@@ -45,7 +54,7 @@ final class Relay {
     this.headers = headers;
     this.bill = bill;
     this.inOnePiece = lengthBytes >= 0 && lengthBytes <= Exchange.ONE_PIECE_BYTES_MAX;
-    this.piece = new byte[inOnePiece ? (int) lengthBytes : PIECE_BYTES];
+    this.pieceBytes = inOnePiece ? (int) lengthBytes : PIECE_BYTES;
   }
 
   int status() {
@@ -67,11 +76,39 @@ final class Relay {
     bill.stated(messages, spooled);
   }
 
-  /** Appends bytes of the answer. No more come at once than a piece holds. */
+  /** Appends bytes of the answer. Only the first ones of a piece may be more than it holds. */
   void take(ByteBuffer bytes) {
-    int length = bytes.remaining();
-    bytes.get(piece, filled, length);
-    filled += length;
+    if (copied == null) {
+      copied = ByteBuffer.allocate(Math.max(pieceBytes, bytes.remaining()));
+    }
+    copied.put(bytes);
+  }
+
+  /** Takes a piece that is valid until the next {@link #pass} or {@link #end} has returned. */
+  void borrow(ByteBuffer piece) {
+    boolean goesOnNow = inOnePiece ? piece.remaining() == pieceBytes : !bill.needsEnd();
+    if (goesOnNow && !isRefusal()) {
+      lent = piece.slice();
+    } else {
+      take(piece);
+    }
+  }
+
+  private ByteBuffer unsent() {
+    if (lent != null) {
+      return lent;
+    }
+    return copied == null ? NOTHING : copied.slice(0, copied.position());
+  }
+
+  private void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onLeft) {
+    writeHead();
+    if (lent == null) {
+      http.write(piece, last, onWritten, onLeft);
+    } else {
+      lent = null;
+      http.writeLent(piece, last, onWritten, onLeft);
+    }
   }
 
   /**
@@ -82,26 +119,27 @@ final class Relay {
    * @return whether the client has taken it
    */
   boolean pass(Runnable onWritten, Runnable onLeft) {
-    if (filled == 0) {
+    var next = unsent();
+    if (!next.hasRemaining()) {
       return true;
     }
-    bill.feed(piece, filled);
-    var next = ByteBuffer.wrap(piece, 0, filled);
-    filled = 0;
+    bill.feed(next);
     if (bill.needsEnd()) {
       var last = next;
       next = held;
       held = last;
-      piece = new byte[PIECE_BYTES];
+      copied = null;
       if (next == null) {
         return true;
       }
     } else {
       bill.meter();
+      if (copied != null) {
+        copied.clear();
+      }
     }
-    writeHead();
     var completed = new AtomicBoolean();
-    http.write(
+    write(
         next,
         false,
         () -> {
@@ -115,7 +153,7 @@ final class Relay {
 
   /** Bills the complete answer. */
   void settle() {
-    bill.feed(piece, filled);
+    bill.feed(unsent());
     bill.settle();
   }
 
@@ -126,19 +164,18 @@ final class Relay {
 
   /** Sends the rest of the answer. */
   void end(Runnable onLeft) {
-    writeHead();
-    var rest = filled == 0 ? null : ByteBuffer.wrap(piece, 0, filled);
+    var rest = unsent();
     if (held != null) {
-      var all = ByteBuffer.allocate(held.remaining() + filled).put(held).put(piece, 0, filled);
-      rest = all.flip();
+      rest = ByteBuffer.allocate(held.remaining() + rest.remaining()).put(held).put(rest).flip();
     }
-    http.write(rest, true, () -> {}, onLeft);
+    write(rest.hasRemaining() ? rest : null, true, () -> {}, onLeft);
   }
 
   /** Whether a pop's answer in one piece has any message. */
   boolean hasMessages() {
     var messages = new DeliveryCount();
-    messages.feed(piece, 0, filled);
+    var body = unsent();
+    messages.feed(body.array(), body.arrayOffset() + body.position(), body.remaining());
     return messages.count() > 0;
   }
 
@@ -148,8 +185,9 @@ final class Relay {
 
   /** Reads the answer as a broker's refusal. */
   BrokerRefusal refusal() {
+    var body = copied == null ? NOTHING.array() : copied.array();
     return BrokerRefusal.of(
-        status, headers.get(HttpProblem.DONE_HEADER), headers.get("Retry-After"), piece);
+        status, headers.get(HttpProblem.DONE_HEADER), headers.get("Retry-After"), body);
   }
 
   private void writeHead() {

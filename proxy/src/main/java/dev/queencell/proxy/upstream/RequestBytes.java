@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A request to a broker as it goes over the network. A character that has no place in a head is
- * sent as a question mark, so that no value can end its line.
+ * The head of a request to a broker as it goes over the network. A character that has no place in a
+ * head is sent as a question mark, so that no value can end its line.
  *
  * <p>Not thread-safe; one use.
  */
@@ -15,11 +15,8 @@ public final class RequestBytes {
   private byte[] bytes;
   private int length;
 
-  /**
-   * @param body of the request, to make room for
-   */
-  public RequestBytes(String method, String pathAndQuery, BrokerAddress to, byte[] body) {
-    bytes = new byte[HEAD_BYTES + body.length];
+  public RequestBytes(String method, String pathAndQuery, BrokerAddress to) {
+    bytes = new byte[HEAD_BYTES];
     text(method);
     text(" ");
     text(pathAndQuery);
@@ -39,12 +36,10 @@ public final class RequestBytes {
     endLine();
   }
 
-  /** Ends the head and appends the body. */
-  public ByteBuffer end(byte[] body) {
+  /** Ends the head. */
+  public ByteBuffer end() {
     endLine();
-    ensure(body.length);
-    System.arraycopy(body, 0, bytes, length, body.length);
-    return ByteBuffer.wrap(bytes, 0, length + body.length);
+    return ByteBuffer.wrap(bytes, 0, length);
   }
 
   private void endLine() {
