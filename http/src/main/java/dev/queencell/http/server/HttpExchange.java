@@ -26,7 +26,6 @@ import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.Invocable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,11 +39,8 @@ public final class HttpExchange implements AsyncExchange {
   private static final HttpField JSON =
       new PreEncodedHttpField(HttpHeader.CONTENT_TYPE, MimeTypes.Type.APPLICATION_JSON.asString());
 
-  /** A larger body holds a share of a memory budget, for which other requests may wait. */
-  private static final int SMALL_BYTES_MAX = 16 * 1024;
-
   /** The longest silence of a client while a larger body is read. */
-  private static final long SILENCE_MS_MAX = 10_000;
+  static final long SILENCE_MS_MAX = 10_000;
 
   private final Request request;
   private final Response response;
@@ -54,7 +50,7 @@ public final class HttpExchange implements AsyncExchange {
   /** The idle timeout before {@link #shortenIdleTimeout}; 0 until then. */
   private volatile long idleTimeoutMs;
 
-  private volatile boolean bodyTimedOut;
+  volatile boolean bodyTimedOut;
 
   HttpExchange(Request request, Response response, Callback callback) {
     this.request = request;
@@ -132,59 +128,7 @@ public final class HttpExchange implements AsyncExchange {
     if (bytes == 0) {
       whole.accept(new byte[0]);
     } else {
-      new Body(bytes, whole, onBroken).run();
-    }
-  }
-
-  private final class Body implements Invocable.Task {
-    private final byte[] bytes;
-    private final Consumer<byte[]> whole;
-    private final Runnable onBroken;
-    private int read;
-
-    Body(int length, Consumer<byte[]> whole, Runnable onBroken) {
-      this.bytes = new byte[length];
-      this.whole = whole;
-      this.onBroken = onBroken;
-    }
-
-    @Override
-    public InvocationType getInvocationType() {
-      return InvocationType.NON_BLOCKING;
-    }
-
-    @Override
-    public void run() {
-      while (read < bytes.length) {
-        var chunk = request.read();
-        if (chunk == null) {
-          if (bytes.length > SMALL_BYTES_MAX) {
-            shortenIdleTimeout(SILENCE_MS_MAX);
-          }
-          request.demand(this);
-          return;
-        }
-        if (Content.Chunk.isFailure(chunk)) {
-          bodyTimedOut = HttpServer.isTimeout(chunk.getFailure());
-          broken();
-          return;
-        }
-        int length = Math.min(chunk.remaining(), bytes.length - read);
-        chunk.getByteBuffer().get(bytes, read, length);
-        read += length;
-        chunk.release();
-        if (chunk.isLast() && read < bytes.length) {
-          broken();
-          return;
-        }
-      }
-      restoreIdleTimeout();
-      whole.accept(bytes);
-    }
-
-    private void broken() {
-      restoreIdleTimeout();
-      onBroken.run();
+      new GatheredBody(this, request, bytes, whole, onBroken).run();
     }
   }
 
