@@ -232,6 +232,30 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     }
   }
 
+  /**
+   * Reads what has arrived of a body's rest with one system call, and has {@link #fill} serve it.
+   * Only while Jetty's own buffer is empty, and not under TLS.
+   *
+   * @param body is filled from {@code from} on
+   */
+  public void readAhead(byte[] body, int from) {
+    if (stash != null) {
+      return;
+    }
+    var rest = ByteBuffer.wrap(body, from, body.length - from).slice().limit(0);
+    try {
+      if (fillFromSocket(rest) > 0) {
+        // The selector reports whatever follows the body.
+        drained = true;
+        synchronized (lock) {
+          stash = rest;
+        }
+      }
+    } catch (IOException e) {
+      LOG.debug("a client has reset its connection: {}", e.toString());
+    }
+  }
+
   private int fillFromSocket(ByteBuffer buffer) throws IOException {
     if (drained && !isInputShutdown()) {
       return 0;

@@ -1,5 +1,6 @@
 package dev.queencell.http.server;
 
+import dev.queencell.http.selector.WatchedEndPoint;
 import java.util.function.Consumer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
@@ -58,6 +59,11 @@ final class GatheredBody implements Invocable.Task {
       if (chunk.isLast() && read < bytes.length) {
         broken();
         return;
+      }
+      if (length > 0 && read < bytes.length && !exchange.isSecure()) {
+        // Jetty would fetch the rest with a system call for each of its small buffers. It hands
+        // these bytes back in chunks, each of which is then copied onto itself.
+        WatchedEndPoint.of(request).readAhead(bytes, read);
       }
     }
     exchange.restoreIdleTimeout();

@@ -1,5 +1,6 @@
 package dev.queencell.http.selector;
 
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,8 +17,10 @@ import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -232,6 +235,39 @@ class AsyncRoutesTest {
       client.send("GET /route HTTP/1.1\r\nHost: x\r\n\r\n");
       assertEquals("\"route\"", client.body());
       assertEquals(0, selector.unwrittenBytes());
+    }
+  }
+
+  @Test
+  void bodiesLargerThanTheReadBufferComeUnchangedAndEndWhereTheNextRequestBegins()
+      throws Exception {
+    var bodies =
+        IntStream.of(4_000, 4_096, 16_384, 16_385, 1, 50_000, 200_000, 33_000)
+            .mapToObj(
+                bytes ->
+                    IntStream.range(0, bytes)
+                        .mapToObj(Integer::toString)
+                        .collect(joining())
+                        .substring(0, bytes))
+            .toList();
+    var head = "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: ";
+    var requests = bodies.stream().map(body -> head + body.length() + "\r\n\r\n" + body).toList();
+    try (var client = new RawClient(server.port());
+        var sender = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < bodies.size(); i++) {
+        client.send(requests.get(i));
+        assertEquals(bodies.get(i), client.body());
+      }
+      var sent =
+          sender.submit(
+              () -> {
+                client.send(String.join("", requests));
+                return null;
+              });
+      for (var body : bodies) {
+        assertEquals(body, client.body());
+      }
+      sent.get();
     }
   }
 
