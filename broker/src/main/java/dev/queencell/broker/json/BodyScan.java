@@ -106,7 +106,7 @@ public final class BodyScan {
         return name;
       }
     }
-    if (!grammar.hadEscape) {
+    if (!grammar.hadEscape()) {
       return UNKNOWN;
     }
     var written = JsonStrings.decode(body, start + 1, end - 1);
@@ -170,7 +170,7 @@ public final class BodyScan {
   public Slice utf8() {
     int start = at;
     at = grammar.string(at);
-    if (!grammar.hadEscape) {
+    if (!grammar.hadEscape()) {
       return new Slice(body, start + 1, at - start - 2);
     }
     var text = JsonStrings.decode(body, start + 1, at - 1);
@@ -189,7 +189,7 @@ public final class BodyScan {
     if (guess != null && isText(start, at, guess)) {
       return guess;
     }
-    return grammar.hadEscape
+    return grammar.hadEscape()
         ? JsonStrings.decode(body, start + 1, at - 1)
         : new String(body, start + 1, at - start - 2, StandardCharsets.UTF_8);
   }
@@ -232,7 +232,7 @@ public final class BodyScan {
   /** Whether the last string, in [start, end), is plain ASCII without escapes and this text. */
   private boolean isText(int start, int end, String text) {
     int length = text.length();
-    if (end - start - 2 != length || grammar.hadEscape) {
+    if (end - start - 2 != length || grammar.hadEscape()) {
       return false;
     }
     for (int i = 0; i < length; i++) {

@@ -28,20 +28,31 @@ public final class JsonGrammar {
   private static final long BACKSLASHES = '\\' * ONES;
   private static final long SPACES = ' ' * ONES;
 
-  /** Whether the last string that was walked over holds an escape. */
-  boolean hadEscape;
+  private final int nestingMax;
+  private boolean hadEscape;
 
   private final byte[] text;
 
   /** A bit per open container of the value that is walked over; set for an object. */
   private long[] objects = new long[1];
 
-  JsonGrammar(byte[] text) {
+  public JsonGrammar(byte[] text) {
+    this(text, NESTING_MAX);
+  }
+
+  /** A grammar that refuses a value which is nested deeper than {@code nestingMax}. */
+  public JsonGrammar(byte[] text, int nestingMax) {
     this.text = text;
+    this.nestingMax = nestingMax;
+  }
+
+  /** Whether the last string that was walked over holds an escape. */
+  public boolean hadEscape() {
+    return hadEscape;
   }
 
   /** The index of the first byte from {@code at} that is no white space; may be the length. */
-  int space(int at) {
+  public int space(int at) {
     // Programs send no white space, and a loop costs more than this test even when it never runs.
     return at < text.length && text[at] > ' ' ? at : spaces(at);
   }
@@ -56,15 +67,15 @@ public final class JsonGrammar {
   }
 
   /** The byte at an index, which must exist. */
-  byte byteAt(int at) {
+  public byte byteAt(int at) {
     if (at >= text.length) {
-      throw BodyScan.bad("unexpected end of input at byte " + text.length);
+      throw bad("unexpected end of input at byte " + text.length);
     }
     return text[at];
   }
 
   /** The index behind {@code symbol}, which must stand here. */
-  int symbol(int at, char symbol) {
+  public int symbol(int at, char symbol) {
     if (byteAt(at) != symbol) {
       throw expected("'" + symbol + "'", at);
     }
@@ -72,7 +83,7 @@ public final class JsonGrammar {
   }
 
   /** Walks over any value. */
-  int value(int start) {
+  public int value(int start) {
     int at = start;
     int depth = 0;
     while (true) {
@@ -114,7 +125,7 @@ public final class JsonGrammar {
   }
 
   /** Walks over a string, quotes included. */
-  int string(int start) {
+  public int string(int start) {
     if (byteAt(start) != '"') {
       throw expected("a string", start);
     }
@@ -127,7 +138,7 @@ public final class JsonGrammar {
         return at + 1;
       }
       if (b != '\\') {
-        throw BodyScan.bad("a control character in a string at byte " + at);
+        throw bad("a control character in a string at byte " + at);
       }
       hadEscape = true;
       at = escape(at + 1);
@@ -150,7 +161,7 @@ public final class JsonGrammar {
   }
 
   /** Skips what needs no attention in a string, eight bytes at a step. */
-  static int plainText(byte[] text, int start, int end) {
+  public static int plainText(byte[] text, int start, int end) {
     int at = start;
     while (at + Long.BYTES <= end) {
       long word = (long) LONG.get(text, at);
@@ -184,7 +195,7 @@ public final class JsonGrammar {
         }
         yield at + 5;
       }
-      default -> throw BodyScan.bad("an unknown escape in a string at byte " + at);
+      default -> throw bad("an unknown escape in a string at byte " + at);
     };
   }
 
@@ -233,8 +244,8 @@ public final class JsonGrammar {
   }
 
   private void open(int depth, boolean object, int at) {
-    if (depth >= NESTING_MAX) {
-      throw BodyScan.bad("nesting deeper than %d at byte %d".formatted(NESTING_MAX, at));
+    if (depth >= nestingMax) {
+      throw bad("nesting deeper than %d at byte %d".formatted(nestingMax, at));
     }
     int word = depth / Long.SIZE;
     if (word == objects.length) {
@@ -249,6 +260,10 @@ public final class JsonGrammar {
   }
 
   private HttpProblem expected(String what, int at) {
-    return BodyScan.bad("expected %s at byte %d".formatted(what, at));
+    return bad("expected %s at byte %d".formatted(what, at));
+  }
+
+  private static HttpProblem bad(String text) {
+    return HttpProblem.badRequest("bad body: " + text);
   }
 }
