@@ -2,6 +2,7 @@ package dev.queencell.broker.json;
 
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.JsonGrammar;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.json.JsonGrammar;
 import dev.queencell.broker.json.JsonTexts;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.JsonGrammar;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;

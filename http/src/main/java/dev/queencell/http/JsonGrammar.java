@@ -1,6 +1,5 @@
-package dev.queencell.broker.json;
+package dev.queencell.http;
 
-import dev.queencell.http.HttpProblem;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
