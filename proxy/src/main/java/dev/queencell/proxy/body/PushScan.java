@@ -125,6 +125,17 @@ public final class PushScan {
    * @throws HttpProblem 400 for a body that the broker might read where this can't
    */
   public static Found scan(byte[] body, Shape shape, boolean wantsPairs) {
+    if (shape == Shape.PUSH) {
+      var plain = new PushScan(wantsPairs);
+      if (new PlainPush(body, plain, wantsPairs).walk()) {
+        return plain.found();
+      }
+    }
+    return parse(body, shape, wantsPairs);
+  }
+
+  /** The same without the fast path of {@link PlainPush}. */
+  static Found parse(byte[] body, Shape shape, boolean wantsPairs) {
     refuseWideEncodings(body);
     var scan = new PushScan(wantsPairs);
     try (var parser = FACTORY.createParser(ObjectReadContext.empty(), body)) {
@@ -138,13 +149,11 @@ public final class PushScan {
     } catch (JacksonException e) {
       return null;
     }
-    return new Found(
-        scan.items,
-        scan.largestIndex,
-        scan.largestBytes,
-        scan.payloadBytes,
-        scan.pairs,
-        scan.state);
+    return scan.found();
+  }
+
+  private Found found() {
+    return new Found(items, largestIndex, largestBytes, payloadBytes, pairs, state);
   }
 
   private void object(JsonParser parser, Shape shape) {
@@ -207,7 +216,7 @@ public final class PushScan {
       if (name.equals("payload") || (orData && name.equals("data"))) {
         bytes = Math.max(bytes, measure(parser));
       } else if (name.equals("headers") || name.equals("traceparent")) {
-        countHeaders(parser);
+        countHeaders(measure(parser));
       } else if (wantsPairs && name.equals("queue")) {
         queue = text(parser);
       } else if (wantsPairs && name.equals("partition")) {
@@ -244,7 +253,7 @@ public final class PushScan {
             parser.skipChildren();
           }
         }
-        case "headers", "traceparent" -> countHeaders(parser);
+        case "headers", "traceparent" -> countHeaders(measure(parser));
         case "payload", "data" -> bytes = Math.max(bytes, measure(parser));
         case "queue" -> queue = text(parser);
         case "partition" -> partition = text(parser);
@@ -316,11 +325,11 @@ public final class PushScan {
   }
 
   /** Headers take room, but the limit on a payload's size leaves them out. */
-  private void countHeaders(JsonParser parser) {
-    payloadBytes += Math.min(measure(parser), HEADERS_BYTES_MAX);
+  void countHeaders(long bytes) {
+    payloadBytes += Math.min(bytes, HEADERS_BYTES_MAX);
   }
 
-  private void count(long bytes, String queue, String partition) {
+  void count(long bytes, String queue, String partition) {
     payloadBytes += bytes;
     note(bytes, queue, partition);
   }

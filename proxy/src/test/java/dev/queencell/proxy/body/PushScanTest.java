@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -175,6 +178,62 @@ class PushScanTest {
   void pairsAreOnlyGatheredWhenAskedFor() {
     var body = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}".getBytes(StandardCharsets.UTF_8);
     assertTrue(PushScan.scan(body, PushScan.Shape.PUSH, false).pairs().isEmpty());
+  }
+
+  @Property(tries = 2_000)
+  void theFastPathFindsWhatTheParserFindsAlsoInADamagedBody(
+      @ForAll("pushes") String push, @ForAll int place, @ForAll("damages") String damage) {
+    int at = Math.floorMod(place, push.length());
+    for (var text : List.of(push, push.substring(0, at) + damage + push.substring(at + 1))) {
+      var body = text.getBytes(StandardCharsets.UTF_8);
+      var parsed = PushScan.parse(body, PushScan.Shape.PUSH, true);
+      assertEquals(parsed, PushScan.scan(body, PushScan.Shape.PUSH, true), text);
+    }
+  }
+
+  @Provide
+  Arbitrary<String> pushes() {
+    var names =
+        Arbitraries.of(
+            "queue", "partition", "payload", "headers", "traceparent", "items", "p\\u0061yload");
+    var values =
+        Arbitraries.of(
+            "\"q\"",
+            "\"r\"",
+            "\"\"",
+            "\"é\"",
+            "\"a\\/b\"",
+            "null",
+            "-1.5e3",
+            "[ 1, [] ]",
+            "{\"queue\": \"}\\\"\"}");
+    var blanks = Arbitraries.of("", " ");
+    return Combinators.combine(names, blanks, values)
+        .as((name, blank, value) -> String.join(blank, "", '"' + name + '"', ":", value, ""))
+        .list()
+        .ofMaxSize(4)
+        .map(members -> "{" + String.join(",", members) + "}")
+        .list()
+        .ofMaxSize(4)
+        .map(items -> "{\"items\":[" + String.join(",", items) + "]}");
+  }
+
+  @Provide
+  Arbitrary<String> damages() {
+    return Arbitraries.of("", " ", ",", ":", "\"", "\\", "{", "}", "[", "]", "],\"items\":[");
+  }
+
+  @Test
+  void theFastPathAllocatesLittleForAUsualPush() {
+    var item = "{\"queue\":\"q\",\"partition\":\"p\",\"payload\":{\"n\":1}}";
+    var body =
+        ("{\"items\":[" + (item + ",").repeat(999) + item + "]}").getBytes(StandardCharsets.UTF_8);
+    var thread = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).items());
+    long before = thread.getCurrentThreadAllocatedBytes();
+    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).items());
+    long bytes = thread.getCurrentThreadAllocatedBytes() - before;
+    assertTrue(bytes < 2_000, "bytes: " + bytes);
   }
 
   @Test
