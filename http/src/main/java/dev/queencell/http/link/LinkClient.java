@@ -28,6 +28,7 @@ final class LinkClient extends LinkEnd implements Transport {
   /** With more unsent bytes than this the server is not reading, and calls go over HTTP. */
   private static final int REQUESTS_BYTES_MAX = 4 * 1024 * 1024;
 
+  private static final int USUAL_FIELDS = 4;
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
@@ -192,7 +193,7 @@ final class LinkClient extends LinkEnd implements Transport {
     int fieldBytes = Short.toUnsignedInt(content.getShort());
     boolean json = content.get() != 0;
     int length = content.getInt();
-    var fields = HttpFields.build();
+    var fields = HttpFields.build(USUAL_FIELDS);
     if (json) {
       fields.add(JSON).add(HttpHeader.CONTENT_LENGTH, length);
     }
@@ -206,7 +207,8 @@ final class LinkClient extends LinkEnd implements Transport {
   private static void addFields(HttpFields.Mutable fields, ByteBuffer content, int bytes) {
     var text = new byte[bytes];
     content.get(text);
-    for (var line : new String(text, StandardCharsets.ISO_8859_1).split("\r\n", -1)) {
+    // A separator of two characters would compile a regular expression for each answer.
+    for (var line : new String(text, StandardCharsets.ISO_8859_1).split("\n", -1)) {
       int colon = line.indexOf(':');
       if (colon > 0) {
         fields.add(line.substring(0, colon), line.substring(colon + 1).strip());

@@ -2,7 +2,6 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.HttpExchange;
-import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
@@ -17,9 +16,16 @@ public final class TrustedProxies {
   /** Addresses that begin with the same bits. */
   private record Network(byte[] address, int bits) {
     boolean contains(byte[] other) {
-      var differing = new BigInteger(1, address).xor(new BigInteger(1, other));
-      return other.length == address.length
-          && differing.bitLength() <= address.length * Byte.SIZE - bits;
+      if (other.length != address.length) {
+        return false;
+      }
+      int at = Arrays.mismatch(address, other);
+      if (at < 0) {
+        return true;
+      }
+      int differing = Byte.toUnsignedInt((byte) (address[at] ^ other[at]));
+      int sameBits = Integer.numberOfLeadingZeros(differing) - (Integer.SIZE - Byte.SIZE);
+      return at * Byte.SIZE + sameBits >= bits;
     }
   }
 
@@ -75,9 +81,11 @@ public final class TrustedProxies {
    * @param realIp the value of {@code X-Real-IP}, or null; counts where there is none of the others
    */
   InetAddress client(InetAddress peer, List<String> forwardedFor, String realIp) {
+    if (forwardedFor.isEmpty() && realIp == null) {
+      return peer;
+    }
     var entries =
-        String.join(",", forwardedFor.isEmpty() && realIp != null ? List.of(realIp) : forwardedFor)
-            .split(",", -1);
+        String.join(",", forwardedFor.isEmpty() ? List.of(realIp) : forwardedFor).split(",", -1);
     var client = peer;
     for (int i = entries.length - 1; i >= 0 && contains(client); i--) {
       var before = literal(withoutPort(entries[i].strip()));

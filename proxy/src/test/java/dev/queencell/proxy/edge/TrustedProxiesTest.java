@@ -40,6 +40,22 @@ class TrustedProxiesTest {
     assertEquals(expected, client(peer, null, forwardedFor));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "172.16.0.0/12, 172.31.255.255, true",
+    "172.16.0.0/12, 172.32.0.0, false",
+    "172.16.0.0/12, 44.16.0.0, false",
+    "192.0.2.2/31, 192.0.2.3, true",
+    "192.0.2.2, 192.0.2.3, false",
+    "0.0.0.0/0, 255.0.0.1, true",
+    "0.0.0.0/0, ::1, false"
+  })
+  void aNetworkEndsAtItsLastBit(String network, String peer, boolean isTrusted) {
+    var address = InetAddress.ofLiteral(peer);
+    var client = TrustedProxies.parse(network).client(address, List.of("203.0.113.9"), null);
+    assertEquals(isTrusted ? InetAddress.ofLiteral("203.0.113.9") : address, client);
+  }
+
   @Test
   void aProxyMayAppendALineOfItsOwn() {
     assertEquals("203.0.113.9", client("127.0.0.1", null, "198.51.100.1", "203.0.113.9"));
