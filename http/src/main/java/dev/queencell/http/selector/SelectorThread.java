@@ -1,5 +1,9 @@
 package dev.queencell.http.selector;
 
+import java.io.IOException;
+import java.nio.channels.Selector;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
@@ -8,10 +12,29 @@ import org.eclipse.jetty.io.SelectorManager;
  * One of a listener's selectors. A connection stays with its selector, so its state needs no lock.
  */
 public final class SelectorThread extends ManagedSelector {
+  /** Tasks that keep submitting tasks let the sockets have their turn after so many rounds. */
+  private static final int ROUNDS_MAX = 4;
+
+  /**
+   * The tasks that this selector's own turns have submitted. Jetty's queue would have the selector
+   * wake itself for them, which takes three system calls. Confined to the selector's thread.
+   */
+  final Queue<Runnable> ownTasks = new ArrayDeque<>();
+
   private final AtomicInteger unwrittenBytes = new AtomicInteger();
 
   SelectorThread(SelectorManager manager, int id) {
     super(manager, id);
+  }
+
+  @Override
+  protected int nioSelect(Selector selector, boolean now) throws IOException {
+    for (int round = 0; round < ROUNDS_MAX && !ownTasks.isEmpty(); round++) {
+      for (int left = ownTasks.size(); left > 0; left--) {
+        SelectorTurn.runSafely(this, ownTasks.remove());
+      }
+    }
+    return super.nioSelect(selector, now || !ownTasks.isEmpty());
   }
 
   /** The bytes of relayed answers that this selector's clients have yet to take. */

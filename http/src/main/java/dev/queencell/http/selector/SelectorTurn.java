@@ -33,11 +33,13 @@ public final class SelectorTurn {
 
   /** Submits a task to a selector's thread; any thread may ask. */
   static void submit(SelectorThread selector, Runnable task) {
-    var collected = OWN.get().collected;
-    if (collected == null) {
+    var own = OWN.get();
+    if (own.running == selector) {
+      selector.ownTasks.add(task);
+    } else if (own.collected == null) {
       selector.submit(ignored -> run(selector, task));
     } else {
-      collected.computeIfAbsent(selector, any -> new ArrayList<>()).add(task);
+      own.collected.computeIfAbsent(selector, any -> new ArrayList<>()).add(task);
     }
   }
 
@@ -80,6 +82,11 @@ public final class SelectorTurn {
     } finally {
       own.resumeConnections();
     }
+  }
+
+  /** Like {@link #run}, and logs a failure instead of throwing it. */
+  static void runSafely(SelectorThread selector, Runnable task) {
+    safely(() -> run(selector, task));
   }
 
   /** Logs a task's exception or error, so that the remaining tasks of the batch still run. */

@@ -293,6 +293,11 @@ public final class WatchedEndPoint extends SocketChannelEndPoint {
     if (!wanted && onDisconnect != null) {
       probeSocket();
     }
+    if (interestKept) {
+      // As a turn, so that what the request starts on this selector needs no hand-over.
+      selector.now(task);
+      return null;
+    }
     return wanted ? task : null;
   }
 

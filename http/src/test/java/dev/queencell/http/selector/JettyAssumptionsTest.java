@@ -22,6 +22,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLEngine;
@@ -59,6 +60,8 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>closing the listener ends the accepting thread: {@code HttpServerTest};
  *   <li>{@code consumeAvailable} decides whether a connection stays: {@code UnreadBodyTest};
  *   <li>an idle timeout fails a pending read or write: {@code SilentClientTest};
+ *   <li>an answer reaches its end point's {@code write} before {@code Response.write} returns, and
+ *       a body's chunk empties the read buffer: {@code AsyncRoutesTest};
  *   <li>a request attribute upgrades a connection: {@code LinkTest}.
  * </ul>
  */
@@ -144,6 +147,31 @@ class JettyAssumptionsTest {
     var order = new ArrayList<Integer>();
     IntStream.range(0, 1_000).forEach(i -> selector.later(() -> order.add(i)));
     assertEquals(IntStream.range(0, 1_000).boxed().toList(), on(selector, () -> order));
+  }
+
+  /** {@link SelectorThread} runs its own tasks in {@code nioSelect}. */
+  @Test
+  void aTaskThatKeepsSubmittingItselfRunsWithoutAWakeUpAndStarvesNoSocket() throws Exception {
+    try (var client = new RawClient(start())) {
+      var runs = new AtomicInteger();
+      var ends = new CompletableFuture<Void>();
+      for (var selector : connector.selectors()) {
+        selector.later(
+            new Runnable() {
+              @Override
+              public void run() {
+                if (runs.incrementAndGet() < 1_000 || begun.isEmpty()) {
+                  selector.later(this);
+                } else {
+                  ends.complete(null);
+                }
+              }
+            });
+      }
+      client.send(GET);
+      ends.get();
+      assertEquals("GET", begun.element().request().getMethod());
+    }
   }
 
   /** {@link WatchedEndPoint} saves system calls by leaving out that update. */
