@@ -93,7 +93,12 @@ public final class WatchedConnector extends ServerConnector {
       Consumer<WatchedConnector> onStart) {
     this.probes = probes;
     this.onStart = onStart;
-    super(server, ACCEPTORS, selectors, factory);
+    var buffers =
+        new StackedBuffers(
+            server.getByteBufferPool(),
+            factory.getInputBufferSize(),
+            factory.getHttpConfiguration().getResponseHeaderSize());
+    super(server, null, null, buffers, ACCEPTORS, selectors, factory);
   }
 
   /** Its selectors, once it has started. */
