@@ -172,6 +172,8 @@ class AsyncRoutesTest {
         answer(exchange, exchange.query());
         assertEquals("\"" + i + '"', client.body());
       }
+      // The server's stop would wait for it.
+      begun.take().abandon();
     }
   }
 
