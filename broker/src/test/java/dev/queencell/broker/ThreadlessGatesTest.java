@@ -56,6 +56,17 @@ class ThreadlessGatesTest {
   }
 
   @Test
+  void onlyALinkThatHasAskedForCountsInItsUpgradeGetsThem() throws IOException {
+    var asks = "Queencell-Link-Counts: 1\r\n";
+    try (var api = withTokens(GatesFixture.OPEN);
+        var counting = new Link(api.port(), asks);
+        var released = new Link(api.port())) {
+      assertEquals("1 stored, 0 spooled", counting.push(""));
+      assertEquals("201 ", released.push(asks));
+    }
+  }
+
+  @Test
   void aCachedTokenOpensNoMoreThanItsRolesDo() {
     try (var api = withTokens(SECRET)) {
       var token = Tokens.of("write-only");
@@ -171,14 +182,19 @@ class ThreadlessGatesTest {
     private static final byte REQUEST = 1;
     private static final byte ELSEWHERE = 6;
     private static final byte ALIVE = 8;
+    private static final byte COUNTED_ANSWER = 10;
 
     private final Socket socket;
     private final DataInputStream in;
 
     Link(int port) throws IOException {
+      this(port, "");
+    }
+
+    Link(int port, String announced) throws IOException {
       socket = new Socket(InetAddress.getLoopbackAddress(), port);
       in = new DataInputStream(socket.getInputStream());
-      var upgrade = "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n";
+      var upgrade = "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n" + announced;
       socket.getOutputStream().write(ascii("GET /link HTTP/1.1\r\nHost: x\r\n" + upgrade + "\r\n"));
       var head = new StringBuilder();
       while (head.indexOf("\r\n\r\n") < 0) {
@@ -198,6 +214,9 @@ class ThreadlessGatesTest {
       } while (frame.get(0) == ALIVE);
       if (frame.get(0) == ELSEWHERE) {
         return HANDED_BACK;
+      }
+      if (frame.get(0) == COUNTED_ANSWER) {
+        return "%d stored, %d spooled".formatted(frame.getInt(5), frame.getInt(9));
       }
       var fields = new byte[frame.getShort(7)];
       frame.get(14, fields);

@@ -15,6 +15,7 @@ import dev.queencell.broker.message.PopAnswer.Chosen;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -31,6 +32,26 @@ class PopAnswerTest {
   private static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
   private static final UUID PARTITION = UUID.fromString("fedcba98-7654-3210-0123-456789abcdef");
   private static final UUID ID = UUID.fromString("0189ffff-0000-7000-8000-00000000000a");
+
+  @Test
+  void eachMessageCountsFromItsFirstByteOn() {
+    int messages = 40;
+    var frames = new Frames.Writer(64);
+    for (int i = 0; i < messages; i++) {
+      frames.add(ID, null, null, null, Slice.utf8("1"), 0);
+    }
+    var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0);
+    var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
+    var answer = PopAnswer.write(result, "q", "g", Chosen.NOTHING, PayloadCipher.NONE);
+    var text = new String(answer.toBytes(), StandardCharsets.US_ASCII);
+    int at = 0;
+    for (int i = 0; i < messages; i++) {
+      at = text.indexOf("{\"id\":", at + 1);
+      assertEquals(i, answer.marked().within(at));
+      assertEquals(i + 1, answer.marked().within(at + 1));
+    }
+    assertEquals(messages, answer.marked().within(answer.size()));
+  }
 
   @Test
   void anAnswerHasTheKeysOfQueenMq() {
