@@ -1,6 +1,5 @@
 <configuration>
-  <turboFilter class="dev.queencell.http.process.RepeatedMessages"/>
-  <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+  <appender name="out" class="dev.queencell.http.process.RepeatedMessages">
     <encoder>
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS} %-5level %logger{0} %msg%n</pattern>
     </encoder>

@@ -1,29 +1,28 @@
 package dev.queencell.http.process;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.turbo.TurboFilter;
-import ch.qos.logback.core.spi.FilterReply;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.core.ConsoleAppender;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.slf4j.Marker;
 
 /**
  * Makes complaints that repeat rarer in the log: the same text of the same logger, whatever its
  * values, comes after one second, two, four and so on, at last every ten minutes, and says how many
- * like it were left out. After ten quiet minutes it is new again. Named in each service's {@code
- * logback.xml}. Thread-safe.
+ * like it were left out. After ten quiet minutes it is new again. The appender in each service's
+ * {@code logback.xml}: a turbo filter would be asked in each of Jetty's many {@code isDebugEnabled}
+ * calls. Thread-safe.
  */
-public final class RepeatedMessages extends TurboFilter {
+public final class RepeatedMessages extends ConsoleAppender<ILoggingEvent> {
   private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
   /** Texts that are made up of values are many; they are forgotten together. */
   private static final int TEXTS_MAX = 1_000;
-
-  private static final String LEFT_OUT = " more like it were left out)";
 
   private final LongSupplier nanoTime;
 
@@ -44,21 +43,26 @@ public final class RepeatedMessages extends TurboFilter {
   }
 
   @Override
-  public FilterReply decide(
-      Marker marker, Logger logger, Level level, String format, Object[] values, Throwable cause) {
-    if (format == null
-        || !level.isGreaterOrEqual(Level.WARN)
-        || !level.isGreaterOrEqual(logger.getEffectiveLevel())
-        || format.endsWith(LEFT_OUT)) {
-      return FilterReply.NEUTRAL;
+  protected void append(ILoggingEvent event) {
+    boolean isComplaint = event.getLevel().isGreaterOrEqual(Level.WARN);
+    long leftOut = isComplaint ? leftOut(new Text(event.getLoggerName(), event.getMessage())) : 0;
+    if (leftOut >= 0) {
+      super.append(leftOut == 0 ? event : withLeftOut(event, leftOut));
     }
-    long leftOut = leftOut(new Text(logger.getName(), format));
-    if (leftOut <= 0) {
-      return leftOut == 0 ? FilterReply.NEUTRAL : FilterReply.DENY;
+  }
+
+  private static ILoggingEvent withLeftOut(ILoggingEvent event, long leftOut) {
+    var longer = new LoggingEvent();
+    longer.setInstant(event.getInstant());
+    longer.setLevel(event.getLevel());
+    longer.setLoggerName(event.getLoggerName());
+    longer.setMDCPropertyMap(Map.of());
+    longer.setMessage(
+        "%s (%d more like it were left out)".formatted(event.getFormattedMessage(), leftOut));
+    if (event.getThrowableProxy() instanceof ThrowableProxy cause) {
+      longer.setThrowableProxy(cause);
     }
-    var text = format + " (" + leftOut + LEFT_OUT;
-    logger.log(marker, Logger.FQCN, Level.toLocationAwareLoggerInteger(level), text, values, cause);
-    return FilterReply.DENY;
+    return longer;
   }
 
   /** How many were left out since the last one that was shown; below 0: this one is too. */

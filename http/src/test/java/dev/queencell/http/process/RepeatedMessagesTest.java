@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.encoder.EchoEncoder;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,13 +18,22 @@ class RepeatedMessagesTest {
 
   private final AtomicLong nanoTime = new AtomicLong();
   private final LoggerContext context = new LoggerContext();
-  private final ListAppender<ILoggingEvent> shown = new ListAppender<>();
+  private final List<ILoggingEvent> shown = new ArrayList<>();
 
   RepeatedMessagesTest() {
-    context.addTurboFilter(new RepeatedMessages(nanoTime::get));
-    shown.setContext(context);
-    shown.start();
-    context.getLogger("a").addAppender(shown);
+    var appender = new RepeatedMessages(nanoTime::get);
+    appender.setEncoder(
+        new EchoEncoder<>() {
+          @Override
+          public byte[] encode(ILoggingEvent event) {
+            shown.add(event);
+            return new byte[0];
+          }
+        });
+    context.setMDCAdapter(new LogbackMDCAdapter());
+    appender.setContext(context);
+    appender.start();
+    context.getLogger("a").addAppender(appender);
   }
 
   private void complainFor(int seconds) {
@@ -35,7 +46,7 @@ class RepeatedMessagesTest {
   @Test
   void aComplaintThatRepeatsBecomesRarerAndTellsWhatWasLeftOut() {
     complainFor(30);
-    var texts = shown.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    var texts = shown.stream().map(ILoggingEvent::getFormattedMessage).toList();
     assertEquals(
         List.of(
             "no database: 0",
@@ -45,7 +56,7 @@ class RepeatedMessagesTest {
             "no database: 60 (31 more like it were left out)"),
         texts);
     complainFor(24 * 3600);
-    assertTrue(shown.list.size() < 200, "lines of a day: " + shown.list.size());
+    assertTrue(shown.size() < 200, "lines of a day: " + shown.size());
   }
 
   @Test
@@ -56,7 +67,7 @@ class RepeatedMessagesTest {
     for (int i = 0; i < 3; i++) {
       context.getLogger("a").info("news");
     }
-    assertEquals(6, shown.list.size());
+    assertEquals(6, shown.size());
   }
 
   @Test
@@ -65,7 +76,7 @@ class RepeatedMessagesTest {
       context.getLogger("a").error("{} failed", "x", new IllegalStateException("why"));
       nanoTime.addAndGet(SECOND / 4);
     }
-    var last = shown.list.getLast();
+    var last = shown.getLast();
     assertEquals("x failed (3 more like it were left out)", last.getFormattedMessage());
     assertEquals("why", last.getThrowableProxy().getMessage());
   }
