@@ -242,7 +242,6 @@ class LinkTest {
     assertArrayEquals(large, crowded.outcome.get());
     int excess = crowded.pieces.stream().mapToInt(LinkEnd::excessBytes).sum();
     assertTrue(excess > 0 && excess <= LinkClient.ROOM_BYTES, "bytes: " + excess);
-
     selector.addUnwritten(-LinkClient.ROOM_BYTES);
     var free = call("GET", "/large", "", "");
     assertArrayEquals(large, free.outcome.get());
@@ -292,6 +291,7 @@ class LinkTest {
       assertEquals("", pop.text());
       assertTrue(broken.overHttp.contains("GET /pop HTTP/1.1"), broken.overHttp::toString);
       assertFalse(broken.overHttp.contains("POST /push HTTP/1.1"), broken.overHttp::toString);
+      assertFalse(broken.kinds.contains(LinkEnd.Kind.ROOM), "its upgrade has not offered that");
     }
   }
 
