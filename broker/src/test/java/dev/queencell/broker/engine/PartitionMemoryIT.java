@@ -7,11 +7,13 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Json;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -134,7 +136,23 @@ class PartitionMemoryIT {
     }
   }
 
+  /** The clock keeps a finished call, with its request and answer, until its next check. */
+  private static void awaitFinishedCallsForgotten() {
+    // The first check is over only when the second one runs.
+    for (int i = 0; i < 2; i++) {
+      var checked = new AtomicBoolean();
+      Clock.system()
+          .poll(
+              _ -> {
+                checked.set(true);
+                return true;
+              });
+      Await.until("the clock has checked its deadlines", checked::get);
+    }
+  }
+
   static long usedAfterCollection() {
+    awaitFinishedCallsForgotten();
     var memory = ManagementFactory.getMemoryMXBean();
     // The serial collector leaves some of what is dead where it lies, except every fourth time.
     for (int i = 0; i < 4; i++) {
