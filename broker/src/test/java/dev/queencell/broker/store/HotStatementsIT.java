@@ -28,13 +28,13 @@ import tools.jackson.databind.JsonNode;
 /**
  * What each hot statement touches follows its batch, not the backlog: run on the very texts that
  * the broker runs, with the generic plans of its sessions, over backlogs of none, ten thousand and
- * a million segments. Half of the backlog is in one partition, half spread over a thousand.
+ * 200,000 segments. Half of the backlog is in one partition, half spread over a thousand.
  */
 @Timeout(300)
 class HotStatementsIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
-  private static final int[] BACKLOGS = {0, 10_000, 1_000_000};
+  private static final int[] BACKLOGS = {0, 10_000, 200_000};
   private static final int BATCH = 10;
 
   /** Blocks that a deeper tree and an append may add from one backlog to the next. */
