@@ -42,6 +42,9 @@ class MigrationsIT {
   @RegisterExtension static final TestDatabase FILLED = TestDatabase.empty();
   @RegisterExtension static final TestDatabase OLD = TestDatabase.empty();
 
+  /** Stays without rows, and is migrated one version further for each test. */
+  @RegisterExtension static final TestDatabase STEPWISE = TestDatabase.empty();
+
   private static EngineFixture cell;
 
   /** Delivered under a lease that lives, and not yet acknowledged. */
@@ -87,7 +90,7 @@ class MigrationsIT {
 
   private static Flyway migrations(String target) {
     return Flyway.configure(Database.class.getClassLoader())
-        .dataSource(OLD.jdbcUrl(), OLD.user(), OLD.password())
+        .dataSource(STEPWISE.jdbcUrl(), STEPWISE.user(), STEPWISE.password())
         .schemas("queen")
         .defaultSchema("queen")
         .locations("classpath:db/queen")
@@ -95,7 +98,7 @@ class MigrationsIT {
         .load();
   }
 
-  /** Every version but the newest. */
+  /** Every version but the newest, the oldest first. */
   static Stream<String> earlierVersions() {
     var all =
         Arrays.stream(migrations("latest").info().all())
@@ -107,8 +110,8 @@ class MigrationsIT {
   @ParameterizedTest
   @MethodSource("earlierVersions")
   void whatAnEarlierVersionStoredIsAsItWas(String version) throws Exception {
-    OLD.reset();
     migrations(version).migrate();
+    OLD.resetTo(STEPWISE);
     copyRows();
     try (var now = new EngineFixture(OLD, 1)) {
       // The neighbour goes on where it was, and is checked at the end.

@@ -104,6 +104,12 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
     shared.cloneAs(database, schemaName, schema);
   }
 
+  /** Replaces the database by a copy of another one, in which no session may be open. */
+  public void resetTo(TestDatabase original) {
+    shared.drop(database());
+    shared.copy(original.database(), database);
+  }
+
   public String host() {
     return started().server.host();
   }
@@ -170,8 +176,12 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
 
     String cloneAs(String name, String schemaName, Schema schema) {
       var template = templates.computeIfAbsent(schemaName, key -> createTemplate(key, schema));
-      execute("CREATE DATABASE %s TEMPLATE %s".formatted(name, template));
+      copy(template, name);
       return name;
+    }
+
+    void copy(String original, String name) {
+      execute("CREATE DATABASE %s TEMPLATE %s".formatted(name, original));
     }
 
     void drop(String name) {
