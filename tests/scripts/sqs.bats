@@ -6,6 +6,7 @@
 
 load kit
 load cells
+load quick-java
 
 TASKS=${QUEENCELL_SQS_TASKS:-1000}
 
@@ -18,7 +19,7 @@ setup_file() {
   # No client may find an account, an endpoint or a metadata service of AWS.
   unset "${!AWS_@}"
   export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
-  export PYTHONDONTWRITEBYTECODE=1 PATH=$CLIENTS/cli/bin:$PATH
+  export PATH=$CLIENTS/cli/bin:$PATH
   install_python celery boto3==1.45.8 'celery[sqs]==5.7.0'
   QUEENCELL_AOT=0 kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1
   ADDRESS=127.0.0.1:$(setting QUEENCELL_PORT_PROXY)
