@@ -19,7 +19,7 @@ from queen import Queen
 
 CONSUMERS = 3
 PARTITIONS = ("a", "b")
-PAUSE_S = 0.05
+PAUSE_S = 0.2
 LEASE_S = 15
 REST_S_MAX = 90
 
