@@ -43,7 +43,9 @@
     <!-- The profile tests puts Error Prone here. -->
     <javac.checks>-proc:none</javac.checks>
     <!-- Tests and javac end before the optimising compiler has paid for itself. -->
-    <test.jvmFlags>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=${test.tmpdir}"</test.jvmFlags>
+    <test.jvmFlags>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=${test.tmpdir}" ${test.hostFlags}</test.jvmFlags>
+    <!-- tests/maven.sh names flags that only a JVM on Linux knows. -->
+    <test.hostFlags/>
     <!-- tests/all.sh names a folder in memory. -->
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <!-- The processor of the PostgreSQL that goes into cell.jar; the profile arm64 changes it. -->

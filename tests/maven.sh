@@ -1,11 +1,14 @@
 # shellcheck shell=bash
 # The jobs that run Maven, for all.sh and quick.sh. Sourced after jobs.sh.
 
+# Huge pages save compiler and tests about a tenth of their CPU time. A JVM goes without where Linux has none.
+HUGE_PAGES='-XX:+UseTransparentHugePages -Xlog:pagesize=off'
+
 # use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
 use_jdk() {
   # shellcheck source=/dev/null # checked on its own
   JAVA_HOME=$(source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
-  export JAVA_HOME
+  export JAVA_HOME MAVEN_OPTS="$HUGE_PAGES ${MAVEN_OPTS:-}"
 }
 
 # start_build_job PHASE: the one test makes Maven fetch its test runner before several jobs ask for it at once.
@@ -19,7 +22,7 @@ start_build_job() {
 start_java_job() {
   start_job "$1" mvn -B -pl "$2" -am compile surefire:test -Dtest="$3" -Dsurefire.failIfNoSpecifiedTests=false \
     -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip \
-    -Dtest.tmpdir="$TMPDIR" -DtempDir="surefire-$1" -Djqwik.database="$TMPDIR/jqwik-$1"
+    -Dtest.hostFlags="$HUGE_PAGES" -Dtest.tmpdir="$TMPDIR" -DtempDir="surefire-$1" -Djqwik.database="$TMPDIR/jqwik-$1"
 }
 
 # modules_but MODULE…: the folders of all other modules.
