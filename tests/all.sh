@@ -33,6 +33,7 @@ if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs npx bats shellcheck sh
 use_jdk
 
 printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
+remove_unchecked_classes
 start_build_job package
 if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
 finish_jobs

@@ -11,9 +11,20 @@ use_jdk() {
   export JAVA_HOME MAVEN_OPTS="$HUGE_PAGES ${MAVEN_OPTS:-}"
 }
 
-# start_build_job PHASE: the one test makes Maven fetch its test runner before several jobs ask for it at once.
+# quick.sh compiles without Error Prone, and leaves this file. Maven would take those classes for up to date.
+UNCHECKED_CLASSES=target/unchecked-classes
+
+# remove_unchecked_classes: the next build then runs Error Prone on every module.
+remove_unchecked_classes() {
+  local module
+  if [[ ! -e $UNCHECKED_CLASSES ]]; then return 0; fi
+  for module in $(modules_but ''); do rm -rf -- "$module"/target/{classes,test-classes}; done
+  rm -- "$UNCHECKED_CLASSES"
+}
+
+# start_build_job PHASE [OPTION…]: the one test makes Maven fetch its test runner before several jobs ask for it at once.
 start_build_job() {
-  start_job build mvn -B --fail-at-end -T2 "$1" -Dmaven.compiler.fork=false -Dtest=AwaitTest \
+  start_job build mvn -B --fail-at-end -T2 "$@" -Dmaven.compiler.fork=false -Dtest=AwaitTest \
     -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
 }
 
