@@ -8,8 +8,12 @@ source tests/jobs.sh
 source tests/maven.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
-SLOW_MODULES=(tests/end-to-end broker proxy loader)
+SLOW_MODULES=(broker tests/end-to-end proxy loader)
 declare -A JOBS_OF_MODULE=([broker]=2)
+
+# A service writes its class archive when it stops, so a short file with a whole cell starts before all other jobs.
+LEAVES_ARCHIVES=tests/scripts/queue.bats
+WAITS_LONGEST=tests/scripts/sqs.bats
 
 # This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
 ALONE='CellCrashIT#aRestart*'
@@ -37,11 +41,17 @@ remove_unchecked_classes
 start_build_job package
 if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
 finish_jobs
+# Makes the JDK of the scripts' tests, whose jars and class archives the Java tests use too.
+(ROOT=$PWD && source tests/scripts/quick-java.bash)
 
 start_java_job alone tests/end-to-end "$ALONE"
 await_jobs
+start_script_jobs "$LEAVES_ARCHIVES"
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
-start_script_jobs "${SLOW_SCRIPT_TESTS[@]}"
+start_script_jobs "$WAITS_LONGEST"
+for file in "${SLOW_SCRIPT_TESTS[@]}"; do
+  if [[ $file != @("$LEAVES_ARCHIVES"|"$WAITS_LONGEST") ]]; then start_script_jobs "$file"; fi
+done
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
 start_job lint tests/lint.sh
 start_job languages tests/lint/languages.sh

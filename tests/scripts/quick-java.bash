@@ -1,10 +1,12 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2154
 # Loading this file points JAVA_HOME at a JDK whose bin/java is quick-java.sh, which halves the processor time of
-# a JVM's start. All files of a test run share that JDK. package.bats runs the JVMs as users do.
+# a JVM's start. All files of a test run share that JDK, and the Java tests its jars and archives (ServiceJars.java).
+# package.bats runs the JVMs as users do.
 
 make_quick_jdk() {
   local draft real module
-  real=$(kit_shell 'find_jdk && printf %s "$QUEENCELL_JDK"')
+  # shellcheck source=/dev/null # checked on its own
+  real=$(source "$ROOT/tools/lib/say.sh" && source "$ROOT/tools/lib/jdk.sh" && find_jdk && printf %s "$QUEENCELL_JDK")
   draft=$(mktemp -d "$1.XXXXXX")
   mkdir -- "$draft"/{bin,jars}
   mkdir -m 1777 -- "$draft/archives"

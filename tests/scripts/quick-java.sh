@@ -17,7 +17,8 @@ if [[ $* != *-XX:AOTCache* && " $* " =~ \ -(jar|cp)\ (.*/([a-z-]+\.jar))\ (([a-z
     elif [[ -s $archive.jsa ]]; then
       flags+=("-XX:SharedArchiveFile=$archive.jsa")
     fi
-    flags+=('-Xlog:cds*=off,aot*=off')
+    # At its own address an archive is mapped without being rewritten.
+    flags+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 '-Xlog:cds*=off,aot*=off')
   fi
 fi
 exec "$jdk/real/bin/java" "${flags[@]}" "$@"

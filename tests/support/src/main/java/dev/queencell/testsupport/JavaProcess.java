@@ -34,6 +34,9 @@ public final class JavaProcess implements AutoCloseable {
   private static final Duration START_DEADLINE = Duration.ofMinutes(3);
   private static final Duration KILL_DEADLINE = Duration.ofSeconds(20);
 
+  /** A jar grants it in its manifest. */
+  private static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
+
   private final Process process;
   private final OutputLines output;
 
@@ -49,9 +52,14 @@ public final class JavaProcess implements AutoCloseable {
     var _ = process.onExit().thenRun(guard::dismiss);
   }
 
-  /** A program given by its main class, on this JVM's own class path. */
+  /**
+   * A program given by its main class, on this JVM's own class path. Under {@code tests/all.sh} a
+   * service runs from its built jar instead, see {@link ServiceJars}.
+   */
   public static Launch ofClass(String mainClass) {
-    return new Launch(List.of("-cp", classPath(), mainClass));
+    return new Launch(
+        ServiceJars.arguments(mainClass)
+            .orElseGet(() -> List.of(NATIVE_ACCESS, "-cp", classPath(), mainClass)));
   }
 
   /** Also that of a launcher that loads the tests by a loader of its own. */
@@ -82,7 +90,6 @@ public final class JavaProcess implements AutoCloseable {
     private Launch(List<String> program) {
       this.program = program;
       jvmFlag("-XX:+UseSerialGC").jvmFlag("-XX:TieredStopAtLevel=1").jvmFlag("-Xmx256m");
-      jvmFlag("-Xshare:auto").jvmFlag("--enable-native-access=ALL-UNNAMED");
     }
 
     /** Adds a flag for the JVM; a later one wins over an earlier one. */

@@ -1,0 +1,64 @@
+package dev.queencell.testsupport;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The services' built jars in a run of {@code tests/all.sh}, with the class archives that the
+ * scripts' tests have left for them (see {@code tests/scripts/quick-java.sh}). An archive halves
+ * the CPU time of a service's start. Java tests only read archives: writing one delays a JVM's
+ * exit, and most JVMs here are killed.
+ */
+final class ServiceJars {
+  private static final Map<String, String> JAR_OF_MAIN_CLASS =
+      Map.of(
+          "dev.queencell.broker.BrokerMain", "broker.jar",
+          "dev.queencell.proxy.ProxyMain", "proxy.jar",
+          "dev.queencell.state.StateMain", "state-db.jar");
+
+  private static final List<String> FLAGS =
+      List.of(
+          // A cell's services run with these headers, and an archive fits only one kind.
+          "-XX:+UseCompactObjectHeaders",
+          // At its own address an archive is mapped without being rewritten.
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:ArchiveRelocationMode=0",
+          "-XX:+UseTransparentHugePages",
+          "-Xlog:cds*=off,aot*=off,pagesize=off");
+
+  private ServiceJars() {}
+
+  /** The JVM's arguments that run a main class; empty for other programs and other test runs. */
+  static Optional<List<String>> arguments(String mainClass) {
+    var run = System.getenv("TEST_RUN_FOLDER");
+    var name = JAR_OF_MAIN_CLASS.get(mainClass);
+    if (run == null || name == null) {
+      return Optional.empty();
+    }
+    var jar = Path.of(run, "jdk", "jars", name);
+    if (!Files.isReadable(jar)) {
+      return Optional.empty();
+    }
+    var arguments = new ArrayList<>(FLAGS);
+    archive(Path.of(run, "jdk", "archives"), name)
+        .ifPresent(archive -> arguments.add("-XX:SharedArchiveFile=" + archive));
+    arguments.addAll(List.of("-jar", jar.toString()));
+    return Optional.of(arguments);
+  }
+
+  /** An archive's name begins with the number of the user who wrote it. */
+  private static Optional<Path> archive(Path folder, String jarName) {
+    try (var archives = Files.newDirectoryStream(folder, "*-" + jarName + "-.jsa")) {
+      var found = archives.iterator();
+      return found.hasNext() ? Optional.of(found.next()) : Optional.empty();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
