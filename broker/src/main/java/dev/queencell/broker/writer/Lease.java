@@ -85,6 +85,15 @@ final class Lease {
     return Arrays.stream(offsets).filter(offset -> offset > committed).toArray();
   }
 
+  /** How many leased messages lie above {@code from}, up to and with {@code to}. */
+  int countBetween(long from, long to) {
+    int between = 0;
+    for (int i = 0; i < count; i++) {
+      between += offsets[i] > from && offsets[i] <= to ? 1 : 0;
+    }
+    return between;
+  }
+
   /** The leased offsets of each of these keys, in order; the completed ones too. */
   Map<TransactionKey, List<Long>> offsetsOf(Set<TransactionKey> wanted) {
     var found = new HashMap<TransactionKey, List<Long>>();

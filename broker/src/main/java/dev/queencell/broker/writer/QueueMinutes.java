@@ -81,6 +81,12 @@ final class QueueMinutes {
     queue.meters.acksFailed.add(failed);
   }
 
+  /** Counts messages that the acknowledgement of a later message has completed. */
+  void completedUnnamed(Queue queue, long messages) {
+    add(queue, QueueCount.ACK_SUCCESS, messages);
+    queue.meters.acksSucceeded.add(messages);
+  }
+
   void deadLettered(Queue queue) {
     add(queue, QueueCount.DEAD_LETTERS, 1);
     queue.meters.deadLetters.increment();

@@ -216,6 +216,7 @@ final class SpanAcks implements Acks {
     if (conflated > 0) {
       writer.history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
     }
+    countUnnamed(writer);
     boolean changed =
         decision.committed() != cursor.committed || decision.retries() != cursor.retries;
     cursor.committed = decision.committed();
@@ -246,6 +247,19 @@ final class SpanAcks implements Acks {
       }
     }
     return outcomes;
+  }
+
+  /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
+  private void countUnnamed(Writer writer) {
+    long unnamed =
+        cursor.lease == null ? 0 : cursor.lease.countBetween(cursor.committed, decision.committed());
+    for (long offset : offsets) {
+      unnamed -= offset > cursor.committed && offset <= decision.committed() ? 1 : 0;
+    }
+    if (unnamed > 0) {
+      writer.history.completedUnnamed(cursor.partition.queue, unnamed);
+      writer.delivery.counters.ackMessages.add(unnamed);
+    }
   }
 
   /** Positions below the message of a conflating lease that are completed with it; or -1. */

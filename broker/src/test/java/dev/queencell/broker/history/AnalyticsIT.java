@@ -58,14 +58,14 @@ class AnalyticsIT {
   }
 
   /**
-   * Two requests with three messages, two of them taken and completed, one refused, one empty pop.
+   * Two requests with three messages, two of them taken and completed by the acknowledgement of the second, one refused acknowledgement, one empty pop.
    */
   private static void work(WireClient who) {
     int first = MESSAGES.getAndAdd(3);
     who.push("n.t.q", "p", "m" + first, "m" + (first + 1));
     who.push("n.t.q", "r", "m" + (first + 2));
     var got = who.popPath("/api/v1/pop/queue/n.t.q/partition/p?batch=2");
-    who.ackBatch(got, "completed", "completed");
+    who.ackBatch(got.subList(1, 2), "completed");
     who.ack("never", got.getFirst().partitionId(), "", "completed");
     who.popPath("/api/v1/pop/queue/n.t.q/partition/none");
   }
