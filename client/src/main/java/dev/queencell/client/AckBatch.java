@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import java.util.List;
+
 /**
  * The body of one batch of acks, written straight into bytes. Reusable after {@link #clear()}; not
  * thread-safe.
@@ -44,6 +46,39 @@ public final class AckBatch extends Batch {
     writeItem(json, message, status, error);
     json.raw('}');
     return this;
+  }
+
+  /**
+   * Completes messages of one pop, in the pop's order. In a {@code span} queue an ack also
+   * completes the earlier messages of its partition, so only the last one there gets an item: the
+   * batch may have fewer items than messages.
+   */
+  public AckBatch complete(List<PoppedMessage> messages) {
+    for (int from = 0, to; from < messages.size(); from = to) {
+      var first = messages.get(from);
+      to = from + 1;
+      while (to < messages.size() && messages.get(to).samePartition(first)) {
+        to++;
+      }
+      var run = messages.subList(from, to);
+      if (first.delivery() == DeliveryMode.SPAN && endsWithUniqueId(run)) {
+        add(run.getLast(), AckStatus.COMPLETED);
+      } else {
+        run.forEach(message -> add(message, AckStatus.COMPLETED));
+      }
+    }
+    return this;
+  }
+
+  /** The broker takes an ack for the first message that has its transaction id. */
+  private static boolean endsWithUniqueId(List<PoppedMessage> run) {
+    var last = run.getLast();
+    for (int i = run.size() - 2; i >= 0; i--) {
+      if (run.get(i).hasSame(PoppedMessage.TRANSACTION_ID, last)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -341,9 +342,8 @@ public final class Consumption implements AutoCloseable {
   private List<Dispatcher.Job> wholePop(PopResult popped) {
     Supplier<Dispatcher.Pop> work =
         () -> {
-          var batch = new AckBatch(group);
-          var delivery =
-              new Delivery(popped.messages(), handler, this::report, each -> each.addTo(batch));
+          var verdicts = new ArrayList<Delivery.Verdict>(popped.size());
+          var delivery = new Delivery(popped.messages(), handler, this::report, verdicts::add);
           try (var lease = renew(popped)) {
             if (oneByOne) {
               delivery.oneByOne(endOfWork(lease));
@@ -351,13 +351,28 @@ public final class Consumption implements AutoCloseable {
               delivery.together(endOfWork(lease));
             }
           }
-          var next = popWith(batch);
-          if (next == null && !popped.leaseId().isEmpty()) {
-            acks.send(batch, false);
-          }
-          return next;
+          return popped.leaseId().isEmpty() ? null : settle(popped, verdicts);
         };
     return List.of(new Dispatcher.Job(work));
+  }
+
+  /**
+   * Acks a whole pop; returns the pop that carries the acks, or null when they have been sent. Acks
+   * that go alone name every message, because earlier servers count only those as processed.
+   */
+  private Dispatcher.Pop settle(PopResult popped, List<Delivery.Verdict> verdicts) {
+    boolean allCompleted = verdicts.stream().allMatch(each -> each.status() == AckStatus.COMPLETED);
+    var next = allCompleted ? popWith(new AckBatch(group).complete(popped.messages())) : null;
+    if (next != null) {
+      return next;
+    }
+    var batch = new AckBatch(group);
+    verdicts.forEach(each -> each.addTo(batch));
+    next = popWith(batch);
+    if (next == null) {
+      acks.send(batch, false);
+    }
+    return next;
   }
 
   /** A job for each independent part of a pop; the lease is renewed until the last ack. */

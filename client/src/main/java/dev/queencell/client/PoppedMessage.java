@@ -137,13 +137,18 @@ public final class PoppedMessage {
 
   /** Whether it lies in the same partition as the other one, by id. */
   public boolean samePartition(PoppedMessage other) {
+    return hasSame(PARTITION_ID, other);
+  }
+
+  /** Whether a field is written as in the other message. */
+  boolean hasSame(int field, PoppedMessage other) {
     return Arrays.equals(
         rows.bytes,
-        rows.start(row, PARTITION_ID),
-        rows.end(row, PARTITION_ID),
+        rows.start(row, field),
+        rows.end(row, field),
         other.rows.bytes,
-        other.rows.start(other.row, PARTITION_ID),
-        other.rows.end(other.row, PARTITION_ID));
+        other.rows.start(other.row, field),
+        other.rows.end(other.row, field));
   }
 
   /** Writes a field's JSON as it came, quotes and escapes included; {@code ""} when absent. */

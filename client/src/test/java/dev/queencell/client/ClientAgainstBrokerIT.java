@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.examples.HelloQueue;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -160,6 +162,29 @@ class ClientAgainstBrokerIT {
               QueenStatusException.class, transport.client(Caller.withTenant("nobody"))::queues);
       assertEquals(400, refusal.status());
       assertTrue(refusal.getMessage().contains("x-queen-tenant"), refusal.getMessage());
+    }
+  }
+
+  @Test
+  void ofACompletedSpanOnlyTheLastMessageIsNamedUnlessItsIdRepeats() {
+    try (var way = new CountingRelay(url);
+        var transport = new QueenTransport(way.url())) {
+      var queen = transport.client(Caller.withTenant(UUID.randomUUID().toString()));
+      queen.configure("spans", QueueOptions.UNCHANGED.dedupWindowSeconds(0));
+      var batch = new PushBatch();
+      for (int i = 0; i < 150; i++) {
+        batch.add(NewMessage.of("spans", "unique").partition("p" + i % 2));
+      }
+      for (var id : List.of("a", "b", "a")) {
+        queen.send(NewMessage.of("spans", "repeated").partition("same").transactionId(id));
+      }
+      queen.push(batch);
+      try (var _ = queen.consume(Consumption.Settings.of("spans", "g"), _ -> {})) {
+        Await.until(
+            "all are completed",
+            () -> way.count("POST /api/v1/pop/") == 3 && queen.depth("spans", "g").pending() == 0);
+      }
+      assertEquals(2 + 3, way.count("\"completed\""));
     }
   }
 }

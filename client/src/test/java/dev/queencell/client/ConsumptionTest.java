@@ -63,7 +63,7 @@ class ConsumptionTest {
       never.countDown();
       var ack = server.seen().stream().filter(r -> r.target().endsWith("/ack/batch")).toList();
       assertEquals(1, ack.size());
-      assertEquals(4, ack.getFirst().body().split("\"completed\"", -1).length);
+      assertEquals(3, ack.getFirst().body().split("\"completed\"", -1).length, "two partitions");
       assertTrue(ack.getFirst().body().contains("\"consumerGroup\":\"g\""));
     }
   }

@@ -13,6 +13,7 @@ import dev.queencell.loader.account.Place;
 import dev.queencell.loader.fault.Judge;
 import dev.queencell.loader.measure.Counter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
@@ -83,8 +84,11 @@ public final class Consumer extends PollingWorker {
   private void ackFirst(PopResult popped, List<Place> places) {
     var kept = idle.poll();
     var acks = kept == null ? new AckBatch(member.group()) : kept.clear();
-    for (int i = 0; i < places.size(); i++) {
-      acks.add(popped.message(i), AckStatus.COMPLETED);
+    var done = popped.messages().subList(0, places.size());
+    if (acksWithPop) {
+      acks.complete(done);
+    } else {
+      done.forEach(message -> acks.add(message, AckStatus.COMPLETED));
     }
     int popSize = popped.size();
     free.acquireUninterruptibly();
@@ -97,9 +101,17 @@ public final class Consumer extends PollingWorker {
 
   private void request(AckBatch acks, List<Place> places, int popSize) {
     try {
-      for (var refused : sendWithRetries(acks, popSize).refused()) {
+      var result = sendWithRetries(acks, popSize);
+      int withoutItem = places.size() - acks.size();
+      for (var refused : result.refused()) {
         bench.meter.error("ack", expired(refused) ? "lease_expired" : "refused");
         places.set(refused.index(), null);
+      }
+      if (withoutItem > 0 && result.allSucceeded()) {
+        bench.meter.count(Counter.ACKED, withoutItem, popSentNanos);
+      } else if (withoutItem > 0) {
+        // An item stands for several messages, and a pop's partitions share one lease.
+        Collections.fill(places, null);
       }
       completed(places);
     } catch (QueenException e) {

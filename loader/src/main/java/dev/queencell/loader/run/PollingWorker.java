@@ -34,6 +34,9 @@ public abstract class PollingWorker {
   protected final Member member;
   protected final TenantAccount account;
 
+  /** Whether the worker acks as the library's consume loop does. */
+  protected final boolean acksWithPop;
+
   /** The stamp of the last message that was {@link #read}. */
   protected final Stamp stamp = new Stamp();
 
@@ -45,7 +48,6 @@ public abstract class PollingWorker {
   private final PopRequest[] pops;
   private final int popBatch;
   private final int emptySleepMs;
-  private final boolean acksWithPop;
   private volatile Thread thread;
   private int turn;
   private boolean parked;
