@@ -8,6 +8,7 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,6 +25,7 @@ class StandbyRepeatTest {
           POST   | configure          | {"queue":"q"} | 1
           POST   | ack  | {"transactionId":"t","partitionId":"p","status":"failed"}               | 1
           POST   | ack  | {"transactionId":"t","partitionId":"p","status":"failed","leaseId":"l"} | 2
+          POST   | pop/queue/q | {"acknowledgments":[{"transactionId":"t","partitionId":"p","leaseId":"l"}]} | 2
           POST   | lease/l/extend     | {}            | 2
           """)
   void aRequestInDoubtIsSentAgainOnlyWhereTheProxyWouldSendItAgain(
@@ -38,6 +40,18 @@ class StandbyRepeatTest {
       assertEquals(expected, tries.get());
       assertEquals(expected == 1 ? 503 : 200, answer.status());
       assertEquals(expected == 1 ? "unknown" : null, answer.header("x-queen-done"));
+    }
+  }
+
+  @Test
+  void acknowledgementsInAWaitingPopThatNoOwnerAnswersAreNotConfirmed() {
+    var engine = new FixtureEngine();
+    engine.role = Role.STANDBY;
+    var body =
+        "{\"acknowledgments\":[{\"transactionId\":\"t\",\"partitionId\":\"p\",\"leaseId\":\"l\"}]}";
+    try (var standby = new ApiFixture(engine, false)) {
+      assertEquals(204, standby.get("/api/v1/pop/queue/q?wait=true&timeout=1").status());
+      assertEquals(503, standby.post("/api/v1/pop/queue/q?wait=true&timeout=1", body).status());
     }
   }
 

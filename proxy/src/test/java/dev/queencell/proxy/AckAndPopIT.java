@@ -314,6 +314,18 @@ class AckAndPopIT {
   }
 
   @Test
+  void aProxyThatStopsConfirmsNothingThatTheBrokerHasNotTold() throws IOException {
+    var acks = acks(firstOf("q", 1), "completed");
+    var stopping = bench.proxy(Map.of());
+    var request = new EdgeClient(stopping.port()).post(POP + ONE + WAIT).host(tenant.host());
+    try (var waiting = request.key(tenant.key()).body(acks).open()) {
+      awaitPending("q", 0);
+      stopping.close();
+      EdgeFixture.assertRefused(503, "in_doubt", answerOn(waiting));
+    }
+  }
+
+  @Test
   void withoutAWaitingPlaceOnlyThePopIsRefused() {
     var message = firstOf("q", 2);
     limit("{\"max_parked_pops\": 0}", "other?wait=true&timeout=1");

@@ -252,7 +252,9 @@ final class SpanAcks implements Acks {
   /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
   private void countUnnamed(Writer writer) {
     long unnamed =
-        cursor.lease == null ? 0 : cursor.lease.countBetween(cursor.committed, decision.committed());
+        cursor.lease == null
+            ? 0
+            : cursor.lease.countBetween(cursor.committed, decision.committed());
     for (long offset : offsets) {
       unnamed -= offset > cursor.committed && offset <= decision.committed() ? 1 : 0;
     }

@@ -58,7 +58,8 @@ class AnalyticsIT {
   }
 
   /**
-   * Two requests with three messages, two of them taken and completed by the acknowledgement of the second, one refused acknowledgement, one empty pop.
+   * Two requests with three messages, two of them taken and completed by the acknowledgement of the
+   * second, one refused acknowledgement, one empty pop.
    */
   private static void work(WireClient who) {
     int first = MESSAGES.getAndAdd(3);
