@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.ApiFixture.Answer;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.testsupport.Await;
 import java.util.List;
@@ -34,12 +35,16 @@ class HeldPushTest {
       var first = CompletableFuture.supplyAsync(() -> api.postAs(TENANT, "/api/v1/push", body));
       Await.until("the answer is held", () -> holds.heldNow() == 1);
 
-      var unslowed = api.postAs(TENANT, "/api/v1/push", body.replace("slowed", "slower"));
-      var neighbours = api.postAs(new UUID(2, 2), "/api/v1/push", body);
-      assertEquals(List.of(201, 201), List.of(unslowed.status(), neighbours.status()));
-      assertFalse(first.isDone());
-
-      holds.freeAll();
+      Answer neighbours;
+      try {
+        var unslowed = api.postAs(TENANT, "/api/v1/push", body.replace("slowed", "slower"));
+        neighbours = api.postAs(new UUID(2, 2), "/api/v1/push", body);
+        assertEquals(List.of(201, 201), List.of(unslowed.status(), neighbours.status()));
+        assertFalse(first.isDone());
+      } finally {
+        // The client's close waits for the held answer.
+        holds.freeAll();
+      }
       assertEquals(201, first.join().status());
       assertEquals(withoutIds(neighbours.body()), withoutIds(first.join().body()));
     }
