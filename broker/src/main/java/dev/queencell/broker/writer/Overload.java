@@ -27,6 +27,14 @@ final class Overload {
   /** A pop that takes a message which has been due for longer is late. */
   private static final long LATE_MICROS = 100_000;
 
+  /**
+   * The same for a pop that has room for more, and finds only a few messages in a partition. A
+   * backlog makes such pops larger and their messages cheaper, so it may well end by itself.
+   */
+  private static final long SMALL_POP_LATE_MICROS = 4_000_000;
+
+  private static final int FEW_MESSAGES = 32;
+
   /** Two periods of a control group's cap, so that a reading covers throttled time too. */
   private static final long REVIEW_NANOS = 200_000_000;
 
@@ -77,10 +85,14 @@ final class Overload {
   }
 
   /**
-   * Counts messages that a pop has taken, of which the first had been due for {@code lagMicros}.
+   * Counts the messages that a pop has taken from one partition.
+   *
+   * @param popIsFull the pop has no room for more
+   * @param lagMicros for how long the first message had been due
    */
-  void taken(Group group, int messages, long lagMicros, long nanoTime) {
-    boolean late = lagMicros > LATE_MICROS;
+  void taken(Group group, int messages, boolean popIsFull, long lagMicros, long nanoTime) {
+    boolean isSmall = !popIsFull && messages < FEW_MESSAGES;
+    boolean late = lagMicros > (isSmall ? SMALL_POP_LATE_MICROS : LATE_MICROS);
     var flow = watched.get(group.queue);
     if (flow == null && late && holdNanosMax > 0) {
       flow = watch(group.queue, nanoTime);

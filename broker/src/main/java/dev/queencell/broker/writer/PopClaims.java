@@ -269,7 +269,7 @@ final class PopClaims {
     long lagMicros = delivery.commit.createdAtMicros() - due;
     delivery.history.popped(cursor.partition.queue, count, lagMicros);
     cursor.group.behind = lagMicros > BEHIND_MICROS;
-    delivery.overload.taken(cursor.group, count, lagMicros, nanoTime);
+    delivery.overload.taken(cursor.group, count, wanted <= 0 || !hasRoom(), lagMicros, nanoTime);
     cursor.group.polls.served(nanoTime);
     delivery.commit.serves(cursor.group);
     return claimOf(cursor, count, runs);

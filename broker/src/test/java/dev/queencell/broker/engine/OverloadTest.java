@@ -5,8 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.BusyCell.Tenant;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.Simulation;
+import java.time.Duration;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who is slowed in a full cell, and what it then delivers. All time is simulated. */
@@ -114,6 +119,31 @@ class OverloadTest {
         assertTrue(tenant.delivered > before, cell.toString());
       }
       assertTrue(tenant.held > 0, cell.toString());
+    }
+  }
+
+  /** Each round brings a message for each of 50 partitions, and a pop of 5 partitions. */
+  @ParameterizedTest
+  @CsvSource({"1000, false", "5, true"})
+  void aBacklogThatMakesPopsLargerSlowsNobody(int popBatch, boolean slowed) {
+    var tenant = EngineFixture.TENANT;
+    var items =
+        IntStream.range(0, 50)
+            .mapToObj(i -> new PushItem("jobs", "p" + i, null, null, Slice.utf8("1")))
+            .toList();
+    var pop =
+        PopRequests.plain(
+            tenant, "jobs", null, null, null, "all", popBatch, 5, true, 0, 0, false, null);
+    try (var simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config)) {
+      simulation.gaugeCpu(() -> true);
+      boolean wasSlowed = false;
+      for (int round = 0; round < 30; round++) {
+        simulation.engine().push(tenant, items);
+        simulation.pass(Duration.ofMillis(100));
+        assertFalse(simulation.engine().pop(pop).result().join().claims().isEmpty());
+        wasSlowed |= simulation.engine().shares().pushHolds.slowsAny();
+      }
+      assertEquals(slowed, wasSlowed);
     }
   }
 
