@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Sends a consume loop's acks until they are answered, the loop stops, or their lease is over for
@@ -10,7 +11,10 @@ import java.util.function.Consumer;
  * Thread-safe.
  */
 record AckRetries(
-    QueenClient client, int leaseSeconds, CountDownLatch stopped, Consumer<Throwable> onFailure) {
+    Function<AckBatch, AckResult> request,
+    int leaseSeconds,
+    CountDownLatch stopped,
+    Consumer<Throwable> onFailure) {
 
   /**
    * Sends acks, and reports a failure; never throws.
@@ -38,7 +42,7 @@ record AckRetries(
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(leaseSeconds);
     for (var backoff = new Backoff(stopped); ; backoff.await()) {
       try {
-        return client.ack(acks);
+        return request.apply(acks);
       } catch (QueenException e) {
         if (stopped.getCount() == 0 || !mayPass(e) || System.nanoTime() - deadline > 0) {
           throw e;

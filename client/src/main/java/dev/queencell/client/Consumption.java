@@ -125,7 +125,7 @@ public final class Consumption implements AutoCloseable {
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
     dispatcher = new Dispatcher(request, splitsPops);
-    acks = new AckRetries(client, settings.leaseSeconds(), stopped, this::report);
+    acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
     ackSender =
         new AckSender(
             group, batch -> acks.send(batch, false), task -> new LoopThread(task, "queen-acks"));
