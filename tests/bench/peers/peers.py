@@ -27,7 +27,7 @@ import table
 
 # SQS takes batches of at most ten, so its rows are measured apart.
 EXTRA_ROWS = ["ordered", "sqs", "elasticmq"]
-ROWS = [row for row in ("proxy", "broker", "library", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
+ROWS = [row for row in ("proxy", "ack-and-pop", "broker", "library", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
 PORTS = 7
 
 

@@ -42,7 +42,8 @@ class Cell:
             "proxy": ("through the proxy", "-system", "proxy"),
             "broker": ("at the broker", "-system", "broker"),
             "ordered": ("through the proxy, in order", "-system", "proxy", "-ordered"),
-            "library": ("through the proxy; the Java library gathers single sends", "-system", "proxy"),
+            "library": ("through the proxy; the Java library gathers single sends", "-system", "proxy", "-ack-and-pop", "-take", 5000),
+            "ack-and-pop": ("through the proxy; acks go with the next pop", "-system", "proxy", "-ack-and-pop"),
             "sqs": ("as SQS through the proxy", "-system", "sqs"),
         }
         if "library" in options.rows:

@@ -27,7 +27,7 @@ type options struct {
 	frontPid, libraryPid                          int
 	overloads                                     []float64
 	rate, warm, seconds                           float64
-	ordered, atomic, keep                         bool
+	ordered, atomic, keep, ackAndPop              bool
 }
 
 // queue names a tenant's queue, stream or topic. Every run has new ones.
@@ -70,6 +70,7 @@ func parseOptions() (*options, error) {
 	flag.IntVar(&o.connections, "connections", 0, "cell: producers' connections a tenant (default 128, sqs 32; 16 for batches)")
 	flag.IntVar(&o.consumers, "consumers", 2, "cell: consumers a tenant; a pop takes their share of its 8 partitions")
 	flag.BoolVar(&o.ordered, "ordered", false, "cell: only one push to a partition is under way")
+	flag.BoolVar(&o.ackAndPop, "ack-and-pop", false, "cell: each pop acknowledges the last message of each partition of the pop before")
 	flag.BoolVar(&o.atomic, "atomic", false, "nats: publish a batch atomically, with one answer")
 	flag.BoolVar(&o.keep, "keep", false, "leave the queues and their messages on the server")
 	flag.Parse()

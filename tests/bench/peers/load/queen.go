@@ -107,11 +107,14 @@ func (q *queen) producer(tenant int) func(batch) error {
 
 func (q *queen) consume(tenant int) error {
 	c := q.connection(tenant)
-	pop := fmt.Sprintf("GET /api/v1/pop/queue/%s?batch=%d&partitions=%d&wait=true&timeout=5000",
+	pop := fmt.Sprintf("/api/v1/pop/queue/%s?batch=%d&partitions=%d&wait=true&timeout=5000",
 		q.queue(tenant), q.take, (partitionsPerTenant+q.consumers-1)/q.consumers)
+	if q.ackAndPop {
+		return q.consumeWithAcks(c, pop)
+	}
 	var acks []byte
 	for {
-		answer, err := c.call(pop, nil)
+		answer, err := c.call("GET "+pop, nil)
 		if err != nil {
 			return err
 		}
@@ -128,9 +131,33 @@ func (q *queen) consume(tenant int) error {
 	}
 }
 
-// deliver reports the messages of a pop and appends an ack for each. It relies on the order of a
+// consumeWithAcks consumes as the Java library does: a pop carries the acks of the pop before.
+func (q *queen) consumeWithAcks(c *connection, pop string) error {
+	var acks []byte
+	for count := 0; ; {
+		route, body := "GET "+pop, []byte(nil)
+		if count > 0 {
+			route, body = "POST "+pop, append(acks[:len(acks)-1], "]}"...)
+		}
+		answer, err := c.call(route, body)
+		if err != nil {
+			return err
+		}
+		if outcome := answer[max(0, len(answer)-outcomeBytesMax):]; count > 0 && !bytes.Contains(outcome, []byte(`"refused":[]`)) {
+			return fmt.Errorf("an ack was refused: %s", outcome)
+		}
+		acks, count = q.deliver(answer, append(acks[:0], `{"acknowledgments":[`...))
+	}
+}
+
+// The outcome of acks that all succeeded stands within so many bytes of the answer's end.
+const outcomeBytesMax = 200
+
+// deliver reports the messages of a pop and appends their acks. It relies on the order of a
 // message's fields, because a JSON parser would take more CPU than the cell does.
 func (q *queen) deliver(answer, acks []byte) ([]byte, int) {
+	var lastPartition []byte
+	lastAckAt := len(acks)
 	for count := 0; ; count++ {
 		transaction, rest := between(answer, `transactionId":"`, '"')
 		if transaction == nil {
@@ -140,6 +167,10 @@ func (q *queen) deliver(answer, acks []byte) ([]byte, int) {
 		partition, rest := between(rest, `partitionId":"`, '"')
 		lease, rest := between(rest, `leaseId":"`, '"')
 		q.ledger.delivered(data)
+		if q.ackAndPop && bytes.Equal(partition, lastPartition) {
+			acks = acks[:lastAckAt] // an ack completes the earlier messages of its partition too
+		}
+		lastPartition, lastAckAt = partition, len(acks)
 		acks = append(append(acks, `{"transactionId":"`...), transaction...)
 		acks = append(append(acks, `","partitionId":"`...), partition...)
 		acks = append(append(acks, `","leaseId":"`...), lease...)
