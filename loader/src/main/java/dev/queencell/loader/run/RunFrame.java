@@ -58,6 +58,7 @@ public final class RunFrame {
   public final Path out;
   public final String runId;
   QueenTransport transport;
+  private QueenTransport consumersTransport;
   private final RunRecord record = new RunRecord(Json.object());
   private Bench bench;
   private Health health;
@@ -100,14 +101,16 @@ public final class RunFrame {
       if (frame.transport != null) {
         frame.transport.close();
       }
+      if (frame.consumersTransport != null) {
+        frame.consumersTransport.close();
+      }
     }
     return Exit.SETUP_FAILED;
   }
 
   /** Opens connections to the one broker of a mode without tenants; see {@link #open}. */
   public QueenClient openBroker(int connections) throws IOException, InterruptedException {
-    var usual = home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
-    var url = options.get(RunOptions.BROKER_URL, usual);
+    var url = brokerUrl();
     return open(url, url, null, connections, List.of()).client(Caller.ANONYMOUS);
   }
 
@@ -138,6 +141,25 @@ public final class RunFrame {
     if (RunOptions.rehearsed(options)) {
       Rehearsal.run(options, Rehearsal.SECONDS_MAX);
     }
+    transport = newTransport(url, connections, trusted);
+    return transport;
+  }
+
+  /**
+   * Opens a pool of its own for the consumers, after {@link #openBroker}. In a shared pool waiting
+   * pushes would take the consumers' connections, as they can't from another program.
+   */
+  public QueenClient openBrokerForConsumers(int connections) {
+    consumersTransport = newTransport(brokerUrl(), connections, List.of());
+    return consumersTransport.client(Caller.ANONYMOUS);
+  }
+
+  private String brokerUrl() {
+    var usual = home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
+    return options.get(RunOptions.BROKER_URL, usual);
+  }
+
+  private QueenTransport newTransport(String url, int connections, List<Certificate> trusted) {
     int idle = options.get(RunOptions.IDLE_CONNS, 0);
     var pool =
         QueenTransport.Options.DEFAULTS
@@ -145,8 +167,7 @@ public final class RunFrame {
             .withIdleConnectionsMax(idle == 0 ? Integer.MAX_VALUE : idle)
             .withResponseTimeoutMs(options.get(RunOptions.TIMEOUT));
     try {
-      transport = new QueenTransport(URI.create(url), pool, trusted);
-      return transport;
+      return new QueenTransport(URI.create(url), pool, trusted);
     } catch (IllegalArgumentException e) {
       throw new SetupException(e.getMessage());
     }

@@ -57,13 +57,17 @@ public final class ThroughputMode {
 
   private int run() throws IOException, InterruptedException {
     check();
-    var client = frame.openBroker(connections());
+    var client =
+        frame.openBroker(
+            options.get(paced ? RunOptions.MAX_INFLIGHT : ThroughputOptions.PRODUCERS, 1));
     var queue = options.get(RunOptions.QUEUE);
     client.configure(queue, frame.queueOptions());
     var ledger = new Ledger(1, partitions, verified(), 1, hasOrder());
     var member = new Member(0, "broker", client, queue, options.get(RunOptions.GROUP, ""));
     var bench = new Bench(options, List.of(member), ledger);
-    frame.load(load(bench), consumers(bench, member));
+    var reader = frame.openBrokerForConsumers(consumersConnections());
+    frame.load(
+        load(bench), consumers(bench, new Member(0, "broker", reader, queue, member.group())));
     if (oneProducer) {
       frame.console.line(batching(bench.meter().total));
     }
@@ -108,13 +112,12 @@ public final class ThroughputMode {
         || consumers == 1;
   }
 
-  private int connections() {
-    int pushes = options.get(paced ? RunOptions.MAX_INFLIGHT : ThroughputOptions.PRODUCERS, 1);
+  private int consumersConnections() {
     int acks =
         options.get(RunOptions.ACK_ASYNC, false)
             ? Math.min(100_000, consumers * options.get(RunOptions.ACK_INFLIGHT))
             : 0;
-    return consumers + pushes + acks;
+    return consumers + acks;
   }
 
   private Load load(Bench bench) {
