@@ -1,7 +1,6 @@
 package dev.queencell.proxy;
 
-import com.sun.management.UnixOperatingSystemMXBean;
-import java.lang.management.ManagementFactory;
+import dev.queencell.http.process.Descriptors;
 
 /**
  * How many connections and waiting pops fit into a proxy. Both follow from its heap, which the
@@ -27,11 +26,7 @@ final class ConnectionBudget {
   private ConnectionBudget() {}
 
   static int ofThisProcess(boolean tls) {
-    long descriptors =
-        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-            ? unix.getMaxFileDescriptorCount()
-            : Long.MAX_VALUE;
-    return connections(Runtime.getRuntime().maxMemory(), descriptors, tls);
+    return connections(Runtime.getRuntime().maxMemory(), Descriptors.max(), tls);
   }
 
   static int connections(long heapBytes, long descriptors, boolean tls) {

@@ -1,6 +1,7 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.process.Descriptors;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.WatchedConnector;
 import java.io.IOException;
@@ -14,6 +15,10 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.io.AbstractConnection;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
@@ -44,7 +49,10 @@ public record Listener(
 
   private static final int ACCEPT_QUEUE = 4096;
 
-  private static final int CONNECTIONS_MAX = 20_000;
+  private static final int CONNECTIONS_MAX = 110_000;
+
+  /** An eighth of the descriptors, and at most so many, stay free for files and the database. */
+  private static final int SPARE_DESCRIPTORS_MAX = 256;
 
   /**
    * The buffer that each connection reads into while a request is under way. On the heap, and
@@ -54,6 +62,9 @@ public record Listener(
   private static final int INPUT_BUFFER_BYTES = 16 * 1024;
 
   private static final int INPUT_BUFFER_SMALL_HEAP_BYTES = 4 * 1024;
+
+  /** Beyond so many connections a new one gets the small buffer, whatever the heap. */
+  private static final int CROWD = 1_024;
 
   private static final long SMALL_HEAP_BYTES = 512L * 1024 * 1024;
 
@@ -70,11 +81,13 @@ public record Listener(
 
   private static final long SILENT_CONNECTION_END_MS = 50;
 
-  /** Takes as many connections as the heap has room for. */
+  /** Takes as many connections as the heap and the file descriptors have room for. */
   public Listener(ServerSocketChannel socket, Tls tls, ClientProbes probes) {
     long each = tls == null ? HEAP_PER_CONNECTION_BYTES : HEAP_PER_TLS_CONNECTION_BYTES;
     long fitting = Runtime.getRuntime().maxMemory() / each;
-    this(socket, tls, probes, (int) Math.min(CONNECTIONS_MAX, fitting));
+    long descriptors = Descriptors.max();
+    long openable = descriptors - Math.min(SPARE_DESCRIPTORS_MAX, descriptors / 8);
+    this(socket, tls, probes, (int) Math.min(CONNECTIONS_MAX, Math.min(fitting, openable)));
   }
 
   /** Takes so many connections, first come first served. */
@@ -145,7 +158,7 @@ public record Listener(
     // Rendered once a second for all answers.
     http.setSendDateHeader(true);
     http.setRequestHeaderSize(REQUEST_HEADER_BYTES_MAX);
-    var factory = new HttpConnectionFactory(http);
+    var factory = new SmallBuffersInACrowd(http);
     long heapBytes = Runtime.getRuntime().maxMemory();
     factory.setInputBufferSize(
         heapBytes < SMALL_HEAP_BYTES ? INPUT_BUFFER_SMALL_HEAP_BYTES : INPUT_BUFFER_BYTES);
@@ -179,5 +192,21 @@ public record Listener(
       connector.addBean(shares);
     }
     return connector;
+  }
+
+  /** A request that waits unread keeps its connection's buffer, and thousands may wait. */
+  private static final class SmallBuffersInACrowd extends HttpConnectionFactory {
+    SmallBuffersInACrowd(HttpConfiguration http) {
+      super(http);
+    }
+
+    @Override
+    public Connection newConnection(Connector connector, EndPoint endPoint) {
+      var connection = (AbstractConnection) super.newConnection(connector, endPoint);
+      if (connector.getConnectedEndPoints().size() > CROWD) {
+        connection.setInputBufferSize(INPUT_BUFFER_SMALL_HEAP_BYTES);
+      }
+      return connection;
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.http.process.Descriptors;
 import dev.queencell.loader.account.Column;
 import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.pace.Aim;
@@ -36,10 +37,17 @@ public class PacedLoad extends Load {
     super(bench, 0);
     this.aim = aim;
     threads = bench.batch >= LARGE_BATCH ? platformThreads() : Thread::startVirtualThread;
-    inFlightMax = bench.options.get(RunOptions.MAX_INFLIGHT);
+    inFlightMax = inFlightMax(bench);
     int ramp = bench.options.get(RunOptions.RAMP_SEC);
     schedule =
         new Schedule(messagesPerSecond / bench.batch, ramp, RunOptions.seconds(bench.options));
+  }
+
+  /** Each plain push takes a connection; an eighth of the descriptors stays for the consumers. */
+  private static int inFlightMax(Bench bench) {
+    int wanted = bench.options.get(RunOptions.MAX_INFLIGHT);
+    boolean sharesConnections = bench.options.get(RunOptions.SEND, false);
+    return sharesConnections ? wanted : (int) Math.min(wanted, Descriptors.max() / 8 * 7);
   }
 
   /** The paced load that the options ask for: of single sends, or of plain pushes. */
