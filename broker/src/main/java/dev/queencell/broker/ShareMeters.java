@@ -26,7 +26,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         shares.pushHolds::slowedQueues);
     meters.counter(
         "queencell.held.pushes", "Pushes whose answer was held", shares.pushHolds::heldEver);
-    waiting("pushes", shares.pushHolds::heldNow);
+    waiting("pushes", () -> shares.pushHolds.heldNow() + shares.pushHolds.unread.waiting());
     waiting("bodies", bodies::waiting);
     waiting(
         "answers", () -> shares.answers.waiting() + ofTerm(Term::popsWithoutRoom).getAsDouble());

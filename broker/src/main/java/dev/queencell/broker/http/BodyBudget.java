@@ -29,7 +29,8 @@ public final class BodyBudget {
   /** A body up to this size is not counted: a connection's own buffers hold as much. */
   private static final int UNCOUNTED_BYTES_MAX = 16 * 1024;
 
-  private static final long WAIT_MS_MAX = 30_000;
+  /** How long a body waits for its share. */
+  public static final long WAIT_MS_MAX = 30_000;
 
   /** The request attribute that keeps the body, in case it is forwarded to the owner. */
   private static final String BODY = "queencell.body";
@@ -117,7 +118,7 @@ public final class BodyBudget {
    * is over the cap. The caller closes the share when the request is done.
    */
   public Share tryTake(AsyncExchange exchange, long bytes) {
-    var tenant = tenancy.named(exchange.header(Tenancy.HEADER));
+    var tenant = tenancy.named(exchange);
     var share = bytes > bodyBytesMax ? null : await(tenant, bytes, 0).orElse(null);
     if (share != null) {
       bytesRead.add(bytes);
@@ -163,9 +164,17 @@ public final class BodyBudget {
               uploads.awaited();
               return await(tenant, bytes, WAIT_MS_MAX);
             })
-        .orElseThrow(
-            () ->
-                HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO));
+        .orElseThrow(BodyBudget::usedUp);
+  }
+
+  /** The 503 for a body that got no share in time. */
+  public static HttpProblem usedUp() {
+    return HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO);
+  }
+
+  /** Whether a body's length is announced, and within the cap. */
+  public boolean takes(long bytes) {
+    return bytes >= 0 && bytes <= bodyBytesMax;
   }
 
   private Optional<Share> await(UUID tenant, long bytes, long waitMsMax) {

@@ -66,6 +66,10 @@ public final class Tenancy {
   }
 
   /** The tenant whose budgets a request uses. An invalid header is left for the route to refuse. */
+  public UUID named(AsyncExchange exchange) {
+    return named(exchange.header(HEADER));
+  }
+
   UUID named(String header) {
     var tenant = enabled && header != null ? Uuids.parse(header) : null;
     return tenant == null ? DEFAULT_TENANT : tenant;

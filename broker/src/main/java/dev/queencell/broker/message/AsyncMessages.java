@@ -13,12 +13,14 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.message.Messages.Call;
 import dev.queencell.broker.message.Pops.Pop;
+import dev.queencell.broker.share.PushLines.Place;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.route.RouteTable;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -39,6 +41,9 @@ public record AsyncMessages(
   /** Parsing a larger body would hold up the selector's other connections for too long. */
   private static final long BODY_BYTES_MAX = 256 * 1024;
 
+  private static final long BUDGET_RETRY_MS = 50;
+  private static final int BUDGET_TRIES = (int) (BodyBudget.WAIT_MS_MAX / BUDGET_RETRY_MS);
+
   private static final String QUEUE = "/api/v1/pop/queue/";
   private static final String PARTITION = "/partition/";
   private static final Route ACK_AND_POP = RouteTable.row("POST", QUEUE + "{queue}");
@@ -54,17 +59,7 @@ public record AsyncMessages(
       case "POST" ->
           switch (exchange.path()) {
             // A retried push (again=true) takes a thread to look up deduplication windows.
-            case "/api/v1/push" ->
-                exchange.query() == null
-                    && withBody(
-                        exchange,
-                        body ->
-                            messages.push(
-                                tenancy.of(exchange),
-                                body,
-                                AccessGate.subject(exchange),
-                                exchange.header(MessageHeaders.TRACEPARENT),
-                                false));
+            case "/api/v1/push" -> exchange.query() == null && push(exchange);
             case "/api/v1/ack" ->
                 withBody(exchange, body -> messages.ack(tenancy.of(exchange), body, false));
             case "/api/v1/ack/batch" ->
@@ -80,6 +75,45 @@ public record AsyncMessages(
     return engine.burst();
   }
 
+  private boolean push(AsyncExchange exchange) {
+    var place = placeInLine(exchange);
+    if (place == null) {
+      return withBody(exchange, body -> push(exchange, body));
+    }
+    var _ = place.turn().thenRunAsync(() -> pushInTurn(exchange, place, BUDGET_TRIES), exchange);
+    return true;
+  }
+
+  /** Null for a push that waits in no line here. The proxy bounds the pushes on a link itself. */
+  private Place placeInLine(AsyncExchange exchange) {
+    var lines = engine.shares().pushHolds.unread;
+    long bytes = exchange.bodyBytes();
+    return !lines.any() || exchange.peer() == null || !bodies.takes(bytes) || bytes > BODY_BYTES_MAX
+        ? null
+        : lines.enter(tenancy.named(exchange), bytes);
+  }
+
+  /** A request that has waited can't move to a thread, so it asks for its share again and again. */
+  private void pushInTurn(AsyncExchange exchange, Place place, int tries) {
+    var share = bodies.tryTake(exchange, exchange.bodyBytes());
+    if (share != null) {
+      share.onClose(place::close);
+      readBody(exchange, share, (body, _) -> answer(exchange, share, push(exchange, body)));
+    } else if (tries > 0) {
+      CompletableFuture.delayedExecutor(BUDGET_RETRY_MS, TimeUnit.MILLISECONDS, exchange)
+          .execute(() -> pushInTurn(exchange, place, tries - 1));
+    } else {
+      place.close();
+      refusals.send(exchange, BodyBudget.usedUp());
+    }
+  }
+
+  private Call<?> push(AsyncExchange exchange, byte[] body) {
+    var traceparent = exchange.header(MessageHeaders.TRACEPARENT);
+    return messages.push(
+        tenancy.of(exchange), body, AccessGate.subject(exchange), traceparent, false);
+  }
+
   private boolean withBody(AsyncExchange exchange, Function<byte[], Call<?>> begin) {
     return readBody(
         exchange, BODY_BYTES_MAX, (body, share) -> answer(exchange, share, begin.apply(body)));
@@ -92,8 +126,13 @@ public record AsyncMessages(
     if (share == null) {
       return false;
     }
+    readBody(exchange, share, begin);
+    return true;
+  }
+
+  private void readBody(AsyncExchange exchange, Share share, BiConsumer<byte[], Share> begin) {
     exchange.readBody(
-        (int) announced,
+        (int) exchange.bodyBytes(),
         body -> {
           try {
             begin.accept(body, share);
@@ -102,7 +141,6 @@ public record AsyncMessages(
           }
         },
         () -> refuse(exchange, share, BodyScan.bad("the connection ended inside it")));
-    return true;
   }
 
   private <T> void answer(AsyncExchange exchange, Share share, Call<T> call) {

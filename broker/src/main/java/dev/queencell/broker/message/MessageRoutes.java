@@ -33,9 +33,15 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
   }
 
   private void push(Context ctx) throws IOException {
-    var held = answerUnlessHeld(ctx);
-    if (held != null) {
-      held.await().send(ctx);
+    var lines = engine.shares().pushHolds.unread;
+    try (var place = lines.enter(tenancy.of(ctx), ctx.req().getContentLengthLong())) {
+      if (place != null) {
+        place.turn().join();
+      }
+      var held = answerUnlessHeld(ctx);
+      if (held != null) {
+        held.await().send(ctx);
+      }
     }
   }
 

@@ -23,6 +23,12 @@ public final class PushHolds {
   /** A bucket saves up for so long, which covers a period in which the cell is throttled. */
   private static final double BURST_SECONDS = 0.1;
 
+  /** A push waits unread for at most so many times the longest hold. */
+  private static final int UNREAD_HOLDS_MAX = 2;
+
+  /** Both waits together end before published clients give up. */
+  private static final long DELAY_NANOS_MAX = 28_000_000_000L;
+
   private record Key(UUID tenant, String queue) {}
 
   private record Held(CompletableFuture<Void> turn, int messages, long bytes, long untilNanos) {}
@@ -42,6 +48,9 @@ public final class PushHolds {
       credit = Math.max(credit - messages, -messagesPerSecond * holdNanosMax / 1e9);
     }
   }
+
+  /** Where the further pushes of a slowed tenant wait. */
+  public final PushLines unread = new PushLines();
 
   private final long bytesMax;
 
@@ -111,6 +120,8 @@ public final class PushHolds {
       line = new Line();
       line.filledAtNanos = nanoTime;
       lines.put(new Key(tenant, queue), line);
+      long leftNanos = Math.max(0, DELAY_NANOS_MAX - holdNanosMax);
+      unread.slowed(tenant, Math.min(leftNanos, UNREAD_HOLDS_MAX * holdNanosMax), nanoTime);
     }
     line.messagesPerSecond = messagesPerSecond;
     line.holdNanosMax = holdNanosMax;
@@ -120,8 +131,11 @@ public final class PushHolds {
   public synchronized List<CompletableFuture<Void>> free(UUID tenant, String queue) {
     var turns = new ArrayList<CompletableFuture<Void>>();
     var line = lines.remove(new Key(tenant, queue));
-    while (line != null && !line.held.isEmpty()) {
-      turns.add(takeOldest(line).turn);
+    if (line != null) {
+      unread.freed(tenant);
+      while (!line.held.isEmpty()) {
+        turns.add(takeOldest(line).turn);
+      }
     }
     return turns;
   }
@@ -150,6 +164,7 @@ public final class PushHolds {
         }
       }
     }
+    unread.due(nanoTime, turns);
     return turns;
   }
 

@@ -21,6 +21,10 @@ final class BusyCell implements AutoCloseable {
 
   private static final long IDLE_NANOS = 5_000_000;
   private static final int PUSH_BATCH = 20;
+
+  /** What a push's body counts as: a tenant's room holds a second of them, as in a real cell. */
+  private static final int PUSH_BYTES = 200_000;
+
   private static final int POP_BATCH = 50;
   private static final int PUSHES_UNDER_WAY_MAX = 16;
   private static final String QUEUE = "jobs";
@@ -59,6 +63,7 @@ final class BusyCell implements AutoCloseable {
     private double messagesPerSecond;
     private long pushDueNanos;
     private int pushesUnderWay;
+    private int pushesUnderWayMax = PUSHES_UNDER_WAY_MAX;
     private long workNanos;
     private long popDueNanos = Long.MAX_VALUE;
     private boolean consuming;
@@ -67,6 +72,12 @@ final class BusyCell implements AutoCloseable {
     Tenant offers(double rate) {
       messagesPerSecond = rate;
       pushDueNanos = nowNanos;
+      return this;
+    }
+
+    /** The producers open connections until they have so many seconds of the top rate under way. */
+    Tenant keepsUnderWay(int seconds) {
+      pushesUnderWayMax = (int) (seconds * TOP_MESSAGES_PER_SECOND / PUSH_BATCH);
       return this;
     }
 
@@ -95,15 +106,29 @@ final class BusyCell implements AutoCloseable {
     private void send() {
       while (messagesPerSecond > 0 && pushDueNanos <= nowNanos) {
         pushDueNanos += (long) (1e9 * PUSH_BATCH / messagesPerSecond);
-        if (pushesUnderWay < PUSHES_UNDER_WAY_MAX) {
+        if (pushesUnderWay < pushesUnderWayMax) {
           pushesUnderWay++;
-          requests.add(() -> push(() -> pushesUnderWay--));
+          arrive(() -> pushesUnderWay--);
         }
       }
       if (consuming && popDueNanos <= nowNanos) {
         popDueNanos = Long.MAX_VALUE;
         requests.add(this::pop);
       }
+    }
+
+    private void arrive(Runnable answered) {
+      var place = holds().unread.enter(id, PUSH_BYTES);
+      if (place == null) {
+        requests.add(() -> push(answered));
+        return;
+      }
+      Runnable left =
+          () -> {
+            place.close();
+            answered.run();
+          };
+      var _ = place.turn().thenRun(() -> requests.add(() -> push(left)));
     }
 
     private void push(Runnable answered) {

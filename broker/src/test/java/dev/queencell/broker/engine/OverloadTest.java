@@ -29,6 +29,17 @@ class OverloadTest {
   }
 
   @Test
+  void producersThatKeepMoreUnderWayThanTheLongestHoldCoversAreSlowedToo() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      cell.tenant().consumes(0).keepsUnderWay(16).offers(2.2 * TOP);
+      cell.run(25);
+      long before = cell.delivered();
+      cell.run(10);
+      assertTrue(cell.delivered() - before >= 0.9 * 10 * TOP, cell.toString());
+    }
+  }
+
+  @Test
   void withoutHoldsTheSameCellCollapses() {
     try (var cell = new BusyCell(0)) {
       assertTrue(deliveredShare(cell, 2.2) < 0.6, cell.toString());

@@ -35,6 +35,23 @@ class PushHoldsTest {
   }
 
   @Test
+  void aPushWaitsUnreadUntilAnotherIsAnsweredOrForTwiceTheLongestHold() {
+    holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
+    var places = Stream.generate(() -> holds.unread.enter(TENANT, 8 << 20)).limit(3).toList();
+    assertNull(holds.unread.enter(new UUID(2, 2), 8 << 20));
+    assertEquals(2, holds.unread.waiting());
+
+    places.getFirst().close();
+    assertTrue(places.get(1).turn().isDone());
+    pass(9_990);
+    assertFalse(places.getLast().turn().isDone());
+    pass(10);
+    assertTrue(places.getLast().turn().isDone());
+    holds.freeAll();
+    assertNull(holds.unread.enter(TENANT, 8 << 20));
+  }
+
+  @Test
   void otherQueuesAndTenantsAndPushesWithinTheRateAreNotHeld() {
     holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
     assertNull(holds.hold(TENANT, "other", 1, 0));

@@ -45,7 +45,8 @@ class SqsSendIT extends SqsCase {
   @Test
   void aSendToASlowedQueueIsDeliveredAtOnceAndAnsweredAtItsTurn() {
     var holds = cell.engine.shares().pushHolds;
-    holds.slow(sqs.tenant(), Q, 1, Long.MAX_VALUE / 2, 0);
+    // Slowed as of a far future, so that no time passes for the held send.
+    holds.slow(sqs.tenant(), Q, 1, 1, System.nanoTime() + Long.MAX_VALUE / 4);
     var sent = CompletableFuture.supplyAsync(() -> send(Q, "held", ""));
     Await.until("the answer is held", () -> holds.heldNow() == 1);
 
