@@ -70,11 +70,11 @@ class Cell:
                 raise host.Failure(f"the cell in {self.home} runs without a cap")
             host.run(self.checkout / "loader.sh", "--home", self.home, "-mode", "provision", "-tenants", 4)
             yield group
+            host.run(self.checkout / "reset-cell-db.sh", "--home", self.home)
         finally:
             with host.uninterrupted():
                 if (self.home / "cell.env").exists():
                     host.run(script, "down", "--home", self.home)
-                    shutil.rmtree(self.home / "pg", ignore_errors=True)
 
 
 class Peer:
