@@ -16,8 +16,8 @@ public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs, int pushHol
   public static final int POLL_HOLD_MS_DEFAULT = 50;
   public static final int PUSH_HOLD_MS_DEFAULT = 10_000;
 
-  /** Below the load at which a cell counts as full, and slows producers. */
-  public static final int LOAD_PERCENT_DEFAULT = 80;
+  /** Spare CPU stays spare: the cell's use then tells how full it is, and a burst finds room. */
+  public static final int LOAD_PERCENT_DEFAULT = 0;
 
   public static final PaceConfig DEFAULT =
       of(
