@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What a partition costs that is caught up and to which nothing happens. */
 @Timeout(300)
 class PartitionMemoryIT {
-  private static final int PARTITIONS = 10_000;
+  private static final int PARTITIONS = 50_000;
   private static final int BYTES_MAX = 512;
 
   /** Less than any partition takes, and far more than nothing. */
