@@ -68,6 +68,9 @@ class PartitionMemoryIT {
       popFromEveryPartition(cell);
       long made = usedAfterCollection();
       cell.engine.deleteQueue(TENANT, "idle");
+      // A queue whose pops were late stays watched for overload for two more seconds.
+      Await.until(
+          "the memory is given back", () -> made - usedAfterCollection() >= BYTES_MIN * PARTITIONS);
       long perPartition = (made - usedAfterCollection()) / PARTITIONS;
       System.out.printf(
           "%d deleted partitions gave back %d bytes each%n", PARTITIONS, perPartition);
@@ -78,7 +81,8 @@ class PartitionMemoryIT {
   /** The worst case: each message is the only one of its partition, its lease and its caller. */
   @Test
   void anOpenMessageKeepsItsBudget() throws Exception {
-    int messages = 5_000;
+    // Enough that the few megabytes by which the rest of the heap varies do not decide.
+    int messages = 10_000;
     // All messages are cached before the first weighing, so that no pop reads.
     try (var cell = new EngineFixture(DATABASE, 64 << 20)) {
       var shared = Json.object().put("delivery", "shared");
