@@ -53,11 +53,16 @@ public final class WatchedConnector extends ServerConnector {
    */
   private static final int OPENING_MAX = 16;
 
+  private static final long OPENING_POLL_NANOS = 200_000;
+
+  /** After this wait a connection is accepted even though the selectors are stalled. */
+  private static final long OPENING_WAIT_NANOS_MAX = 100_000_000;
+
   /**
-   * The pause before each connection beyond that number. The selectors of a busy server make few
-   * turns, and without a least rate its new clients would starve behind those that are connected.
+   * The same for a client that has waited through the start. A server that has just started makes
+   * few turns, and the last of those clients would time out behind the first.
    */
-  private static final long OPENING_PAUSE_NANOS = 1_000_000;
+  private static final long EARLY_WAIT_NANOS_MAX = 1_000_000;
 
   /** How soon the thread that accepts from a shared listener notices a hand-over. */
   private static final int SHARED_ACCEPT_TIMEOUT_MS = 200;
@@ -115,8 +120,10 @@ public final class WatchedConnector extends ServerConnector {
 
   @Override
   public void accept(int acceptorId) throws IOException {
-    if (opening.get() >= OPENING_MAX) {
-      LockSupport.parkNanos(OPENING_PAUSE_NANOS);
+    long start = System.nanoTime();
+    long waitNanosMax = accepted.isEmpty() ? OPENING_WAIT_NANOS_MAX : EARLY_WAIT_NANOS_MAX;
+    while (opening.get() >= OPENING_MAX && System.nanoTime() - start < waitNanosMax) {
+      LockSupport.parkNanos(OPENING_POLL_NANOS);
     }
     if (!accepted.isEmpty()) {
       serve(accepted.remove());
