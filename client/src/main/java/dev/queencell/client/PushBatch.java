@@ -20,6 +20,12 @@ public final class PushBatch extends Batch {
     super(OPEN);
   }
 
+  /** Makes room for so many more bytes of items at once; a batch otherwise grows by doubling. */
+  public PushBatch withRoomFor(int bytes) {
+    reserve(bytes);
+    return this;
+  }
+
   /**
    * Adds a message.
    *

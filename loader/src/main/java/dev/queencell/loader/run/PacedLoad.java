@@ -6,10 +6,6 @@ import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.pace.Aim;
 import dev.queencell.loader.pace.Pacer;
 import dev.queencell.loader.pace.Schedule;
-import java.util.concurrent.Executor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Sends what the schedule says is due: one thread and one attempt per push. {@link #offer} runs on
@@ -20,15 +16,10 @@ public class PacedLoad extends Load {
   /** For pacers that the machine held back to hand over what was due; they wait for nothing. */
   private static final long LATE_END_MS = 30_000;
 
-  /** A push of so many messages takes long enough to be worth a switch of platform threads. */
-  private static final int LARGE_BATCH = 50;
-
-  private static final int PLATFORM_THREADS = 128;
-
   private final Aim aim;
   private final Schedule schedule;
   private final int inFlightMax;
-  private final Executor threads;
+  private final PushThreads threads;
 
   /** Null before the start. */
   private Pacer pacer;
@@ -36,7 +27,7 @@ public class PacedLoad extends Load {
   protected PacedLoad(Bench bench, double messagesPerSecond, Aim aim) {
     super(bench, 0);
     this.aim = aim;
-    threads = bench.batch >= LARGE_BATCH ? platformThreads() : Thread::startVirtualThread;
+    threads = new PushThreads(bench.batch);
     inFlightMax = inFlightMax(bench);
     int ramp = bench.options.get(RunOptions.RAMP_SEC);
     schedule =
@@ -55,22 +46,6 @@ public class PacedLoad extends Load {
     return bench.options.get(RunOptions.SEND, false)
         ? new SendLoad(bench, messagesPerSecond, aim)
         : new PacedLoad(bench, messagesPerSecond, aim);
-  }
-
-  /**
-   * Threads that the kernel schedules beside the consumers. A new virtual thread waits until its
-   * carrier has run every consumer that has an answer, and after a large commit that takes tens of
-   * ms. Pushes beyond the pool's size take virtual threads all the same.
-   */
-  private static Executor platformThreads() {
-    var pool =
-        new ThreadPoolExecutor(
-            PLATFORM_THREADS, PLATFORM_THREADS, 1, TimeUnit.MINUTES, new SynchronousQueue<>());
-    pool.setThreadFactory(Thread.ofPlatform().name("push").daemon().factory());
-    pool.setRejectedExecutionHandler((push, _) -> Thread.startVirtualThread(push));
-    // Starting a platform thread would hold the pacer up.
-    pool.prestartAllCoreThreads();
-    return pool;
   }
 
   final void offer(long event, long dueNanos) {
@@ -116,9 +91,7 @@ public class PacedLoad extends Load {
   void stop(boolean atOnce) throws InterruptedException {
     pacer.awaitEnd(atOnce ? 0 : LATE_END_MS);
     pacer.stop();
-    if (threads instanceof ThreadPoolExecutor pool) {
-      pool.shutdown();
-    }
+    threads.shutdown();
   }
 
   @Override

@@ -18,6 +18,11 @@ import java.util.Locale;
 final class Sender {
   private static final long RETRY_AFTER_MS = 50;
 
+  /** What an item takes beside its payload, with short names and no transaction id. */
+  private static final int ITEM_BYTES = 64;
+
+  private static final int ROOM_BYTES_MAX = 1024 * 1024;
+
   private final Bench bench;
   private final PayloadWriter writer;
   private final PushBatch body = new PushBatch();
@@ -25,7 +30,10 @@ final class Sender {
 
   Sender(Bench bench) {
     this.bench = bench;
-    writer = new PayloadWriter(bench.filler, bench.options.get(RunOptions.PAYLOAD, 1));
+    int payloadBytes = bench.options.get(RunOptions.PAYLOAD, 1);
+    writer = new PayloadWriter(bench.filler, payloadBytes);
+    body.withRoomFor(
+        Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, ROOM_BYTES_MAX));
   }
 
   /** Blocks until the answer; true when the server took the whole batch. */
