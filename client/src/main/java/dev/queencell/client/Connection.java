@@ -85,6 +85,17 @@ final class Connection {
     tcp = channel.socket();
   }
 
+  /** Takes a local port before {@link #open}, if one is free. */
+  void bind() {
+    try {
+      tcp.bind(null);
+      // After an orderly close nobody could use the port for a minute.
+      tcp.setSoLinger(true, 0);
+    } catch (IOException e) {
+      // Connecting finds a port that is shared with connections to other servers, or fails too.
+    }
+  }
+
   /** Connects, with TLS to the named host unless {@code tls} is null. */
   void open(
       InetSocketAddress address, String host, TlsSocketStrategy tls, QueenTransport.Options options)
@@ -126,6 +137,8 @@ final class Connection {
     allowSilence(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
     try {
       out.write(start.buffer(), 0, start.length());
+      // The copy of a body need not live through a long wait for the answer.
+      start.discard();
       boolean whole = write(rest, restLength);
       whenSent.run();
       HttpResponse head;

@@ -26,6 +26,14 @@ final class ConnectionPool {
 
   private static final long WATCH_PAUSE_MIN_NANOS = 10_000_000;
 
+  /**
+   * Linux connects from even ports, about 14,000, and searches for milliseconds when those run out.
+   * It binds to odd ones. So the connections between these two numbers are bound first.
+   */
+  private static final int CROWD_MIN = 8_000;
+
+  private static final int CROWD_MAX = 20_000;
+
   private final String host;
   private final int port;
   private final TlsSocketStrategy tls;
@@ -117,6 +125,9 @@ final class ConnectionPool {
     for (int i = 0; ; i++) {
       var connection = watched(new Connection());
       try {
+        if (isCrowded()) {
+          connection.bind();
+        }
         connection.open(new InetSocketAddress(addresses[i], port), host, tls, options);
         return connection;
       } catch (IOException | RuntimeException e) {
@@ -138,6 +149,10 @@ final class ConnectionPool {
       watchdog = Thread.ofPlatform().daemon().name("queen-timeouts").start(this::watch);
     }
     return connection;
+  }
+
+  private synchronized boolean isCrowded() {
+    return open.size() > CROWD_MIN && open.size() <= CROWD_MAX;
   }
 
   private synchronized Connection takeIdle() {

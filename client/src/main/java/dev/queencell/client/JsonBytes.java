@@ -36,6 +36,12 @@ final class JsonBytes {
     return this;
   }
 
+  /** Empties the buffer, and frees its memory. */
+  void discard() {
+    buffer = new byte[0];
+    length = 0;
+  }
+
   JsonBytes raw(JsonBytes source) {
     return raw(source.buffer, 0, source.length);
   }
