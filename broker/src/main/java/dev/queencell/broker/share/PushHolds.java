@@ -23,8 +23,11 @@ public final class PushHolds {
   /** A bucket saves up for so long, which covers a period in which the cell is throttled. */
   private static final double BURST_SECONDS = 0.1;
 
-  /** A push waits unread for at most so many times the longest hold. */
-  private static final int UNREAD_HOLDS_MAX = 2;
+  /** A push waits unread, and then for its answer, for at most so many times the longest hold. */
+  private static final int DELAY_HOLDS_MAX = 3;
+
+  /** A push that has waited unread for the longest time has this part of a hold left. */
+  private static final int LAST_HOLD_SHARE = 5;
 
   /** Both waits together end before published clients give up. */
   private static final long DELAY_NANOS_MAX = 28_000_000_000L;
@@ -100,7 +103,9 @@ public final class PushHolds {
         return null;
       }
       long cost = heapBytes + REQUEST_BYTES;
-      line.held.add(new Held(turn, messages, cost, line.filledAtNanos + line.holdNanosMax));
+      long leftNanos = delayNanosMax(line.holdNanosMax) - unread.longestWaitNanos(tenant);
+      long untilNanos = line.filledAtNanos + Math.min(line.holdNanosMax, leftNanos);
+      line.held.add(new Held(turn, messages, cost, untilNanos));
       bytes += cost;
       heldNow++;
       heldEver++;
@@ -120,11 +125,14 @@ public final class PushHolds {
       line = new Line();
       line.filledAtNanos = nanoTime;
       lines.put(new Key(tenant, queue), line);
-      long leftNanos = Math.max(0, DELAY_NANOS_MAX - holdNanosMax);
-      unread.slowed(tenant, Math.min(leftNanos, UNREAD_HOLDS_MAX * holdNanosMax), nanoTime);
+      unread.slowed(tenant, delayNanosMax(holdNanosMax) - holdNanosMax / LAST_HOLD_SHARE, nanoTime);
     }
     line.messagesPerSecond = messagesPerSecond;
     line.holdNanosMax = holdNanosMax;
+  }
+
+  private static long delayNanosMax(long holdNanosMax) {
+    return Math.min(DELAY_NANOS_MAX, DELAY_HOLDS_MAX * holdNanosMax);
   }
 
   /** Ends the slowing of a queue; returns the turns of its answers, for {@link #give}. */

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Bounds the pushes that a tenant has in the broker while one of its queues is slowed. Further
@@ -30,6 +31,7 @@ public final class PushLines {
     final ArrayDeque<Place> waiting = new ArrayDeque<>();
     int slowedQueues;
     long waitNanosMax;
+    long longestWaitNanos;
     long admittedBytes;
 
     Line(UUID tenant) {
@@ -42,12 +44,11 @@ public final class PushLines {
     private final CompletableFuture<Void> turn = new CompletableFuture<>();
     private final Line line;
     private final long bytes;
-    private final long untilNanos;
+    private final long enteredAtNanos = nowNanos;
 
     private Place(Line line, long bytes) {
       this.line = line;
       this.bytes = bytes;
-      this.untilNanos = nowNanos + line.waitNanosMax;
     }
 
     /** Completes when the body may be read, on a thread that must not be held up. */
@@ -70,6 +71,7 @@ public final class PushLines {
   /** Changed under this object's monitor; read without it, so that other pushes take no lock. */
   private final Map<UUID, Line> lines = new ConcurrentHashMap<>();
 
+  private final AtomicInteger waiting = new AtomicInteger();
   private long nowNanos;
 
   /** Whether any tenant has a line. */
@@ -96,6 +98,7 @@ public final class PushLines {
       long bytes = bodyBytes < 0 ? UNANNOUNCED_BYTES : bodyBytes;
       place = new Place(line, Math.clamp(bytes, PUSH_BYTES_MIN, ADMITTED_BYTES_MAX));
       line.waiting.add(place);
+      waiting.incrementAndGet();
       admit(line, turns);
     }
     PushHolds.give(turns);
@@ -103,8 +106,13 @@ public final class PushLines {
   }
 
   /** Pushes that wait unread. */
-  public synchronized int waiting() {
-    return lines.values().stream().mapToInt(line -> line.waiting.size()).sum();
+  public int waiting() {
+    return waiting.get();
+  }
+
+  /** The longest that a push has waited in the line of a tenant with a slowed queue. */
+  synchronized long longestWaitNanos(UUID tenant) {
+    return lines.get(tenant).longestWaitNanos;
   }
 
   /** One more queue of a tenant is slowed. */
@@ -131,8 +139,10 @@ public final class PushLines {
   private void admit(Line line, List<CompletableFuture<Void>> turns) {
     while (!line.waiting.isEmpty()
         && (line.admittedBytes < ADMITTED_BYTES_MAX
-            || nowNanos - line.waiting.element().untilNanos >= 0)) {
+            || nowNanos - line.waiting.element().enteredAtNanos >= line.waitNanosMax)) {
       var oldest = line.waiting.remove();
+      waiting.decrementAndGet();
+      line.longestWaitNanos = Math.max(line.longestWaitNanos, nowNanos - oldest.enteredAtNanos);
       line.admittedBytes += oldest.bytes;
       turns.add(oldest.turn);
     }

@@ -35,7 +35,7 @@ class PushHoldsTest {
   }
 
   @Test
-  void aPushWaitsUnreadUntilAnotherIsAnsweredOrForTwiceTheLongestHold() {
+  void aPushWaitsUnreadUntilAnotherIsAnsweredAndWithItsHoldForThreeHoldsAtMost() {
     holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
     var places = Stream.generate(() -> holds.unread.enter(TENANT, 8 << 20)).limit(3).toList();
     assertNull(holds.unread.enter(new UUID(2, 2), 8 << 20));
@@ -43,10 +43,18 @@ class PushHoldsTest {
 
     places.getFirst().close();
     assertTrue(places.get(1).turn().isDone());
-    pass(9_990);
+    pass(13_990);
     assertFalse(places.getLast().turn().isDone());
     pass(10);
     assertTrue(places.getLast().turn().isDone());
+    assertEquals(0, holds.unread.waiting());
+
+    assertNull(holds.hold(TENANT, "q", 100_000, 0));
+    var answer = holds.hold(TENANT, "q", 1, 0);
+    pass(990);
+    assertFalse(answer.isDone());
+    pass(10);
+    assertTrue(answer.isDone());
     holds.freeAll();
     assertNull(holds.unread.enter(TENANT, 8 << 20));
   }
