@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -19,11 +20,15 @@ import java.util.function.LongSupplier;
  *
  * <p>It makes room for partitions. They and what is kept share twice the budget, so that a heap
  * which is large enough for either is not filled by a million partitions that each have a recent
- * segment. An eighth of the budget stays.
+ * segment. Pushes that wait unread take their heap from the budget itself. An eighth of the budget
+ * stays.
  */
 final class TailCache {
   /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
   private static final int OVERHEAD_BYTES = 144;
+
+  /** Heap of a push that waits unread, with its connection: an estimate from a heap histogram. */
+  private static final int UNREAD_PUSH_BYTES = 10 * 1024;
 
   private static final int SHARE_KEPT = 8;
 
@@ -59,15 +64,23 @@ final class TailCache {
 
   private final long budgetBytes;
   private final LongSupplier partitions;
+  private final IntSupplier unreadPushes;
   private long bytes;
   private long youngBytes;
 
   /**
    * @param partitions tells how many partitions of messages there are
+   * @param unreadPushes tells how many pushes wait unread
    */
-  TailCache(long budgetBytes, LongSupplier partitions) {
+  TailCache(long budgetBytes, LongSupplier partitions, IntSupplier unreadPushes) {
+    this.unreadPushes = unreadPushes;
     this.budgetBytes = budgetBytes;
     this.partitions = partitions;
+  }
+
+  static TailCache of(EngineConfig config, LongSupplier partitions) {
+    var unread = config.shares().pushHolds.unread;
+    return new TailCache(config.tailCacheBytes(), partitions, unread::waiting);
   }
 
   void add(Partition partition, Segment segment) {
@@ -115,7 +128,8 @@ final class TailCache {
 
   private long room() {
     long left = 2 * budgetBytes - partitions.getAsLong() * HeapShare.PARTITION_BYTES;
-    return Math.clamp(left, budgetBytes / SHARE_KEPT, budgetBytes);
+    long lent = (long) unreadPushes.getAsInt() * UNREAD_PUSH_BYTES;
+    return Math.max(Math.min(left, budgetBytes) - lent, budgetBytes / SHARE_KEPT);
   }
 
   /** Forgets what is kept of a queue that goes, and with it the queue's partitions. */

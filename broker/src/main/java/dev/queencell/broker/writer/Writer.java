@@ -102,7 +102,7 @@ final class Writer {
         new OpenCommit(new Sealing(config.cipher()), later, new IdMint(config.host().randomSeed()));
     this.history = new QueueMinutes(clock, commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
-    this.cache = new TailCache(config.tailCacheBytes(), directory::partitionCount);
+    this.cache = TailCache.of(config, directory::partitionCount);
     this.reader =
         new ColdReader(
             () -> storage.reader(term.epoch),

@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Segment;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +19,8 @@ class TailCacheTest {
   private static final int FRAME_BYTES = 856;
   private static final int SEGMENTS = 200;
   private final AtomicLong partitions = new AtomicLong();
-  private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get);
+  private final AtomicInteger unreadPushes = new AtomicInteger();
+  private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get, unreadPushes::get);
   private final Partition partition = ofNewTenant();
   private int added;
 
@@ -54,7 +56,7 @@ class TailCacheTest {
 
   @Test
   void aLargeSegmentStaysBehindTheNewestOnlyWhereAGroupMayReadIt() {
-    var roomy = new TailCache(16 << 20, partitions::get);
+    var roomy = new TailCache(16 << 20, partitions::get, unreadPushes::get);
     var read = ofNewTenant();
     read.queue.groups.put("g1", group(1));
     for (int base = 0; base < 2; base++) {
@@ -87,6 +89,19 @@ class TailCacheTest {
     addSome();
     assertEquals(BUDGET_BYTES / 8, cache.bytes());
     partitions.set(0);
+    addSome();
+    assertEquals(BUDGET_BYTES, cache.bytes());
+  }
+
+  @Test
+  void pushesThatWaitUnreadTakeTheirRoomFromItAndLeaveAnEighth() {
+    unreadPushes.set(4);
+    addSome();
+    assertEquals(39_000, cache.bytes());
+    unreadPushes.set(20_000);
+    addSome();
+    assertEquals(BUDGET_BYTES / 8, cache.bytes());
+    unreadPushes.set(0);
     addSome();
     assertEquals(BUDGET_BYTES, cache.bytes());
   }
