@@ -3,6 +3,7 @@ package dev.queencell.http.selector;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.stream.IntStream;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.RetainableByteBuffer;
 
@@ -18,24 +19,23 @@ final class StackedBuffers extends ByteBufferPool.Wrapper {
   /** The idle buffers of one size take at most this part of the heap. */
   private static final int HEAP_SHARE = 16;
 
-  private final SameSize forRequests;
-  private final SameSize forHeads;
+  private final SameSize[] stacks;
 
-  StackedBuffers(ByteBufferPool others, int requestBytes, int headBytes) {
+  StackedBuffers(ByteBufferPool others, int... sizesBytes) {
     super(others);
-    forRequests = new SameSize(requestBytes);
-    forHeads = new SameSize(headBytes);
+    stacks = IntStream.of(sizesBytes).distinct().mapToObj(SameSize::new).toArray(SameSize[]::new);
   }
 
   @Override
   public RetainableByteBuffer.Mutable acquire(int size, boolean direct) {
-    var stack = size == forRequests.bytes ? forRequests : forHeads;
-    if (direct || size != stack.bytes) {
-      return super.acquire(size, direct);
+    for (var stack : stacks) {
+      if (!direct && size == stack.bytes) {
+        var idle = stack.take();
+        var buffer = (idle == null ? ByteBuffer.allocate(size) : idle).clear().flip();
+        return RetainableByteBuffer.wrap(buffer, () -> stack.giveBack(buffer));
+      }
     }
-    var idle = stack.take();
-    var buffer = (idle == null ? ByteBuffer.allocate(size) : idle).clear().flip();
-    return RetainableByteBuffer.wrap(buffer, () -> stack.giveBack(buffer));
+    return super.acquire(size, direct);
   }
 
   private static final class SameSize {

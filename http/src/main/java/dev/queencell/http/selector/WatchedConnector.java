@@ -39,6 +39,9 @@ import org.slf4j.LoggerFactory;
  * count for the limit on those of clients.
  */
 public final class WatchedConnector extends ServerConnector {
+  /** The size of a connection's input buffer where heap is short. */
+  public static final int SMALL_INPUT_BUFFER_BYTES = 4 * 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(WatchedConnector.class);
 
   /**
@@ -102,6 +105,7 @@ public final class WatchedConnector extends ServerConnector {
         new StackedBuffers(
             server.getByteBufferPool(),
             factory.getInputBufferSize(),
+            SMALL_INPUT_BUFFER_BYTES,
             factory.getHttpConfiguration().getResponseHeaderSize());
     super(server, null, null, buffers, ACCEPTORS, selectors, factory);
   }

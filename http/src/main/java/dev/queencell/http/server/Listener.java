@@ -61,8 +61,6 @@ public record Listener(
    */
   private static final int INPUT_BUFFER_BYTES = 16 * 1024;
 
-  private static final int INPUT_BUFFER_SMALL_HEAP_BYTES = 4 * 1024;
-
   /** Beyond so many connections a new one gets the small buffer, whatever the heap. */
   private static final int CROWD = 1_024;
 
@@ -161,7 +159,9 @@ public record Listener(
     var factory = new SmallBuffersInACrowd(http);
     long heapBytes = Runtime.getRuntime().maxMemory();
     factory.setInputBufferSize(
-        heapBytes < SMALL_HEAP_BYTES ? INPUT_BUFFER_SMALL_HEAP_BYTES : INPUT_BUFFER_BYTES);
+        heapBytes < SMALL_HEAP_BYTES
+            ? WatchedConnector.SMALL_INPUT_BUFFER_BYTES
+            : INPUT_BUFFER_BYTES);
     http.setHeaderCacheSize(HEADER_CACHE_BYTES);
     // A signature covers the values of headers as they were sent, not as the cache spells them.
     http.setHeaderCacheCaseSensitive(true);
@@ -204,7 +204,7 @@ public record Listener(
     public Connection newConnection(Connector connector, EndPoint endPoint) {
       var connection = (AbstractConnection) super.newConnection(connector, endPoint);
       if (connector.getConnectedEndPoints().size() > CROWD) {
-        connection.setInputBufferSize(INPUT_BUFFER_SMALL_HEAP_BYTES);
+        connection.setInputBufferSize(WatchedConnector.SMALL_INPUT_BUFFER_BYTES);
       }
       return connection;
     }
