@@ -8,7 +8,7 @@ source tests/jobs.sh
 source tests/maven.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
-SLOW_MODULES=(broker tests/end-to-end proxy loader)
+SLOW_MODULES=(broker tests/end-to-end proxy loader state-db http)
 declare -A JOBS_OF_MODULE=([broker]=2)
 
 # A service writes its class archive when it stops, so a short file with a whole cell starts before all other jobs.

@@ -39,6 +39,9 @@ chmod 1777 -- "$TEST_RUN_FOLDER"
 export TEST_RUN_FOLDER TMPDIR=$TEST_RUN_FOLDER
 mkdir -p -- "$JOB_LOGS"
 
+# Waiting for a line that never comes starts no process, as thousands of calls of sleep would.
+exec {SILENT_PIPE}<> <(:)
+
 # Jobs get the signal of Ctrl-C, after which bats still takes its cells down.
 stop_jobs() {
   if ((${#RUNNING[@]} > 0)); then kill -INT "${!RUNNING[@]}" 2>/dev/null || true; fi
@@ -55,7 +58,7 @@ source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
 # session for each job keeps a test with many threads from starving the others.
 start_job() {
   await_place
-  setsid env --default-signal=INT,QUIT timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null &
+  setsid env --default-signal=INT,QUIT timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null {SILENT_PIPE}<&- &
   RUNNING[$!]=$1 BEGAN[$!]=$SECONDS
 }
 
@@ -80,7 +83,7 @@ await_jobs() { while ((${#RUNNING[@]} > 0)); do collect_jobs; done; }
 # collect_jobs: waits a moment, and prints a line for each job that has ended.
 collect_jobs() {
   local pid name result
-  sleep 0.3
+  read -r -t 0.3 -u "$SILENT_PIPE" || true
   for pid in "${!RUNNING[@]}"; do
     if kill -0 "$pid" 2>/dev/null; then continue; fi
     name=${RUNNING[pid]} result=passed
