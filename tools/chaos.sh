@@ -19,9 +19,10 @@ usage() {
 Usage: tools/chaos.sh [--home DIR] [--out DIR] [OPTIONS]
 
 Loads a cell and accounts for every message while faults happen to it: kill -9 and pauses of every
-process, crashes of PostgreSQL, a slow, dead or cut way between broker and PostgreSQL, a full disk.
-After each it waits until the cell is well and delivers again, and says how long that took. The end is
-the verdicts: of the loader, of consumers that don't retry, and of a queue that nobody read.
+process, crashes of PostgreSQL, a slow, dead or cut way between broker and PostgreSQL, a full disk, a
+forgotten transaction. After each it waits until the cell is well and delivers again, and says how long
+that took. The end is the verdicts: of the loader, of consumers that don't retry, and of a queue that
+nobody read.
 
   --cell-cpus N, --cell-mem G, --cap HOW, --port-base N
                    bring up a cell for this run, as vm-cell.sh up does, and remove it afterwards; without
@@ -38,7 +39,8 @@ the verdicts: of the loader, of consumers that don't retry, and of a queue that 
   --seed N         of the random schedule                            (default: drawn, and printed)
   --slot S         seconds of load per fault of the fixed order                         (default 30)
   --hold S         how long a pause, cut, stall, delay or full disk lasts                (default 5)
-  --long S         the same for long-* and freeze-primary; twice for standby-away       (default 70)
+  --long S         the same for long-*, forgotten-transaction and freeze-primary; twice
+                   for standby-away                                                     (default 70)
   --recovery S     longest wait until the cell is well again                           (default 120)
   --no-build       as of vm-cell.sh up
   --list           names the faults

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tools/chaos.sh: its options, and a real schedule of two faults on a cell of its own.
+# tools/chaos.sh: its options, and a real schedule of three faults on a cell of its own.
 
 load kit
 load cells
@@ -46,7 +46,7 @@ wrong() {
 @test "it names its faults" {
   run "$CHAOS" --list
   exits 0
-  for fault in kill-{proxy,broker,state,statepg,pg} pause-{proxy,broker,state,statepg,pg} kill-backend stop-pg delay stall cut full-disk long-stall kill-primary; do
+  for fault in kill-{proxy,broker,state,statepg,pg} pause-{proxy,broker,state,statepg,pg} kill-backend stop-pg delay stall cut full-disk long-stall forgotten-transaction kill-primary; do
     has "$fault"
   done
 }
@@ -58,23 +58,27 @@ wrong() {
   [[ ! -e $BATS_TEST_TMPDIR/out ]]
 }
 
-@test "a cell of its own comes through a kill and a cut without a loss, and is gone afterwards" {
+@test "a cell of its own comes through a kill, a cut and a forgotten transaction without a loss, and is gone afterwards" {
   need_jars_built
   open_folder
   out=$BATS_TEST_TMPDIR/out
   QUEENCELL_AOT=0 run "$CHAOS" --no-build --cell-cpus 0 --cell-mem 0 --cap none --port-base "$(free_port_base)" \
-    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut,switchover --modes cloud,app --rate 20 --slot 30 --hold 3 3>&-
+    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut,forgotten-transaction,switchover --modes cloud,app --rate 20 \
+    --slot 26 --hold 3 --long 3 3>&-
   exits 0
   has 'kill-broker    well'
   has 'kill-broker    delivering'
   has 'cut            ended'
   has 'cut            delivering'
+  has 'forgotten-transaction ended'
+  grep -q '^forgotten' "$out/forgotten-pg.txt"
+  grep -q '^forgotten' "$out/forgotten-statepg.txt"
   has 'VERDICT: PASS'
   has 'consumer-proxy verdict      PASS'
   has 'answered, 0 missing, 0 double'
-  has '2 of 3 kinds of fault were brought on; not possible here: switchover'
+  has '3 of 4 kinds of fault were brought on; not possible here: switchover'
   has 'not recovered from: none; left out: none; verdict status 0'
-  [[ $(grep -c ',began,' "$out/events.csv") == 2 ]]
+  [[ $(grep -c ',began,' "$out/events.csv") == 3 ]]
   grep -q '"fault":"cut","event":"well","ms":[0-9]' "$out/events.json"
   [[ -e $out/chaos.summary.json && -e $out/chaos-app.json ]]
   [[ ! -e $FOLDER/home ]]

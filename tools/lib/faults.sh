@@ -9,7 +9,7 @@ FAULTS=(
   kill-proxy kill-broker kill-state kill-statepg kill-pg
   pause-proxy pause-broker pause-state pause-statepg pause-pg
   kill-backend stop-pg delay stall cut full-disk
-  long-pause-broker long-pause-statepg long-pause-pg long-stall long-cut
+  long-pause-broker long-pause-statepg long-pause-pg long-stall long-cut forgotten-transaction
   "${FAILOVERS[@]}"
 )
 
@@ -19,6 +19,7 @@ is_failover() { [[ " ${FAILOVERS[*]} " == *" $1 "* ]]; }
 FAULT_DELAY_MS=50
 FAULT_RELAY_ANSWER_S=30
 FAULT_GONE_MS=10000
+FAULT_SESSION_MS=$((20000 * PATIENCE))
 
 # A file that takes the rest of the disk.
 fault_ballast() { printf '%s/chaos.ballast' "$QUEENCELL_HOME"; }
@@ -105,6 +106,7 @@ fault_begin() {
     stall) hold_relay stall 'every packet between broker and PostgreSQL is lost' ;;
     cut) hold_relay cut 'connections between broker and PostgreSQL are reset' ;;
     full-disk) fill_disk ;;
+    forgotten-transaction) forget_transactions ;;
   esac
 }
 
@@ -115,6 +117,7 @@ fault_end() {
     pause-*) signal_tree CONT "$FAULT_HELD" ;;
     delay | stall | cut) relay pass ;;
     full-disk) rm -f -- "$(fault_ballast)" ;;
+    forgotten-transaction) end_transactions ;;
   esac
   FAULT_HELD=''
 }
@@ -133,6 +136,40 @@ kill_a_backend() {
     done
   fi
   FAULT_NOTE='the broker has no session'
+}
+
+# forgotten_sql SCHEMA: takes what a dump holds, a snapshot and a reader's lock on every table, and a transaction id too.
+forgotten_sql() {
+  cat <<SQL
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+DO \$\$ DECLARE one name; BEGIN
+  FOR one IN SELECT tablename FROM pg_tables WHERE schemaname = '$1' LOOP
+    BEGIN EXECUTE format('LOCK TABLE $1.%I IN ACCESS SHARE MODE', one); EXCEPTION WHEN undefined_table THEN NULL; END;
+  END LOOP;
+END \$\$;
+SELECT pg_current_xact_id() AS forgotten;
+SQL
+}
+
+# forget_transactions: one in each database. A session stays idle in its transaction until its input is closed.
+forget_transactions() {
+  local one key input log
+  FAULT_HELD=1 FAULT_INPUTS=() FAULT_NOTE='an idle transaction holds a snapshot and read locks in each database'
+  for one in PG:queen STATEPG:queen_proxy; do
+    key=${one%:*}
+    log=$OUT/forgotten-${key,,}.txt
+    : >"$log"
+    exec {input}> >(cell_jar sql --jdbc-url "$(pg_get "$key" JDBC_URL)" --user "$(pg_get "$key" USER)" \
+      --password-file "$(pg_get "$key" PASSWORD_FILE)" >"$log" 2>&1)
+    FAULT_INPUTS+=("$input")
+    forgotten_sql "${one#*:}" >&"$input"
+    wait_until "$FAULT_SESSION_MS" grep -q '^(1 row)' "$log" || die_with_log "no transaction begins in ${key,,}" "$log" cat
+  done
+}
+
+end_transactions() {
+  local input
+  for input in "${FAULT_INPUTS[@]}"; do exec {input}>&-; done
 }
 
 # Blocks are reserved, not written: at once, and nothing outside is used for it.

@@ -38,9 +38,14 @@ record ChaosPlan(
     return modes.contains("cloud");
   }
 
+  /** Whether messages must come through even while the fault lasts. */
+  static boolean mustNotStopDelivery(String fault) {
+    return fault.equals("forgotten-transaction");
+  }
+
   /** How long a fault is held, where a usual one is held for {@code usualS}. */
   int holdS(String fault, int usualS) {
-    if (fault.startsWith("long-") || fault.equals("freeze-primary")) {
+    if (fault.startsWith("long-") || fault.equals("freeze-primary") || mustNotStopDelivery(fault)) {
       return longS;
     }
     return fault.equals("standby-away") ? 2 * longS : usualS;

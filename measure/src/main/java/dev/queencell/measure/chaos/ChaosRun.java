@@ -139,6 +139,9 @@ final class ChaosRun {
     if (begun.isHeld()) {
       int holdS = plan.holdS(fault, usualHoldS);
       stage.sleep(holdS * 1000L);
+      if (ChaosPlan.mustNotStopDelivery(fault)) {
+        awaitDelivery(fault, secondsSoFar(), beganEpochMs);
+      }
       stage.end(fault);
       events.add(fault, "ended", since(beganEpochMs), "held for " + holdS + " s");
     }
@@ -147,10 +150,7 @@ final class ChaosRun {
 
   private void awaitRecovery(String fault) throws IOException, InterruptedException {
     long endedEpochMs = stage.nowEpochMs();
-    var secondsBefore = new HashMap<String, Integer>();
-    for (var runId : runIds) {
-      secondsBefore.put(runId, stage.deliveredBySecond(runId).size());
-    }
+    var secondsBefore = secondsSoFar();
     if (stage.restartAfter(fault)) {
       events.add(fault, "started", "it stays down after a stop; vm-cell.sh up started it");
     }
@@ -161,14 +161,30 @@ final class ChaosRun {
     }
     long wellMs = since(endedEpochMs);
     events.add(fault, "well", wellMs, "all processes are well " + later(wellMs));
-    // Where the loads are over by now, their verdicts tell.
-    if (!await(recoveryMs(), () -> !loadsRun() || allDeliverSince(secondsBefore))) {
-      notRecovered.add(fault);
-      events.add(fault, "not-delivering", since(endedEpochMs), "no message comes through");
-    } else if (loadsRun()) {
+    if (awaitDelivery(fault, secondsBefore, endedEpochMs) && loadsRun()) {
       long deliveringMs = since(endedEpochMs);
       events.add(fault, "delivering", deliveringMs, "messages come through " + later(deliveringMs));
     }
+  }
+
+  /** Whether all loads deliver in time, or are over by then, so that their verdicts tell. */
+  private boolean awaitDelivery(String fault, Map<String, Integer> secondsBefore, long fromEpochMs)
+      throws IOException, InterruptedException {
+    if (await(recoveryMs(), () -> !loadsRun() || allDeliverSince(secondsBefore))) {
+      return true;
+    }
+    notRecovered.add(fault);
+    events.add(fault, "not-delivering", since(fromEpochMs), "no message comes through");
+    return false;
+  }
+
+  /** How many seconds each load has reported. */
+  private Map<String, Integer> secondsSoFar() throws IOException {
+    var seconds = new HashMap<String, Integer>();
+    for (var runId : runIds) {
+      seconds.put(runId, stage.deliveredBySecond(runId).size());
+    }
+    return seconds;
   }
 
   private int conclude() throws IOException, InterruptedException {

@@ -36,6 +36,8 @@ class ChaosRunTest {
     long deliversAfterMs = 4_000;
     Map<String, Integer> statusOfLoad = Map.of();
     boolean witnessPasses = true;
+    boolean stopsWhileHeld;
+    private boolean isHeld;
     private long nowMs;
     private long faultEndedMs = Long.MAX_VALUE;
     private long loadEndsMs;
@@ -64,11 +66,13 @@ class ChaosRunTest {
     public Begun begin(String fault) {
       begun.add(fault);
       faultEndedMs = nowMs;
-      return new Begun("so it \"began\"", !fault.startsWith("kill-"));
+      isHeld = !fault.startsWith("kill-");
+      return new Begun("so it \"began\"", isHeld);
     }
 
     @Override
     public void end(String fault) {
+      isHeld = false;
       faultEndedMs = nowMs;
     }
 
@@ -99,7 +103,8 @@ class ChaosRunTest {
     public List<Double> deliveredBySecond(String runId) {
       return LongStream.range(0, nowMs / 1000)
           .map(second -> second * 1000 - faultEndedMs)
-          .mapToObj(ms -> ms > 0 && ms < deliversAfterMs ? 0.0 : 50.0)
+          .mapToObj(
+              ms -> ms > 0 && (ms < deliversAfterMs || (isHeld && stopsWhileHeld)) ? 0.0 : 50.0)
           .toList();
     }
 
@@ -157,6 +162,19 @@ class ChaosRunTest {
     cell.deliversAfterMs = Long.MAX_VALUE;
     assertEquals(1, run(List.of("kill-broker"), 0, 0));
     assertSaid("kill-broker not-delivering no message comes through");
+  }
+
+  @Test
+  void messagesMustComeThroughWhileAForgottenTransactionLasts() throws Exception {
+    assertEquals(0, run(List.of("forgotten-transaction"), 0, 0));
+    assertSaid("forgotten-transaction ended held for 7 s");
+    cell = new Cell();
+    cell.stopsWhileHeld = true;
+    assertEquals(1, run(List.of("forgotten-transaction"), 0, 0));
+    assertSaid("forgotten-transaction not-delivering no message comes through");
+    cell = new Cell();
+    cell.stopsWhileHeld = true;
+    assertEquals(0, run(List.of("long-cut"), 0, 0));
   }
 
   @Test
