@@ -17,6 +17,9 @@ import java.util.Locale;
 public final class CursorView {
   private static final double SECONDS_PER_HOUR = 3600.0;
 
+  /** A due message that has waited so long raises an alarm. */
+  private static final long BEHIND_SECONDS = 60;
+
   public final GroupView group;
   final String partition;
   final PartitionId partitionId;
@@ -49,6 +52,18 @@ public final class CursorView {
     LIMITED,
     NO_CONSUMER,
     CONSUMING;
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** Why a person should look at a cursor. */
+  enum Alarm {
+    PAUSED,
+    FAILING,
+    NO_CONSUMER,
+    BEHIND;
 
     String word() {
       return name().toLowerCase(Locale.ROOT);
@@ -101,6 +116,50 @@ public final class CursorView {
       return Reason.NO_CONSUMER;
     }
     return repeated ? Reason.RETRYING : Reason.CONSUMING;
+  }
+
+  /**
+   * The one rule of alarms, for the console and the operator's list of tenants; null for no alarm.
+   * A routine job raises none, however old it is, but the messages behind it can.
+   */
+  Alarm alarm() {
+    if (group.options.paused().pops()) {
+      return Alarm.PAUSED;
+    }
+    if (isRoutine()) {
+      return isBehindOpenMessages() ? Alarm.BEHIND : null;
+    }
+    return switch (reason()) {
+      case RETRYING -> Alarm.FAILING;
+      case NO_CONSUMER -> dueAt == null && mayBeDelayed() ? null : Alarm.NO_CONSUMER;
+      default -> lagSeconds() >= BEHIND_SECONDS ? Alarm.BEHIND : null;
+    };
+  }
+
+  /**
+   * Whether the next message is a job of a work queue that is not due yet, has failed at most once,
+   * or is in flight for the first or second time.
+   */
+  boolean isRoutine() {
+    if (group.options.leasesSpans()) {
+      return false;
+    }
+    return delivery.attempts() == 0
+        ? reason() == Reason.DELAYED
+        : reason() != Reason.NO_CONSUMER && delivery.attempts() <= (isLeased() ? 2 : 1);
+  }
+
+  /** Whether the first message that was never delivered has waited long. */
+  private boolean isBehindOpenMessages() {
+    if (open.nextDueAt() != null) {
+      return group.secondsSince(open.nextDueAt()) >= BEHIND_SECONDS;
+    }
+    // The message has left the memory, so the oldest message's age stands in for its own.
+    return lag > open.messages() && !mayBeDelayed() && lagSeconds() >= BEHIND_SECONDS;
+  }
+
+  private boolean mayBeDelayed() {
+    return group.options.delaysMessages() || group.options.delayedProcessing() > 0;
   }
 
   Document delivery() {

@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** A consumer group on one queue as answers show it: its lag, and why it stands still. */
@@ -20,12 +19,6 @@ public final class GroupView {
 
   /** A group without a sign of life for so long is said to have no consumer. */
   private static final long ABSENT_SECONDS = 30;
-
-  /** A group whose oldest message has waited so long is in trouble, whatever the reason. */
-  private static final long SLOW_SECONDS = 60;
-
-  private static final Set<CursorView.Reason> TROUBLES =
-      Set.of(CursorView.Reason.RETRYING, CursorView.Reason.NO_CONSUMER);
 
   public final String name;
   public final String queue;
@@ -86,11 +79,25 @@ public final class GroupView {
     return cursors.stream().anyMatch(cursor -> cursor.consumed) ? "Stable" : "Dead";
   }
 
+  /**
+   * The cursor with the oldest message. Routine jobs without an alarm come last, so that a long job
+   * hides no other partition's trouble.
+   */
+  private Optional<CursorView> head() {
+    Comparator<CursorView> quietLast =
+        Comparator.comparing(cursor -> cursor.isRoutine() && cursor.alarm() == null);
+    return lagging()
+        .min(quietLast.thenComparing(cursor -> cursor.dueAt == null ? Instant.MAX : cursor.dueAt));
+  }
+
+  /** The word for the head's {@link CursorView#alarm}. */
+  public Optional<String> alarm() {
+    return head().map(CursorView::alarm).map(CursorView.Alarm::word);
+  }
+
   /** The group's row in the list, with the reason why it stands still and the facts behind that. */
   Document document(boolean cellPaused) {
-    var head =
-        lagging()
-            .min(Comparator.comparing(cursor -> cursor.dueAt == null ? Instant.MAX : cursor.dueAt));
+    var head = head();
     boolean paused = cellPaused || options.paused().pops();
     var subscription = Optional.ofNullable(state.subscription());
     var pausedBy = cellPaused ? "cell" : "queue";
@@ -111,6 +118,7 @@ public final class GroupView {
         .put(
             "reason",
             paused ? "paused" : head.map(cursor -> cursor.reason().word()).orElse("caught_up"))
+        .put("alarm", paused ? head.map(_ -> CursorView.Alarm.PAUSED.word()) : alarm())
         .put("pausedBy", paused ? pausedBy : null)
         .put("waitingConsumers", state.waiting())
         .put("lastPopAt", state.lastPopAt())
@@ -149,12 +157,7 @@ public final class GroupView {
 
   /** Whether messages wait because the group is paused, fails, has no consumer, or is slow. */
   boolean isInTrouble() {
-    return lagging()
-        .anyMatch(
-            cursor ->
-                options.paused().pops()
-                    || cursor.lagSeconds() >= SLOW_SECONDS
-                    || TROUBLES.contains(cursor.reason()));
+    return lagging().anyMatch(cursor -> cursor.alarm() != null);
   }
 
   Document detail() {

@@ -71,21 +71,32 @@ record GroupStates(Writer writer) {
         dueAt(cursor, head),
         completed,
         cursor.wasDelivered() && completed > 0,
-        new GroupState.Open(cursor.openCount(), cursor.processing(), cursor.waitingCount()),
+        new GroupState.Open(
+            cursor.openCount(),
+            cursor.processing(),
+            cursor.waitingCount(),
+            cachedDueAt(cursor, cursor.nextWanted())),
         head.leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE);
   }
 
   private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
-    var options = cursor.partition.queue.options;
     long first = cursor.firstPending();
-    var cached = cursor.hasPending() ? cursor.partition.cachedAt(first) : null;
-    if (cached != null) {
-      return instant(Visibility.dueMicros(cached, first, options));
-    }
+    var cached = cachedDueAt(cursor, first);
     // Only a straggler has outlived its segment.
-    return first < cursor.partition.firstOffset ? instant(head.sinceMicros()) : null;
+    return cached == null && first < cursor.partition.firstOffset
+        ? instant(head.sinceMicros())
+        : cached;
+  }
+
+  private static Instant cachedDueAt(GroupCursor cursor, long offset) {
+    var partition = cursor.partition;
+    var cached =
+        cursor.hasPending() && offset < partition.nextOffset ? partition.cachedAt(offset) : null;
+    return cached == null
+        ? null
+        : instant(Visibility.dueMicros(cached, offset, partition.queue.options));
   }
 
   private GroupState.Delivery delivery(GroupCursor cursor, GroupCursor.Head head) {

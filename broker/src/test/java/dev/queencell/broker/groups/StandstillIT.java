@@ -108,6 +108,10 @@ class StandstillIT {
     assertEquals(0, value(page, "oldest_age_seconds", "later", "g"));
     assertEquals(1, value(page, "paused", "later", "g"));
     assertEquals(1, value(page, "backlog_messages", "unread", ""));
+
+    client.configure("later", "{\"paused\":null}");
+    assertEquals(
+        1, ownBacklog().get("troubledGroups").intValue(), "delayed messages are no trouble");
   }
 
   @Test

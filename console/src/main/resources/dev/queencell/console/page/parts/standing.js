@@ -1,14 +1,14 @@
 // @ts-nocheck
-// Why a group stands still, in a sentence, and what to do about it.
+// Why a group stands still, in a sentence, and what to do about it. The broker decides what is an alarm.
 import { Badge, Strip, duration, html, link, relative, session, some } from "../kit.js";
-import { keepsOrder } from "./delivery.js";
+import { isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 
 export const QUEUE_MODE = "__QUEUE_MODE__";
 export const groupName = (name) => (name === QUEUE_MODE ? "(no group)" : name);
 
-/** Work on a message that has waited longer counts as slow. */
-const SLOW_SECONDS = 60;
+/** Consumers count as active for so long after an acknowledgement. */
+const ACTIVE_MS = 60_000;
 
 const times = (n) => (n === 1 ? "once" : some(n, "time"));
 const headOf = (group) =>
@@ -20,7 +20,7 @@ export const pauserText = (pauser) =>
   pauser ? `Paused ${relative(pauser.at)} by ${callerText(pauser)}.` : "";
 
 function consuming(group) {
-  if (group.maxTimeLag < SLOW_SECONDS) {
+  if (!group.alarm) {
     return { tone: "good", word: "Working", why: "Consumers take messages." };
   }
   return {
@@ -56,25 +56,40 @@ function retrying(group) {
 }
 
 function leased(group) {
-  const acknowledges =
-    group.lastAckAt && Date.now() - new Date(group.lastAckAt) < SLOW_SECONDS * 1000;
+  const acknowledges = group.lastAckAt && Date.now() - new Date(group.lastAckAt) < ACTIVE_MS;
   const { holder } = group.head;
-  const isSlow = group.maxTimeLag >= SLOW_SECONDS;
-  if (acknowledges && !isSlow) return consuming(group);
-  const kept = keepsOrder(group)
-    ? "Nobody else gets this partition until the lease ends"
-    : "Other messages do not wait for it. The lease ends";
+  if (acknowledges && !group.alarm) return consuming(group);
   return {
-    tone: isSlow ? "warn" : "",
+    tone: group.alarm ? "warn" : "",
     word: "Held",
-    why: `A consumer holds ${headOf(group)} and has not acknowledged it. ${kept} ${relative(group.head.leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`,
+    why: `A consumer holds ${headOf(group)} and has not acknowledged it. Nobody else gets this partition until the lease ends ${relative(group.head.leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`,
     advice: acknowledges
-      ? `Other messages are acknowledged. If this ${keepsOrder(group) ? "partition" : "message"} stays here, its consumer hangs; otherwise the consumers are too slow.`
+      ? "Other messages are acknowledged. If this partition stays here, its consumer hangs; otherwise the consumers are too slow."
       : "Check whether that consumer hangs, has died, or forgets to acknowledge.",
     showsHead: true,
     isStuck: true,
   };
 }
+
+/** A work queue's oldest job is in flight or waits for its second attempt. */
+function underWay(group) {
+  const { leaseExpiresAt, retryAt, holder } = group.head;
+  const why = leaseExpiresAt
+    ? `A consumer works on ${headOf(group)}. The lease ends ${relative(leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`
+    : `The first attempt at ${headOf(group)} failed. The next one ${retryAt ? `is ${relative(retryAt)}` : "is due"}.`;
+  return { word: leaseExpiresAt ? "In flight" : "Retrying", why, showsHead: true, isStuck: true };
+}
+
+/** The oldest job is in order, and others have waited long behind it. */
+const waitingBehind = (group, oldest) => ({
+  ...oldest,
+  tone: "warn",
+  word: "Behind",
+  why: `Due messages have waited for a minute or more, in a backlog of ${some(group.totalLag, "message")}. ${oldest.why}`,
+  advice: keepsOrder(group)
+    ? "A partition's messages wait for its first one. Spread them over more partitions, or work faster."
+    : "Add workers: any number of them can share a partition.",
+});
 
 function caughtUp(group, { messages }) {
   const skipped = group.state === "Dead" && group.subscriptionMode === "new" && messages.total > 0;
@@ -110,13 +125,13 @@ const BY_REASON = {
     word: "Delayed",
     why:
       new Date(group.head.dueAt) > Date.now()
-        ? `Nothing is due: ${headOf(group)} is delayed, and comes ${relative(group.head.dueAt)}.`
+        ? `${group.alarm ? "Besides," : "Nothing is due:"} ${headOf(group)} is delayed, and comes ${relative(group.head.dueAt)}.`
         : `The setting windowBuffer holds ${headOf(group)} back, to gather more.`,
     advice: "Wait. The delay comes from the push or from the queue's settings.",
     showsHead: true,
   }),
   limited: (group) => ({
-    tone: group.maxTimeLag >= SLOW_SECONDS ? "warn" : "",
+    tone: group.alarm ? "warn" : "",
     word: "Limited",
     why: `Partition ${group.head.partition} is at a limit, with ${some(group.leasedMessages, "message")} in flight in the whole group. ${behind(group)}`,
     advice:
@@ -140,8 +155,14 @@ const WITHOUT_QUEUE = {
 };
 
 /** { tone, word, why, advice } for a row of /consumer-groups, and its queue if that exists. */
-export const standingOf = (group, queue) =>
-  queue ? (BY_REASON[group.reason] ?? consuming)(group, queue) : WITHOUT_QUEUE;
+export function standingOf(group, queue) {
+  if (!queue) return WITHOUT_QUEUE;
+  const byReason = BY_REASON[group.reason] ?? consuming;
+  const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);
+  if (!isJob || group.alarm === "failing") return byReason(group, queue);
+  const oldest = group.reason === "delayed" ? byReason(group) : underWay(group);
+  return group.alarm ? waitingBehind(group, oldest) : oldest;
+}
 
 export const severity = ({ tone }) => ({ bad: 3, warn: 2, good: 0 })[tone] ?? 1;
 

@@ -1,0 +1,85 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.engine.AckStatus.FAILED;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.groups.Groups;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which states of a group call for a person. */
+class GroupAlarmsTest {
+  private static final String HOURS = "'delivery':'%s','leaseTime':3600,'retryDelay':3600000";
+
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final SimulatedQueue queue = new SimulatedQueue(simulation, UUID.randomUUID(), "q");
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  private String alarmAfter(int minutes) {
+    simulation.pass(Duration.ofMinutes(minutes));
+    var groups = new Groups(simulation.engine().calls()).list(queue.tenant(), null);
+    return groups.getFirst().alarm().orElse("none");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shared", "ordered"})
+  void aJobRaisesNoAlarmUntilItsSecondFailure(String delivery) {
+    queue.configure(HOURS.formatted(delivery)).push("job");
+    var first = queue.pop(1);
+    assertEquals("none", alarmAfter(50));
+    queue.ack(first, FAILED);
+    assertEquals("none", alarmAfter(50));
+    assertEquals("no_consumer", alarmAfter(20));
+    var second = queue.pop(1);
+    assertEquals("none", alarmAfter(50));
+    queue.ack(second, FAILED);
+    assertEquals("failing", alarmAfter(0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shared", "ordered"})
+  void aMessageBehindALongJobHasItsOwnMinute(String delivery) {
+    queue.configure(HOURS.formatted(delivery)).push("long");
+    queue.pop(1);
+    simulation.pass(Duration.ofMinutes(30));
+    queue.pushTo("p", 600, "scheduled");
+    assertEquals("none", alarmAfter(10));
+    assertEquals("behind", alarmAfter(2));
+  }
+
+  @Test
+  void aScheduledJobRaisesNoAlarmAndHidesNone() {
+    queue.configure(HOURS.formatted("shared")).pushTo("p", 3600, "scheduled");
+    queue.pop(1);
+    assertEquals("none", alarmAfter(10));
+    queue.push("due");
+    assertEquals("behind", alarmAfter(2));
+  }
+
+  @Test
+  void aLongJobHidesNoOtherPartitionsTrouble() {
+    queue.configure(HOURS.formatted("ordered")).push("long");
+    queue.pop(1);
+    simulation.pass(Duration.ofMinutes(1));
+    queue.pushTo("other", 0, "unread");
+    assertEquals("no_consumer", alarmAfter(0));
+  }
+
+  @Test
+  void aSpanHoldsItsPartitionUpFromTheFirstFailure() {
+    queue.configure(HOURS.formatted("span")).push("first");
+    var held = queue.pop(1);
+    assertEquals("none", alarmAfter(0));
+    assertEquals("behind", alarmAfter(2));
+    queue.ack(held, FAILED);
+    assertEquals("failing", alarmAfter(0));
+  }
+}
