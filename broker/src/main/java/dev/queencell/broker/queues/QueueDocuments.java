@@ -32,7 +32,23 @@ record QueueDocuments(QueueView queue) {
             .put("processing", queue.processing())
             .put("deadLetter", queue.deadLetters());
     var delivery = queue.options().leasesSpans() ? null : queue.options().delivery();
-    return row().putUnlessNull("delivery", delivery).putAll(storage()).put("messages", messages);
+    return row()
+        .putUnlessNull("delivery", delivery)
+        .putUnlessNull("sqs", sqs())
+        .putAll(storage())
+        .put("messages", messages);
+  }
+
+  /** The redrive policy of an SQS queue; null for a native queue. */
+  private Document sqs() {
+    var sqs = queue.options().sqs();
+    if (sqs == null) {
+      return null;
+    }
+    return sqs.redrive() == null
+        ? new Document()
+        : Document.of("deadLetterQueue", sqs.redrive().target())
+            .put("maxReceiveCount", sqs.redrive().maxReceiveCount());
   }
 
   Document statusRow() {

@@ -68,11 +68,11 @@ function Menu({ screens, current }) {
     </aside>`;
 }
 
-function Content({ path, query }) {
+function Content({ path, query, features }) {
   const module = useLoad(() => import(`./screens/${path}.js`));
   const [fault] = useErrorBoundary(console.error);
   if (fault) return html`<${Strip} tone="bad" title="This screen failed">${fault.message}<//>`;
-  return html`<${Loaded} from=${module}>${(screen) => html`<${screen.default} query=${query} />`}<//>`;
+  return html`<${Loaded} from=${module}>${(screen) => html`<${screen.default} query=${query} features=${features} />`}<//>`;
 }
 
 function Frame({ path, query }) {
@@ -100,7 +100,7 @@ function Frame({ path, query }) {
         <${ClusterNotices} from=${cluster} />
         ${
           screen
-            ? html`<${Content} key=${screen.path} path=${screen.path} query=${query} />`
+            ? html`<${Content} key=${screen.path} path=${screen.path} query=${query} features=${features} />`
             : html`<${Loaded} from=${cluster}>${missing}<//>`
         }
       </main>

@@ -318,6 +318,9 @@ final class Admission {
   private byte[] inspected() {
     if (exchange.wire instanceof SqsWire sqs) {
       sqs.admit(exchange);
+      if (SessionCalls.isAudited(exchange)) {
+        new SessionCalls(edge.state).note(exchange, bodyRead);
+      }
       return bodyRead;
     }
     if (exchange.bodyLength > exchange.route.bodyBytesMax()) {

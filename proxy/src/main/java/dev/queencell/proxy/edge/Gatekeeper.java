@@ -43,7 +43,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
    */
   ClusterView admit(Exchange exchange, boolean mayAsk) {
     try {
-      return exchange.wire instanceof SqsWire sqs
+      return exchange.wire instanceof SqsWire sqs && exchange.credential.session() == null
           ? checkSigned(exchange, sqs, mayAsk)
           : check(exchange, mayAsk);
     } catch (StateAwayException e) {

@@ -75,6 +75,13 @@ final class SqsAdmission {
         exchange.share = edge.memory.share(UNVERIFIED);
         body = exchange.readBody(edge);
       }
+      if (isFromConsole()) {
+        exchange.credential = browserCredential();
+        wire.unsigned(http);
+        wire.read(exchange, body);
+        new Admission(edge, exchange, reply, body).serve();
+        return;
+      }
       identifyOrAsk();
       body = body == null ? exchange.readBody(edge) : body;
       admission = verified(body);
@@ -124,6 +131,24 @@ final class SqsAdmission {
   /** Whether the body is small enough to be read before authentication, as a receive's is. */
   private boolean hasTinyBody() {
     return exchange.bodyLength >= 0 && exchange.bodyLength <= BodyMemory.UNCOUNTED_BYTES_MAX;
+  }
+
+  /**
+   * Whether the call is the console's {@code CreateQueue}, with the session's cookie in place of a
+   * signature. A signed call is its key's, whatever cookie it has.
+   */
+  private boolean isFromConsole() {
+    return hasTinyBody()
+        && exchange.method.equals("POST")
+        && exchange.sentQuery == null
+        && !exchange.headers.contains("Authorization")
+        && SqsProtocol.of(http::header) == SqsProtocol.JSON
+        && "AmazonSQS.CreateQueue".equals(http.header(SqsHeaders.TARGET))
+        && browserCredential().session() != null;
+  }
+
+  private Credential browserCredential() {
+    return Credential.of(exchange.headers, exchange.path, exchange.reads(), false);
   }
 
   private void identifyOrAsk() {

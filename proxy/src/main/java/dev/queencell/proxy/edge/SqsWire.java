@@ -55,9 +55,14 @@ final class SqsWire implements Wire {
   }
 
   void signed(HttpExchange http, Signature matched, KeyView signer) {
-    origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
+    unsigned(http);
     signature = matched;
     key = signer;
+  }
+
+  /** Takes a call that a session makes. */
+  void unsigned(HttpExchange http) {
+    origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
   }
 
   /** Whether the key still has the secret with which the signature was checked. */
@@ -136,7 +141,9 @@ final class SqsWire implements Wire {
     }
     head.header(SqsHeaders.ACTION, call.action().wireName());
     head.header(SqsHeaders.ORIGIN, origin);
-    head.header(SqsHeaders.REGION, signature.region());
+    if (signature != null) {
+      head.header(SqsHeaders.REGION, signature.region());
+    }
     if (receives()) {
       // All tries share one wait, and the receive's pauses count too.
       long leftMs = exchange.waiting.timeoutMs(edge.policy) - exchange.elapsedMs();
@@ -144,7 +151,9 @@ final class SqsWire implements Wire {
       head.header(SqsHeaders.BATCH_MAX, Long.toString(batchMax));
     } else if (!call.action().settles()) {
       var cluster = exchange.cluster();
-      head.header(SqsHeaders.SENDER, signature.accessKeyId());
+      if (signature != null) {
+        head.header(SqsHeaders.SENDER, signature.accessKeyId());
+      }
       edge.tellLimit(cluster, PlanLimit.MAX_QUEUES, SqsHeaders.QUEUES_MAX, head);
       edge.tellLimit(cluster, PlanLimit.MAX_PAYLOAD_BYTES, SqsHeaders.PAYLOAD_BYTES_MAX, head);
       edge.tellLimit(

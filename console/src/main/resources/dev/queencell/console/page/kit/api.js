@@ -21,12 +21,12 @@ export const parseExact = (text) =>
 
 /**
  * `body` is a value or JSON text; `exact` is for answers that hold payloads.
- * @param {{ query?: object, body?: object | string, exact?: boolean }} options
+ * @param {{ query?: object, body?: object | string, exact?: boolean, headers?: object }} options
  */
-export async function call(method, path, { query, body, exact } = {}) {
+export async function call(method, path, { query, body, exact, headers } = {}) {
   const response = await fetch(path + search(query), {
     method,
-    headers: { ...identity, ...(body && { "Content-Type": "application/json" }) },
+    headers: { ...identity, ...(body && { "Content-Type": "application/json" }), ...headers },
     body: typeof body === "object" ? JSON.stringify(body) : body,
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => {
@@ -38,7 +38,8 @@ export async function call(method, path, { query, body, exact } = {}) {
   const answer = isJson ? (exact ? parseExact : JSON.parse)(text) : text;
   if (response.ok) return answer;
   if (response.status === 401 && path.startsWith("/api/")) dispatchEvent(new Event("signed-out"));
-  const reason = answer.detail ?? answer.error ?? `The cell answers ${response.status}.`;
+  const reason =
+    answer.detail ?? answer.error ?? answer.message ?? `The cell answers ${response.status}.`;
   throw Object.assign(new Error(reason), { status: response.status, code: answer.code });
 }
 

@@ -14,7 +14,7 @@ import {
   session,
 } from "../kit.js";
 import { QueueField } from "./cluster.js";
-import { MessageHeaders, Payload } from "./payload.js";
+import { MessageHeaders, MessagePayload } from "./payload.js";
 import { AS_NEW } from "./replay.js";
 import { groupName } from "./standing.js";
 
@@ -61,7 +61,7 @@ export function DeadLetter({ letter }) {
       <${Strip} tone="bad" role=${null}><pre>${letter.errorMessage || "No error text"}</pre><//>
       <${Facts} of=${facts} />
       <${MessageHeaders} of=${letter.headers} />
-      <${Payload} value=${letter.data} />
+      <${MessagePayload} queue=${letter.queue} value=${letter.data} />
       ${
         session.may("admin") &&
         html`

@@ -1,7 +1,7 @@
 // Getting a group past one message: send the message to the dead letters, or end its lease.
 import { Dialog, Loaded, Opens, call, html, post, route, session, useLoad } from "../kit.js";
 import { isWorkQueue } from "./delivery.js";
-import { preview } from "./payload.js";
+import { preview, useIsSqs } from "./payload.js";
 
 /** @typedef {{ name: string | null, address: string | null, userAgent: string | null }} Caller */
 
@@ -38,9 +38,11 @@ function SendToDeadLetters(place) {
   const entries = [{ queue: group.queueName, partition: head.partition, offset, maxBytes: 1 }];
   const body = { entries, maxWaitMs: 0 };
   const message = useLoad(() => call("POST", "/api/v1/fetch", { body, exact: true }));
+  const isSqs = useIsSqs();
   /** @param {{ entries: { records?: { payload: unknown }[] }[] }} answer */
   const show = ({ entries: [{ records }] }) =>
-    records?.[0] && html`<div class="code">${preview(records[0].payload)}</div>`;
+    records?.[0] &&
+    html`<div class="code">${preview(records[0].payload, isSqs(group.queueName))}</div>`;
   const leaseEffect = isWorkQueue(group)
     ? "This message's lease ends, so its acknowledgement is refused. Other leases stay."
     : "The partition's lease ends, so acknowledgements of work under way are refused.";

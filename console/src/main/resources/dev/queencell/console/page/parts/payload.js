@@ -1,14 +1,23 @@
 // @ts-nocheck
 // Payloads as text and as a tree. Large ones unfold on request.
-import { Copy, Section, count, cut, html, useState } from "../kit.js";
+import { Code, Copy, Section, count, cut, get, html, useLoad, useState } from "../kit.js";
 
 const PREVIEW_CHARS = 90;
 const STRING_CHARS = 600;
 const ENTRIES_AT_ONCE = 100;
 const OPEN_DEPTH = 2;
 
-export const preview = (value) =>
-  html`<code>${cut(JSON.stringify(value ?? null), PREVIEW_CHARS)}</code>`;
+/** A function that tells by its name whether a queue is an SQS queue. */
+export function useIsSqs() {
+  const { data } = useLoad(() => get("/api/v1/resources/queues"));
+  return (queue) => data?.queues.some(({ name, sqs }) => sqs && name === queue);
+}
+
+/** The text that was sent to an SQS queue; null for any other payload. */
+const sqsBody = (value, isSqs) => (isSqs && typeof value?.body === "string" ? value.body : null);
+
+export const preview = (value, isSqs = false) =>
+  html`<code>${cut(sqsBody(value, isSqs) ?? JSON.stringify(value ?? null), PREVIEW_CHARS)}</code>`;
 
 function Leaf({ name, value }) {
   const [whole, setWhole] = useState(false);
@@ -57,6 +66,17 @@ export const Payload = ({ title = "Payload", value = null, actions }) => html`
   <${Section} title=${title} actions=${html`<${Copy} text=${JSON.stringify(value)} />${actions}`}>
     <div class="json"><${Node} value=${value} depth=${0} /></div>
   <//>`;
+
+/**
+ * A message's payload, and above it the body of an SQS message as text. That message gets no
+ * `actions`, because a native push of its payload would arrive with another body.
+ */
+export function MessagePayload({ queue, value, actions }) {
+  const body = sqsBody(value, useIsSqs()(queue));
+  return html`
+    ${body !== null && html`<${Section} title="Body"><${Code} text=${body} /><//>`}
+    <${Payload} value=${value} actions=${body === null && actions} />`;
+}
 
 /**
  * A message's headers; nothing for a message without any.

@@ -31,7 +31,7 @@ import {
 import { loadQueues } from "../parts/cluster.js";
 import { DeadLetter } from "../parts/dead-letter.js";
 import { Export } from "../parts/export.js";
-import { preview } from "../parts/payload.js";
+import { preview, useIsSqs } from "../parts/payload.js";
 import { Destroy } from "../parts/queue-actions.js";
 import { ReplayAll, Replays, causeText } from "../parts/replay.js";
 import { groupName } from "../parts/standing.js";
@@ -97,12 +97,12 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
 const open = (letter) =>
   html`<${Opens} class="link" dialog=${DeadLetter} of=${{ letter }}><${When} at=${letter.failedAt} /><//>`;
 
-const LETTER_COLUMNS = [
+const letterColumns = (isSqs) => [
   { title: "Failed", cell: open },
   { title: "Group", cell: (letter) => groupName(letter.consumerGroup) },
   { title: "Retries", kind: "number", cell: (letter) => count(letter.retryCount) },
   { title: "Error", cell: (letter) => cut(letter.errorMessage ?? "", ERROR_CHARS) },
-  { title: "Payload", cell: (letter) => preview(letter.data) },
+  { title: "Payload", cell: (letter) => preview(letter.data, isSqs(letter.queue)) },
 ];
 
 function Letters({ filter, n, query }) {
@@ -112,6 +112,7 @@ function Letters({ filter, n, query }) {
     () => getExact("/api/v1/dlq", { ...filter, errorContains, limit: PAGE, offset }),
     [filter, errorContains, offset],
   );
+  const columns = letterColumns(useIsSqs());
   const of = { filter, n };
   // Export, replay and deletion go by cause: beside a search they would take more than is listed.
   const listsAll = n > 0 && !errorContains;
@@ -126,7 +127,7 @@ function Letters({ filter, n, query }) {
       <${Opens} class="destroys" dialog=${DeleteAll} of=${of}>Delete these<//>`
     }`;
   const show = ({ messages }) => html`
-    <${Table} label="Dead letters" columns=${LETTER_COLUMNS} rows=${messages} />
+    <${Table} label="Dead letters" columns=${columns} rows=${messages} />
     <${Pager} query=${query} next=${(errorContains ? messages.length === PAGE : offset + messages.length < n) && { offset: offset + messages.length }} />`;
   return html`
     <${Section} title=${causeText(filter.signature)} actions=${actions}

@@ -23,7 +23,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { QueueField, QueueLink } from "../parts/cluster.js";
-import { MessageHeaders, Payload, preview } from "../parts/payload.js";
+import { MessageHeaders, MessagePayload, preview, useIsSqs } from "../parts/payload.js";
 import { PushButton, pushCurl } from "../parts/push.js";
 import { groupName } from "../parts/standing.js";
 import { Steps } from "./traces.js";
@@ -87,7 +87,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
       ${message.status === "dead_letter" && html`<${Strip} tone="bad" title="A dead letter">${message.errorMessage}<//>`}
       <${Facts} of=${facts} />
       <${MessageHeaders} of=${message.headers} />
-      <${Payload} value=${message.data} actions=${actions} />
+      <${MessagePayload} queue=${queue} value=${message.data} actions=${actions} />
       <${Section} title="Groups">
         <${Table} columns=${GROUP_COLUMNS} rows=${message.consumerGroups} id=${(group) => group.name}
           empty=${html`<p class="quiet">No group reads this partition.</p>`} />
@@ -117,6 +117,7 @@ function loadPage({ queue, partition, status, contains, id, from, to, offset }) 
 /** With `queue` the list is a tab of that queue. */
 export function MessageList({ queue, query }) {
   const page = useLoad(() => loadPage(query), [query]);
+  const isSqs = useIsSqs();
   const open = (message) => html`
     <${Opens} class="link" dialog=${Message} of=${message}><${When} at=${message.createdAt} /><//>`;
   const columns = [
@@ -125,7 +126,11 @@ export function MessageList({ queue, query }) {
     { title: "Partition", cell: (message) => message.partition },
     { title: "Offset", kind: "number", cell: (message) => message.offset },
     { title: "Status", cell: status },
-    { title: "Payload", kind: "wide", cell: (message) => preview(message.data) },
+    {
+      title: "Payload",
+      kind: "wide",
+      cell: (message) => preview(message.data, isSqs(message.queue)),
+    },
   ];
   function show({ messages, complete }) {
     const goesOn = messages.length === PAGE || (!complete && messages.length > 0);

@@ -18,7 +18,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
-import { MessageHeaders, Payload, preview } from "../parts/payload.js";
+import { MessageHeaders, MessagePayload, preview, useIsSqs } from "../parts/payload.js";
 
 const PAGE = 100;
 const PAGE_BYTES = 128 * 1024;
@@ -33,24 +33,26 @@ async function read({ queue, partition, offset }) {
   return startIsGone ? read({ queue, partition, offset: entry.logStartOffset }) : entry;
 }
 
-const Record = ({ offset, transactionId, ts, headers, payload }) => html`
+const Record = ({ queue, offset, transactionId, ts, headers, payload }) => html`
   <${Dialog} title="Offset ${offset}" drawer>
     <${Facts} of=${{ Pushed: dateTime(ts), "Transaction id": transactionId }} />
     <${MessageHeaders} of=${headers} />
-    <${Payload} value=${payload} />
+    <${MessagePayload} queue=${queue} value=${payload} />
   <//>`;
 
-const COLUMNS = [
+const columnsOf = (queue, isSqs) => [
   {
     title: "Offset",
-    cell: (row) => html`<${Opens} class="link" dialog=${Record} of=${row}>#${row.offset}<//>`,
+    cell: (row) =>
+      html`<${Opens} class="link" dialog=${Record} of=${{ ...row, queue }}>#${row.offset}<//>`,
   },
   { title: "Pushed", cell: (row) => html`<${When} at=${row.ts} />` },
   { title: "Transaction id", cell: (row) => html`<code>${row.transactionId}</code>` },
-  { title: "Payload", kind: "wide", cell: (row) => preview(row.payload) },
+  { title: "Payload", kind: "wide", cell: (row) => preview(row.payload, isSqs(queue)) },
 ];
 
 function Records({ query }) {
+  const columns = columnsOf(query.queue, useIsSqs());
   function show({ error, partition, records = [], logStartOffset: first, highWatermark: end }) {
     if (error === "UNKNOWN_TOPIC_OR_PARTITION") {
       return html`<${Empty} title="${query.queue} has no partition ${partition}">The queue's screen lists its partitions.<//>`;
@@ -59,7 +61,7 @@ function Records({ query }) {
     const next = rows.at(-1)?.offset + 1;
     return html`
       <p class="quiet">The partition holds ${first < end ? `the offsets ${first} to ${end - 1}` : "no message"}.</p>
-      <${Table} label="Messages" columns=${COLUMNS} rows=${rows} id=${(row) => row.offset}
+      <${Table} label="Messages" columns=${columns} rows=${rows} id=${(row) => row.offset}
         empty=${html`<${Empty} title="No message has this offset" />`} />
       <${Pager} query=${query} next=${next < end && { offset: next }} />`;
   }

@@ -25,6 +25,7 @@ import { isWorkQueue } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
 import { Settings } from "../parts/queue-settings.js";
+import { SqsFacts } from "../parts/sqs.js";
 import { Standing, groupLink, pauserText } from "../parts/standing.js";
 import { Traffic } from "../parts/traffic.js";
 import { DeadLettersOf } from "./dead-letters.js";
@@ -87,7 +88,7 @@ const TABS = [
   { title: "Settings", tab: "settings", view: Settings },
 ];
 
-function Found({ queue, query }) {
+function Found({ queue, queues, query }) {
   const of = { queue: queue.name };
   const paused = ["pushes", "pops"].filter((half) => queue.paused?.[half]).join(" and ");
   const chosen = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
@@ -117,6 +118,7 @@ function Found({ queue, query }) {
   return html`
     <${Screen} title=${queue.name} about=${about.join(" · ")} actions=${actions}>
       ${paused && html`<${Strip} tone="warn" title="This queue's ${paused} are paused">${pauserText(queue.pauser)}<//>`}
+      <${SqsFacts} queue=${queue} queues=${queues} />
       <${Tabs} label="Queue" tabs=${tabs} />
       <${chosen.view} queue=${queue} query=${query} />
     <//>`;
@@ -126,7 +128,7 @@ export default function Queue({ query }) {
   function show({ queues }) {
     const queue = queues.find(({ name }) => name === query.queue);
     return queue
-      ? html`<${Found} key=${queue.id} queue=${queue} query=${query} />`
+      ? html`<${Found} key=${queue.id} queue=${queue} queues=${queues} query=${query} />`
       : html`<${Empty} title="There is no such queue">It was deleted, or nothing was pushed to it.<//>`;
   }
   return html`<${Loaded} from=${useCluster()}>${show}<//>`;

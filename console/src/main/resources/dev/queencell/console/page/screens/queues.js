@@ -17,6 +17,7 @@ import { NoQueues, loadQueues, matches, useCluster } from "../parts/cluster.js";
 import { DELIVERIES } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { QueueTable } from "../parts/queue-table.js";
+import { CreateSqsQueue } from "../parts/sqs.js";
 
 function Create() {
   async function create({ queue, delivery }) {
@@ -35,9 +36,10 @@ function Create() {
     <//>`;
 }
 
-export default function Queues({ query }) {
+export default function Queues({ query, features }) {
   const actions = html`
     <${PushButton} />
+    ${session.may("admin") && (session.atBroker || features.sqs) && html`<${Opens} dialog=${CreateSqsQueue}>Create an SQS queue<//>`}
     ${session.may("admin") && html`<${Opens} class="primary" dialog=${Create}>Create a queue<//>`}`;
   const show = ({ queues }) => html`
     <${QueueTable} queues=${queues.filter((queue) => matches(queue.name, query.search))}
