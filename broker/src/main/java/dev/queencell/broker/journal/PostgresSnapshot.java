@@ -25,6 +25,9 @@ import java.util.function.Consumer;
 final class PostgresSnapshot implements Snapshot {
   private static final Statements SQL = Statements.beside(PostgresSnapshot.class);
 
+  /** The newest segments are found by their index, also where the planner would rather read all. */
+  private static final String SESSION_SETTINGS = "SET enable_seqscan = off; SET jit = off";
+
   private final Connection connection;
   private final Tx tx;
 
@@ -34,7 +37,8 @@ final class PostgresSnapshot implements Snapshot {
   }
 
   static Snapshot open(Database database) throws SQLException {
-    var connection = database.open("loader", Primary.NO_TIMEOUT);
+    var connection =
+        Database.withSettings(database.open("loader", Primary.NO_TIMEOUT), SESSION_SETTINGS);
     try {
       connection.setAutoCommit(false);
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);

@@ -22,6 +22,10 @@ import java.util.List;
 public record PostgresStorage(Database database, CommitWatch watch) implements Storage {
   private static final Statements SQL = Statements.beside(PostgresStorage.class);
 
+  /** A read walks the primary key and stops, however few rows the planner expects of a backlog. */
+  private static final String READER_SETTINGS =
+      "SET enable_seqscan = off; SET enable_bitmapscan = off; SET jit = off";
+
   @Override
   public Journal journal(long epoch) throws SQLException {
     return PostgresJournal.open(database, epoch, watch);
@@ -34,7 +38,8 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
 
   @Override
   public Reader reader(long epoch) throws SQLException {
-    return new SessionReader(FencedSession.enter(database, "reader", epoch));
+    var session = FencedSession.enter(database, "reader", epoch);
+    return new SessionReader(Database.withSettings(session, READER_SETTINGS));
   }
 
   @Override

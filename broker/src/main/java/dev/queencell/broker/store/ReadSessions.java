@@ -23,9 +23,14 @@ public final class ReadSessions implements AutoCloseable {
   /** A little above the time limit of a statement. */
   private static final int SILENCE_SECONDS_MAX = 15;
 
+  /**
+   * Among many small tenants the planner takes a large one for small too. With other scans than
+   * those in an index's order it would then read and sort a whole backlog for one page.
+   */
   private static final String SESSION_SETTINGS =
-      "SET statement_timeout = '10s'; SET jit = off; SET plan_cache_mode = force_custom_plan; SET"
-          + " default_transaction_read_only = on";
+      "SET statement_timeout = '10s'; SET jit = off; SET plan_cache_mode = force_custom_plan;"
+          + " SET enable_seqscan = off; SET enable_bitmapscan = off;"
+          + " SET default_transaction_read_only = on";
 
   private final Database database;
   private final Shares shares;

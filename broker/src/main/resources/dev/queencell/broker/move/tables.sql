@@ -21,11 +21,12 @@ t.partition_id IN (
   WHERE q.tenant = current_setting('queen.tenant')::uuid)
 
 -- name: kept_segments
--- Segments below the first offset only wait for their table slot to be truncated.
-EXISTS (
-  SELECT FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id
-  WHERE q.tenant = current_setting('queen.tenant')::uuid
-    AND p.id = t.partition_id AND t.base_offset + t.message_count > p.first_offset)
+-- Segments below the first offset only wait for their table slot to be truncated. The array keeps the planner
+-- from reading all tenants' segments.
+t.partition_id = ANY (ARRAY(
+  SELECT p.id FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id
+  WHERE q.tenant = current_setting('queen.tenant')::uuid))
+AND t.base_offset + t.message_count > (SELECT first_offset FROM queen.partitions WHERE id = t.partition_id)
 
 -- name: has_rows
 SELECT count(*) FROM (SELECT FROM queen.%s t WHERE %s LIMIT 1) one;

@@ -28,9 +28,11 @@ WITH gone AS (
     WHERE bytes_before < ?3))
   RETURNING id, names, created_at_micros, queen.trace_bytes(data, transaction_id, event_type, names) AS bytes
 ), unnamed AS (
-  DELETE FROM queen.trace_names n
-  USING gone g, unnest(g.names) AS named (name)
-  WHERE (n.tenant, n.name, n.created_at_micros, n.trace_id) = (?1, named.name, g.created_at_micros, g.id)
+  DELETE FROM queen.trace_names
+  WHERE ctid = ANY (ARRAY(
+    SELECT (SELECT ctid FROM queen.trace_names n
+      WHERE (n.tenant, n.name, n.created_at_micros, n.trace_id) = (?1, named.name, g.created_at_micros, g.id))
+    FROM gone g, unnest(g.names) AS named (name)))
 ), uncounted AS (
   UPDATE queen.trace_sums SET bytes = bytes - (SELECT coalesce(sum(bytes), 0) FROM gone) WHERE tenant = ?1
 )

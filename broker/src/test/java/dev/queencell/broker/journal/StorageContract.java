@@ -293,7 +293,10 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(Optional.of(2L), segments.newest(id, 6, start + 29).map(Segment::base));
     assertEquals(Optional.of(0L), segments.newest(id, 2, start + 30).map(Segment::base));
     assertEquals(Optional.empty(), segments.newest(id, 6, start + 9));
-    assertEquals(Map.of(id, 2L), segments.firstOffsetsSince(id, start + 20));
+    for (long age = 0; age <= 31; age++) {
+      var first = age > 30 ? Map.of() : Map.of(id, Math.max(0, age - 1) / 10 * 2);
+      assertEquals(first, segments.firstOffsetsSince(id, start + age), "since " + age);
+    }
     assertEquals(Map.of(), segments.firstOffsetsSince(neighbour, 0));
     write(commit -> commit.contents(id, new Contents(4, 6, 1, 1, 1, 1, true)));
     assertEquals(Map.of(id, 4L), segments.firstOffsetsSince(id, 0));
