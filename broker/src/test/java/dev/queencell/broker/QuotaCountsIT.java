@@ -78,6 +78,7 @@ class QuotaCountsIT {
     cell.reload();
     assertEquals(5 * one, counted(client, "deadLetterBytes"));
     assertEquals(0, counted(other, "deadLetterBytes"));
+    Await.until("the changes are folded", () -> cell.count("queen.dead_letter_changes") == 0);
 
     client.delete(
         "/api/v1/messages/%s/%s".formatted(deleted.partitionId(), deleted.transactionId()));
@@ -87,8 +88,32 @@ class QuotaCountsIT {
     client.delete("/api/v1/dlq?queue=purged");
     client.delete("/api/v1/resources/queues/gone");
     assertEquals(one, counted(client, "deadLetterBytes"));
+    cell.reload();
+    assertEquals(one, counted(client, "deadLetterBytes"));
     client.post("/api/v1/dlq/replay", Json.object().put("queue", "replayed"));
     Await.until("the job has moved the last letter", () -> counted(client, "deadLetterBytes") == 0);
+    Await.until("the deleted queue's letter has gone", () -> cell.count("queen.dead_letters") == 0);
+    cell.reload();
+    Await.until("no sum is left", () -> cell.count("queen.dead_letter_sums") == 0);
+  }
+
+  @Test
+  void whatMovesAndFormerOwnersHaveLeftGoes() throws Exception {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      statement.execute(
+          """
+          INSERT INTO queen.former_partitions
+          SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), now() + days * interval '1 day'
+          FROM unnest('{-1,1}'::integer[]) AS days;
+          INSERT INTO queen.entry_marks SELECT -n, 0 FROM generate_series(1, 1100) AS n
+          """);
+    }
+    cell.reload();
+    Await.until("the expired id has gone", () -> cell.count("queen.former_partitions") == 1);
+    assertEquals(1, cell.count("queen.former_partitions WHERE expires_at > now()"));
+    assertEquals(1_000, cell.count("queen.entry_marks"));
+    assertEquals(1, cell.count("queen.entry_marks WHERE epoch = -1"));
   }
 
   @Test

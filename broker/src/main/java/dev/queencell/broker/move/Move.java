@@ -127,7 +127,6 @@ final class Move implements AutoCloseable {
     if (hasRows()) {
       throw refusal("its database holds data of the cluster already");
     }
-    tx.change("moves/prune_former_partitions");
     become(EXPECTED);
   }
 

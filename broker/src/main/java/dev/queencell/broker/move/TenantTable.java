@@ -22,7 +22,7 @@ record TenantTable(String name, List<String> columns, List<String> types) {
   /** The tables whose {@code id} each cell counts by itself. */
   static final List<String> NUMBERED = List.of("queues", "partitions", "groups");
 
-  /** The cell's own tables, and the index over transaction keys, which is built on demand. */
+  /** The cell's own tables, and those that each cell derives from the tenants' rows. */
   private static final Set<String> STAYING =
       Set.of(
           "flyway_schema_history",
@@ -38,7 +38,9 @@ record TenantTable(String name, List<String> columns, List<String> types) {
           "safe_time",
           "tenant_moves",
           "transaction_keys",
-          "key_marks");
+          "key_marks",
+          "dead_letter_sums",
+          "dead_letter_changes");
 
   static List<TenantTable> all(Tx tx) throws SQLException {
     return tx.list("tables/all", TenantTable.class).stream()

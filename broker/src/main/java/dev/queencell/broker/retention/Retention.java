@@ -121,6 +121,7 @@ public final class Retention implements Runnable {
     }
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
       boolean more = inSteps(() -> cleanUp(store));
+      more |= inSteps(() -> Housekeeping.step(session, config.batchSize()));
       nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
       tracesDue = config.traceDays() > 0 && term.totals(null).traceBytes() > 0;
     }

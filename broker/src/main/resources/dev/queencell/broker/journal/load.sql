@@ -68,10 +68,14 @@ FROM queen.open_messages;
 SELECT partition_id, group_id, rate_log FROM queen.cursors WHERE rate_log IS NOT NULL;
 
 -- name: dead_letters
--- How many dead letters each partition has, and their size; there are few of them.
-SELECT queue_id, partition_id, count(*), sum(queen.dead_letter_bytes(payload, headers, transaction_id, error))::bigint AS bytes
-FROM queen.dead_letters
-GROUP BY queue_id, partition_id;
+-- How many dead letters each partition has, and their size: the sums, and the changes that are not folded in yet.
+SELECT queue_id, partition_id, sum(letters)::bigint AS count, sum(bytes)::bigint AS bytes
+FROM (
+  SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_sums
+  UNION ALL
+  SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_changes) parts
+GROUP BY queue_id, partition_id
+HAVING sum(letters) > 0;
 
 -- name: trace_sums
 SELECT tenant, bytes FROM queen.trace_sums;

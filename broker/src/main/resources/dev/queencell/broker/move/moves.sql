@@ -15,6 +15,3 @@ SELECT set_config('queen.tenant', ?, false), set_config('jit', 'off', false);
 
 -- name: allow_time
 SELECT set_config('statement_timeout', ?, false);
-
--- name: prune_former_partitions
-DELETE FROM queen.former_partitions WHERE expires_at < now();
