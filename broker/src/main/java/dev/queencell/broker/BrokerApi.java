@@ -108,7 +108,7 @@ public final class BrokerApi implements AutoCloseable {
       Gates gates,
       BuildIdentity build,
       WarmUp warmUp) {
-    var tenancy = new Tenancy(config.tenancyHeader(), calls::requireHere);
+    var tenancy = new Tenancy(config.tenancyHeader(), calls::admit);
     var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax(), tenancy);
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
@@ -205,6 +205,7 @@ public final class BrokerApi implements AutoCloseable {
   /** Deletes some of what a tenant has beside queues and entries; true when nothing is left. */
   private static boolean deleteRest(WriterCalls calls, UUID tenant) {
     new DeletedNames(calls).forget(tenant);
+    new QueueCalls(calls).forgetPlan(tenant);
     return TraceRemoval.ofTenant(calls.term(), tenant);
   }
 

@@ -159,6 +159,25 @@ class FamiliesIT extends EdgeFixture {
     Await.until("there is room again", () -> batch("kv", PUT).status() == 200);
   }
 
+  private int completedRetention(String queue) {
+    var detail = done(get(tenant, "/api/v1/resources/queues/" + queue));
+    return detail.at("/options/completedRetentionSeconds").intValue();
+  }
+
+  @Test
+  void aNewQueueGetsThePlansRetentionWithinItsCeilingWhateverItsClientClaims() {
+    var claiming = call("POST", "/api/v1/push").header("x-queen-default-retention-seconds", "0");
+    done(claiming.body(ONE).send());
+    override("{'max_retention_seconds':5}");
+    done(post("configure", "{'queue':'capped'}"));
+    override("{'default_retention_seconds':null}");
+    done(post("configure", "{'queue':'lifted'}"));
+
+    assertEquals(86_400, completedRetention("orders"));
+    assertEquals(5, completedRetention("capped"));
+    assertEquals(0, completedRetention("lifted"));
+  }
+
   @Test
   void timersAndEphemeralMessagesObeyTheLimitsOfPushes() {
     override("{'max_payload_bytes':4}");

@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
 /** The stock plans, what a key is told of its plan, and the operator's lists and export. */
 class BillingIT {
   private static final Map<String, Long> UNITS =
-      Map.of("KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "days", 86_400L);
+      Map.of("KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "hours", 3_600L, "days", 86_400L);
 
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
@@ -92,6 +92,17 @@ class BillingIT {
     state.execute(
         "SET search_path = queen_proxy; " + migration.substring(0, migration.indexOf(';')));
     assertEquals(8, state.count("SELECT max(max_partitions_per_queue) FROM queen_proxy.plans"));
+  }
+
+  @Test
+  void anUpgradeSetsNoDefaultRetention() throws Exception {
+    state.execute(
+        "SET search_path = queen_proxy; ALTER TABLE plans DROP default_retention_seconds;"
+            + " ALTER TABLE storage_states DROP holdings;"
+            + Files.readString(
+                Path.of(
+                    "src/main/resources/dev/queencell/state/schema/V12__default_retention.sql")));
+    assertEquals(0, state.count("SELECT count(default_retention_seconds) FROM queen_proxy.plans"));
   }
 
   @Test

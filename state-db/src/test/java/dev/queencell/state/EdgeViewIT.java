@@ -47,8 +47,10 @@ class EdgeViewIT extends ControlPlaneFixture {
   void aBenchClusterHasNoLimitsAndAllFeatures() throws Exception {
     client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"t0\", \"plan\": \"bench\"}");
     var seen = client.edge("/api/edge/clusters/by-slug/t0").body();
+    assertEquals(86_400, seen.at("/limits/default_retention_seconds").intValue());
     seen.get("limits")
-        .properties()
+        .propertyStream()
+        .filter(limit -> !limit.getKey().equals("default_retention_seconds"))
         .forEach(limit -> assertTrue(limit.getValue().isNull(), limit.getKey()));
     assertEquals(PlanLimit.columns(), List.copyOf(seen.get("limits").propertyNames()));
     assertEquals(

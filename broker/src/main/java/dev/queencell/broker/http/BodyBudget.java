@@ -43,7 +43,7 @@ public final class BodyBudget {
 
   /** A budget whose bodies all count for one tenant. */
   public BodyBudget(long budgetBytes, int bodyBytesMax) {
-    this(budgetBytes, bodyBytesMax, new Tenancy(false, _ -> {}));
+    this(budgetBytes, bodyBytesMax, new Tenancy(false, (_, _) -> {}));
   }
 
   public BodyBudget(long budgetBytes, int bodyBytesMax, Tenancy tenancy) {

@@ -10,6 +10,7 @@ import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.Interrupts;
 import dev.queencell.http.Json;
 import dev.queencell.http.TraceContext;
+import dev.queencell.http.plan.PlanHeaders;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Route;
 import dev.queencell.http.selector.ClientWatch;
@@ -66,7 +67,9 @@ public record OwnerForward(
           "Accept",
           Tenancy.HEADER,
           GroupLimit.HEADER,
-          OpenLimit.HEADER);
+          OpenLimit.HEADER,
+          PlanHeaders.DEFAULT_RETENTION_SECONDS,
+          PlanHeaders.PARTITIONS_MAX);
   private static final List<String> RESPONSE_HEADERS =
       List.of(
           "Content-Type",

@@ -1,10 +1,12 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import io.javalin.http.Context;
 import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Finds the tenant of a request. Without tenancy the header is never read, so that nobody can name
@@ -17,13 +19,14 @@ public final class Tenancy {
   public static final UUID DEFAULT_TENANT = new UUID(0, 1);
 
   private final boolean enabled;
-  private final Consumer<UUID> requireHere;
+  private final BiConsumer<UUID, PlanTerms> admit;
 
   /**
-   * @param requireHere throws for a tenant that this cell does not serve now
+   * @param admit is given the tenant of each request, and the terms that the request names or null;
+   *     throws for a tenant that this cell does not serve now
    */
-  public Tenancy(boolean enabled, Consumer<UUID> requireHere) {
-    this.requireHere = requireHere;
+  public Tenancy(boolean enabled, BiConsumer<UUID, PlanTerms> admit) {
+    this.admit = admit;
     this.enabled = enabled;
   }
 
@@ -50,7 +53,7 @@ public final class Tenancy {
     if (headers.hasMoreElements()) {
       throw invalid();
     }
-    return parse(value);
+    return parse(value, ctx::header);
   }
 
   /** The same for a request that has no thread of its own. */
@@ -62,7 +65,7 @@ public final class Tenancy {
     if (exchange.repeats(HEADER)) {
       throw invalid();
     }
-    return parse(value);
+    return parse(value, exchange::header);
   }
 
   /** The tenant whose budgets a request uses. An invalid header is left for the route to refuse. */
@@ -75,7 +78,7 @@ public final class Tenancy {
     return tenant == null ? DEFAULT_TENANT : tenant;
   }
 
-  private UUID parse(String value) {
+  private UUID parse(String value, UnaryOperator<String> headers) {
     if (value.isBlank()) {
       return DEFAULT_TENANT;
     }
@@ -83,7 +86,7 @@ public final class Tenancy {
     if (tenant == null) {
       throw invalid();
     }
-    requireHere.accept(tenant);
+    admit.accept(tenant, PlanTerms.of(headers));
     return tenant;
   }
 

@@ -160,6 +160,11 @@ final class PostgresSnapshot implements Snapshot {
   }
 
   @Override
+  public List<DefaultRetention> defaultRetentions() throws SQLException {
+    return tx.list("load/default_retentions", DefaultRetention.class);
+  }
+
+  @Override
   public List<MovingTenant> movingTenants() throws SQLException {
     return tx.list(
         "moving/shut", row -> new MovingTenant(row.getObject(1, UUID.class), row.getBoolean(2)));

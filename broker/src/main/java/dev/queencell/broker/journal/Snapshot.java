@@ -36,6 +36,9 @@ public interface Snapshot extends AutoCloseable {
   /** A tenant's entries of one kind. */
   record EntrySum(UUID tenant, String kind, long entries, long bytes) {}
 
+  /** How long a tenant's new queues keep completed messages; 0 for ever. */
+  record DefaultRetention(UUID tenant, int seconds) {}
+
   /** A tenant that moves to another cell, or is {@code gone} there. */
   record MovingTenant(UUID tenant, boolean gone) {}
 
@@ -69,6 +72,8 @@ public interface Snapshot extends AutoCloseable {
 
   /** The highest version that a commit of entries was marked with; 0 for none. */
   long lastEntryVersion() throws SQLException;
+
+  List<DefaultRetention> defaultRetentions() throws SQLException;
 
   List<MovingTenant> movingTenants() throws SQLException;
 

@@ -21,6 +21,10 @@ public final class OptionsJson {
   /** No option: the configure route adds the caller to the changes under this name. */
   private static final String PAUSER = "pauser";
 
+  private static final String RETENTION_ENABLED = "retentionEnabled";
+  private static final String COMPLETED_RETENTION = "completedRetentionSeconds";
+  private static final String DEFAULT_RETENTION = "defaultRetentionSeconds";
+
   private OptionsJson() {}
 
   public static String write(QueueOptions options) {
@@ -50,6 +54,9 @@ public final class OptionsJson {
         set(result, option, value);
       }
     }
+    if (current != null && current.defaultRetentionSeconds() > 0) {
+      resetToPlan(result, current, changes, replace);
+    }
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
@@ -67,6 +74,26 @@ public final class OptionsJson {
     result.set(option.name(), sent ? checked(option, value) : option.byDefault());
     if (!option.spec().sentFlag().isEmpty()) {
       result.put(option.spec().sentFlag(), sent);
+    }
+  }
+
+  /** In a queue that was made under a default retention, a reset leads back to that default. */
+  private static void resetToPlan(
+      ObjectNode result, QueueOptions current, ObjectNode changes, boolean replace) {
+    var enabled = changes.path(RETENTION_ENABLED);
+    var completed = changes.path(COMPLETED_RETENTION);
+    if (enabled.isNull() || (replace && enabled.isMissingNode())) {
+      result.put(RETENTION_ENABLED, true);
+    }
+    // Queen MQ's client libraries send these two zeros for a program that has chosen nothing.
+    boolean unchosen =
+        enabled.isMissingNode()
+            && completed.asInt(-1) == 0
+            && changes.path("retentionSeconds").asInt(-1) == 0;
+    if (completed.isNull() || (replace && (unchosen || completed.isMissingNode()))) {
+      result.put(COMPLETED_RETENTION, current.defaultRetentionSeconds());
+    } else if (unchosen) {
+      result.put(COMPLETED_RETENTION, current.completedRetentionSeconds());
     }
   }
 
@@ -110,6 +137,16 @@ public final class OptionsJson {
   public static QueueOptions delaying(QueueOptions options) {
     ObjectNode result = Json.mapper().valueToTree(options);
     return Json.mapper().treeToValue(result.put("delaysMessages", true), QueueOptions.class);
+  }
+
+  /** The same options of a new queue under a plan's default retention, where 0 is none. */
+  public static QueueOptions retaining(QueueOptions options, int seconds) {
+    if (seconds == 0) {
+      return options;
+    }
+    ObjectNode result = Json.mapper().valueToTree(options);
+    result.put(RETENTION_ENABLED, true).put(COMPLETED_RETENTION, seconds);
+    return Json.mapper().treeToValue(result.put(DEFAULT_RETENTION, seconds), QueueOptions.class);
   }
 
   /** The options of a new SQS queue: the defaults, changed as by a configure call. */

@@ -21,11 +21,13 @@ public record RetentionPolicy(
     int age = on ? Math.max(0, options.retentionSeconds()) : 0;
     int wait = Math.max(0, options.maxWaitTimeSeconds());
     int completed = Math.max(0, options.completedRetentionSeconds());
+    // A plan's default is there to save space, so it keeps no transaction key longer.
+    int chosen = completed == options.defaultRetentionSeconds() ? 0 : completed;
     return new RetentionPolicy(
         age,
         wait,
         on ? completed : 0,
-        Math.max(HASH_SECONDS_MIN, Math.max(options.dedupWindowSeconds(), completed)));
+        Math.max(HASH_SECONDS_MIN, Math.max(options.dedupWindowSeconds(), chosen)));
   }
 
   /** Whole segments older than this go, consumed or not. */

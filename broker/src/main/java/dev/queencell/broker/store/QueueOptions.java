@@ -15,6 +15,8 @@ import dev.queencell.http.Json;
  * @param retryDelayEnforced a configure call sent {@code retryDelay}
  * @param retryLimitAsked a configure call sent {@code retryLimit}
  * @param delaysMessages some message of the queue has had a delay of its own
+ * @param defaultRetentionSeconds the default retention of the plan under which the queue was made;
+ *     0 for none
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
  * @param sqs what an SQS queue has beside; null for a native queue
  */
@@ -69,6 +71,7 @@ public record QueueOptions(
     boolean retryDelayEnforced,
     boolean retryLimitAsked,
     boolean delaysMessages,
+    int defaultRetentionSeconds,
     Pauser pauser,
     SqsOptions sqs) {
 

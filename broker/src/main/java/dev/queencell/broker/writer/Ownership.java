@@ -65,6 +65,7 @@ final class Ownership {
   static Ownership load(
       long epoch,
       EngineCounters counters,
+      TenantPlans plans,
       EngineConfig config,
       Storage storage,
       Doubts doubts,
@@ -72,7 +73,7 @@ final class Ownership {
       throws SQLException {
     try (var snapshot = storage.snapshot()) {
       var ids = snapshot.ids();
-      var term = new Term(epoch, counters, ids, config, storage);
+      var term = new Term(epoch, counters, plans, ids, config, storage);
       try {
         TermLoader.load(term, snapshot);
         doubts.settle(snapshot);

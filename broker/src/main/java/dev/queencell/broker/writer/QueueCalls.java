@@ -70,6 +70,16 @@ public record QueueCalls(WriterCalls calls) {
     return calls.onWriter(tenant, writer -> QueueTasks.delete(writer, tenant, queue));
   }
 
+  /** Removes what the broker knows of a deleted tenant's plan. */
+  public void forgetPlan(UUID tenant) {
+    calls.onWriter(
+        tenant,
+        writer -> {
+          writer.queues.plans.forget(tenant, writer.commit.rows());
+          return null;
+        });
+  }
+
   /**
    * Empties a queue. The first offset of each partition moves to its end, and every cursor with it,
    * so live leases end. Retention deletes the rows later.

@@ -96,7 +96,9 @@ final class QueueDirectory {
   /** Finds a queue, or creates it with the implicit lease time. */
   Queue queue(UUID tenant, String name) {
     var queue = find(tenant, name);
-    return queue != null ? queue : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT);
+    return queue != null
+        ? queue
+        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, IMPLICIT));
   }
 
   /** Finds a queue, or creates it with {@code encryptionEnabled}. */
@@ -104,7 +106,14 @@ final class QueueDirectory {
     var queue = find(tenant, name);
     return queue != null
         ? queue
-        : create(tenant, name, part(name, 0), part(name, 1), IMPLICIT_ENCRYPTED);
+        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, IMPLICIT_ENCRYPTED));
+  }
+
+  /**
+   * The options with which a tenant's new queue starts: these, and its plan's default retention.
+   */
+  QueueOptions underPlan(UUID tenant, QueueOptions options) {
+    return OptionsJson.retaining(options, all.plans.retentionSeconds(tenant, commit.rows()));
   }
 
   /** A queue that exists or is awaited; else null. */

@@ -19,6 +19,8 @@ import tools.jackson.databind.node.ObjectNode;
  * follows the number of partitions, never the number of messages.
  */
 final class QueueTasks {
+  private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
+
   private QueueTasks() {}
 
   static QueueView configure(
@@ -30,7 +32,8 @@ final class QueueTasks {
       ObjectNode changes,
       boolean replace) {
     var queue = writer.directory.find(tenant, name);
-    var options = OptionsJson.apply(queue == null ? null : queue.options, changes, replace);
+    var before = queue == null ? writer.directory.underPlan(tenant, DEFAULTS) : queue.options;
+    var options = OptionsJson.apply(before, changes, replace);
     writer.commit.sealing.check(options);
     checkDelivery(writer.directory.findPopped(tenant, name), options);
     boolean keeps = queue != null && !replace;

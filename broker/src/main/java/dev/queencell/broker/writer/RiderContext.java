@@ -61,6 +61,10 @@ public final class RiderContext {
 
   /** Makes or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
+    if (key.kind() == EntryKey.Kind.TIMER) {
+      // Stores the default for the queue that the timer may make.
+      var _ = writer.queues.plans.retentionSeconds(tenant, writer.commit.rows());
+    }
     return writer.entries.put(key, dueAtMicros, attributes, value);
   }
 

@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -50,9 +51,15 @@ public final class Term {
   private final Map<UUID, Semaphore> deadLetterTurns = new ConcurrentHashMap<>();
 
   /** Opens the writer's session; its memory is empty and its thread is not started. */
-  Term(long epoch, EngineCounters counters, HighestIds ids, EngineConfig config, Storage storage)
+  Term(
+      long epoch,
+      EngineCounters counters,
+      TenantPlans plans,
+      HighestIds ids,
+      EngineConfig config,
+      Storage storage)
       throws SQLException {
-    this(epoch, counters, ids, config, storage, storage.journal(epoch));
+    this(epoch, counters, plans, ids, config, storage, storage.journal(epoch));
   }
 
   /**
@@ -61,7 +68,15 @@ public final class Term {
   static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
     var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
     var journal = storage.scratchJournal();
-    var term = new Term(-1, counters, new HighestIds(0, 0, 0, 0), config, storage, journal);
+    var term =
+        new Term(
+            -1,
+            counters,
+            new TenantPlans(new HashMap<>()),
+            new HighestIds(0, 0, 0, 0),
+            config,
+            storage,
+            journal);
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, Ring.KEPT);
     }
@@ -71,6 +86,7 @@ public final class Term {
   private Term(
       long epoch,
       EngineCounters counters,
+      TenantPlans plans,
       HighestIds ids,
       EngineConfig config,
       Storage storage,
@@ -81,7 +97,7 @@ public final class Term {
     this.database = config.database();
     this.host = config.host();
     this.counters = counters;
-    this.queues = new TermQueues(ids);
+    this.queues = new TermQueues(ids, plans);
 
     this.writer =
         new Writer(this, storage, journal, new MessageClock(clock, ids.createdAtMicros()), config);

@@ -43,6 +43,7 @@ final class TermLoader {
     snapshot.traceSums().forEach(sum -> term.queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
     term.writer.entries.load(snapshot);
     term.moving.load(snapshot);
+    term.queues.plans.load(snapshot);
     placeMissingCursors();
   }
 

@@ -17,6 +17,7 @@ final class TermQueues {
   final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
   final TenantSums sums = new TenantSums();
+  final TenantPlans plans;
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();
@@ -25,7 +26,8 @@ final class TermQueues {
   private long partitionId;
   private long groupId;
 
-  TermQueues(HighestIds ids) {
+  TermQueues(HighestIds ids, TenantPlans plans) {
+    this.plans = plans;
     this.queueId = ids.queueId();
     this.partitionId = ids.partitionId();
     this.groupId = ids.groupId();

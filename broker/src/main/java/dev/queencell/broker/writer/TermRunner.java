@@ -34,7 +34,8 @@ public final class TermRunner {
    * {@link #serve} or {@link #abandon} follows.
    */
   public Term load(long epoch, Storage storage) throws SQLException {
-    current = Ownership.load(epoch, terms.counters, config, storage, doubts, repeated);
+    var plans = new TenantPlans(terms.plans);
+    current = Ownership.load(epoch, terms.counters, plans, config, storage, doubts, repeated);
     return current.term;
   }
 

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PlanTerms;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The role of this broker, and the requests that wait until it serves: those that come while it
@@ -39,6 +41,9 @@ public final class Terms {
       Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES);
 
   final EngineCounters counters = new EngineCounters();
+
+  /** Each tenant's plan, as its last request named it. A spooled push names it between terms. */
+  final Map<UUID, PlanTerms> plans = new ConcurrentHashMap<>();
 
   /** Guarded by this; oldest first. */
   private final Set<Waiter> waiting = new LinkedHashSet<>();

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
@@ -114,6 +115,18 @@ public final class WriterCalls {
     var refusal = terms.moving().refusal(tenant);
     if (refusal != null) {
       throw refusal;
+    }
+  }
+
+  /**
+   * Lets a tenant's request in like {@link #requireHere}, and notes the terms of its plan.
+   *
+   * @param plan null when the request names none
+   */
+  public void admit(UUID tenant, PlanTerms plan) {
+    requireHere(tenant);
+    if (plan != null && !plan.equals(terms.plans.get(tenant))) {
+      terms.plans.put(tenant, plan);
     }
   }
 

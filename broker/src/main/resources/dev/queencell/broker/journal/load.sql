@@ -79,3 +79,7 @@ HAVING sum(letters) > 0;
 
 -- name: trace_sums
 SELECT tenant, bytes FROM queen.trace_sums;
+
+-- name: default_retentions
+-- At most one row for each tenant.
+SELECT tenant, seconds FROM queen.default_retentions;

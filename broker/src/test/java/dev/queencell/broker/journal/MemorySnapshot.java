@@ -168,6 +168,11 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   }
 
   @Override
+  public List<DefaultRetention> defaultRetentions() {
+    return List.of();
+  }
+
+  @Override
   public List<MovingTenant> movingTenants() {
     return List.of();
   }

@@ -30,9 +30,10 @@ public enum PlanLimit {
   MAX_CONNECTIONS(Type.CAP, "connections", 0),
   MAX_BYTES_PER_SEC(Type.RATE, "bytes", 1),
   MAX_MESSAGE_GROUPS(Type.CAP, "groups", 0),
-  MAX_OPEN_MESSAGES(Type.CAP, "messages", 0);
+  MAX_OPEN_MESSAGES(Type.CAP, "messages", 0),
+  DEFAULT_RETENTION_SECONDS(Type.DEFAULT, "seconds", 1);
 
-  /** How a limit counts. Sizes and quotas always refuse; the others only while enforced. */
+  /** How a limit counts. Sizes and quotas always refuse; rates and caps only while enforced. */
   public enum Type {
     /** So many units a second. */
     RATE,
@@ -43,7 +44,9 @@ public enum PlanLimit {
     /** So many units in one request. */
     SIZE,
     /** So many units may be used up; then pushes are blocked. */
-    QUOTA
+    QUOTA,
+    /** So many units apply where a tenant has chosen nothing; refuses nothing. */
+    DEFAULT
   }
 
   public static final long BURST_DEFAULT_SECONDS = 2;

@@ -4,6 +4,7 @@ import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
+import dev.queencell.http.plan.PlanHeaders;
 import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.route.Operation;
 import dev.queencell.http.route.Repeat;
@@ -152,6 +153,10 @@ final class Attempts {
     if (leaseId != null) {
       edge.tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head);
       head.header(ForwardedHeaders.LEASE, leaseId);
+    } else if (!exchange.reads() && !exchange.route.is(Operation.ACK)) {
+      long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
+      head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
+      edge.tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
     }
     // The broker shows who holds a lease, and who paused a queue.
     if (leaseId != null || exchange.route.is(Operation.CONFIGURE)) {

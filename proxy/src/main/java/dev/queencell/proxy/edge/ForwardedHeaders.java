@@ -2,6 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.plan.PlanHeaders;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.sqs.SqsHeaders;
@@ -52,6 +53,8 @@ final class ForwardedHeaders {
           CALLER,
           LEASE,
           GROUPS_MAX,
+          PlanHeaders.DEFAULT_RETENTION_SECONDS,
+          PlanHeaders.PARTITIONS_MAX,
           SqsHeaders.OPEN_MESSAGES_MAX,
           Gatekeeper.ACT_CLUSTER,
           "x-queen-cp-token",

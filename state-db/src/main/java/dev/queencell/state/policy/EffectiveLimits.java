@@ -40,6 +40,7 @@ public final class EffectiveLimits {
 
   /**
    * Merges what a row says: the plan's row as {@code plan}, and {@code overrides} of the cluster.
+   * The default retention is at most the longest one that a queue may be given.
    */
   public static Map<PlanLimit, Long> of(ObjectNode row) {
     var plan = new EnumMap<PlanLimit, Long>(PlanLimit.class);
@@ -49,7 +50,12 @@ public final class EffectiveLimits {
         plan.put(limit, value.longValue());
       }
     }
-    return of(plan, row.get("overrides"));
+    var merged = of(plan, row.get("overrides"));
+    long ceiling = merged.getOrDefault(PlanLimit.MAX_RETENTION_SECONDS, Long.MAX_VALUE);
+    merged.computeIfPresent(
+        PlanLimit.DEFAULT_RETENTION_SECONDS,
+        (_, seconds) -> ceiling == 0 ? null : Math.min(seconds, ceiling));
+    return merged;
   }
 
   /**

@@ -1,6 +1,6 @@
 // An operator makes a plan, or changes one for all its clusters.
 import { Dialog, Field, html, put, route, useState } from "../kit.js";
-import { FEATURES, LIMITS } from "./plan.js";
+import { FEATURES, LIMITS, termText } from "./plan.js";
 
 /** @typedef {{ code: string, cell_class: string, features: Record<string, boolean>, [limit: string]: unknown }} Plan */
 
@@ -29,7 +29,7 @@ const Terms = ({ plan }) => html`
     ${Object.entries(LIMITS).map(
       ([name, [title, , unit]]) => html`
       <${Field} label=${unit ? `${title} in ${unit}` : title} name=${name} value=${plan[name]}
-        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "two seconds of the rate" : "unlimited"} />`,
+        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "two seconds of the rate" : termText(name, null)} />`,
     )}
     <${Field} label="Class of its cells" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
   </div>

@@ -20,7 +20,8 @@ export const LIMITS = {
   max_bytes_per_sec: ["Data a second", bytes, "bytes"],
   max_payload_bytes: ["Size of a payload", bytes, "bytes"],
   max_batch_items: ["Messages in a push", count],
-  max_retention_seconds: ["Retention", duration, "seconds"],
+  max_retention_seconds: ["Highest retention setting", duration, "seconds"],
+  default_retention_seconds: ["Default retention of completed messages", duration, "seconds"],
 };
 
 export const FEATURES = {
@@ -39,7 +40,8 @@ export const planText = (plan, name) => termText(name, plan[name] ?? plan.featur
 
 export function termText(name, value) {
   if (FEATURES[name]) return value ? "on" : "off";
-  return value == null ? "unlimited" : LIMITS[name][1](value);
+  if (value == null) return name === "default_retention_seconds" ? "for ever" : "unlimited";
+  return LIMITS[name][1](value);
 }
 
 export const thisMonth = () => new Date().toISOString().slice(0, 7);

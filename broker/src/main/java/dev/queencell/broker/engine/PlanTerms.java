@@ -1,0 +1,25 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.http.plan.PlanHeaders;
+import java.util.function.UnaryOperator;
+
+/**
+ * What a tenant's plan says about its new queues and partitions.
+ *
+ * @param retentionSeconds how long a new queue keeps completed messages; 0 for ever
+ * @param partitionsMax a queue with more partitions loses its empty ones early
+ */
+public record PlanTerms(int retentionSeconds, int partitionsMax) {
+  public static final int NO_CAP = GroupLimit.NONE;
+
+  /** The terms in a request's headers; null when the request names none. */
+  public static PlanTerms of(UnaryOperator<String> headers) {
+    var seconds = headers.apply(PlanHeaders.DEFAULT_RETENTION_SECONDS);
+    return seconds == null
+        ? null
+        : new PlanTerms(
+            GroupLimit.parse(PlanHeaders.DEFAULT_RETENTION_SECONDS, seconds),
+            GroupLimit.parse(
+                PlanHeaders.PARTITIONS_MAX, headers.apply(PlanHeaders.PARTITIONS_MAX)));
+  }
+}

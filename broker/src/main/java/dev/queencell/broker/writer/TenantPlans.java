@@ -1,0 +1,61 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * What the tenants' plans say about new queues and partitions. Requests name the terms, and the
+ * last one counts. The default retention is also stored with the tenant's next queue or timer,
+ * since a timer may make its queue after a restart and before any request. Used by the writer's
+ * thread.
+ */
+final class TenantPlans {
+  private static final Statements SQL = Statements.beside(TenantPlans.class);
+
+  private final Map<UUID, PlanTerms> named;
+  private final Map<UUID, Integer> storedSeconds = new HashMap<>();
+
+  /**
+   * @param named is filled by the threads of requests
+   */
+  TenantPlans(Map<UUID, PlanTerms> named) {
+    this.named = named;
+  }
+
+  void load(Snapshot snapshot) throws SQLException {
+    snapshot.defaultRetentions().forEach(row -> storedSeconds.put(row.tenant(), row.seconds()));
+  }
+
+  /** The default retention of a tenant's new queues; 0 for none. A commit stores a changed one. */
+  int retentionSeconds(UUID tenant, Commit commit) {
+    int stored = storedSeconds.getOrDefault(tenant, 0);
+    var plan = named.get(tenant);
+    if (plan == null || plan.retentionSeconds() == stored) {
+      return stored;
+    }
+    int seconds = plan.retentionSeconds();
+    storedSeconds.put(tenant, seconds);
+    commit.changes.add(session -> new Tx(session, SQL).change("plans/put", tenant, seconds));
+    return seconds;
+  }
+
+  int partitionsMax(UUID tenant) {
+    var plan = named.get(tenant);
+    return plan == null ? PlanTerms.NO_CAP : plan.partitionsMax();
+  }
+
+  /** Removes the terms of a tenant that is deleted. */
+  void forget(UUID tenant, Commit commit) {
+    named.remove(tenant);
+    if (storedSeconds.remove(tenant) != null) {
+      commit.changes.add(session -> new Tx(session, SQL).change("plans/forget", tenant));
+    }
+  }
+}
