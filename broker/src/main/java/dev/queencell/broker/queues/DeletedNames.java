@@ -7,7 +7,7 @@ import java.util.UUID;
 /**
  * The stored names of deleted queues whose path also reads as a call on another queue, see {@link
  * QueueRemovals}. A tenant's list is bounded, and a full list counts as holding every name, which
- * errs on the side of deleting nothing. Thread-safe.
+ * errs on the side of deleting nothing. Retention removes old names. Thread-safe.
  */
 public record DeletedNames(WriterCalls calls) {
   private static final int NAMES_MAX = 1_000;

@@ -123,6 +123,7 @@ public final class Retention implements Runnable {
       boolean more = inSteps(() -> cleanUp(store));
       more |= inSteps(() -> Housekeeping.step(session, config.batchSize()));
       nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
+      store.expireDeletedNames(config.batchSize());
       tracesDue = config.traceDays() > 0 && term.totals(null).traceBytes() > 0;
     }
     if (tracesDue) {

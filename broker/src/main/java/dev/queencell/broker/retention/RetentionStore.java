@@ -19,6 +19,9 @@ import java.util.Set;
 public final class RetentionStore {
   private static final Statements SQL = Statements.beside(RetentionStore.class);
 
+  /** A deletion that is repeated later than this is a new call. */
+  private static final int DELETED_NAME_DAYS = 30;
+
   private final Tx tx;
 
   public RetentionStore(Connection connection) {
@@ -43,6 +46,11 @@ public final class RetentionStore {
   public int sweep(List<Start> starts, int rowsMax) throws SQLException {
     return tx.change(
         "retention_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
+  }
+
+  /** Deletes some of the names of queues that were deleted long ago. */
+  void expireDeletedNames(int rowsMax) throws SQLException {
+    tx.change("expire_deleted_names", DELETED_NAME_DAYS, rowsMax);
   }
 
   /** Which of the partitions have dead letters or a stream's state. */

@@ -1,0 +1,180 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.StateFixture.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.engine.SkippingHost;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.http.plan.PlanHeaders;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What the terms of a plan, as a proxy names them, do to queues; and what goes with age. */
+@Timeout(120)
+class PlanTermsIT {
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  private static final SkippingHost HOST = new SkippingHost();
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+
+  private final UUID tenant = UUID.randomUUID();
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE, HOST);
+    api = new ApiFixture(engine, true);
+  }
+
+  @AfterAll
+  static void close() {
+    api.close();
+    engine.close();
+  }
+
+  private WireClient client() {
+    return new WireClient(api, tenant);
+  }
+
+  /** Posts under a plan with a default retention, and with two partitions for a queue. */
+  private void post(int retentionSeconds, String path, String body) {
+    var answer =
+        api.send(
+            api.request("/api/v1/" + path)
+                .header("x-queen-tenant", tenant.toString())
+                .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Integer.toString(retentionSeconds))
+                .header(PlanHeaders.PARTITIONS_MAX, "2")
+                .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+    assertEquals(2, answer.status() / 100, answer.body());
+  }
+
+  private void push(int retentionSeconds, String queue, String partition) {
+    var item =
+        "{'items':[{'queue':'%s','partition':'%s','payload':1}]}".formatted(queue, partition);
+    post(retentionSeconds, "push", item);
+  }
+
+  private String retention(String queue) {
+    var options = client().get("/api/v1/resources/queues/" + queue).json().path("options");
+    return fields(options, "retentionEnabled", "completedRetentionSeconds");
+  }
+
+  private String configured(String more) {
+    post(600, "configure", "{'queue':'q'," + more + "}");
+    return retention("q");
+  }
+
+  private static long number(String query) {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement();
+        var row = statement.executeQuery(query)) {
+      row.next();
+      return row.getLong(1);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static void skipUntil(String what, BooleanSupplier condition) {
+    Await.until(
+        what,
+        () -> {
+          HOST.skip(engine, Duration.ofSeconds(61));
+          return condition.getAsBoolean();
+        });
+  }
+
+  @Test
+  void aQueueGetsTheDefaultOfItsFirstDayHoweverItIsMade() {
+    push(0, "older", "p");
+    client().pop("awaited", "batch=1");
+    push(600, "older", "p");
+    push(600, "pushed", "p");
+    push(600, "awaited", "p");
+    post(600, "configure", "{'queue':'configured'}");
+    post(600, "transaction", "{'operations':[{'type':'push','queue':'joined','payload':1}]}");
+    client().ack(client().pop("older", "batch=1").getFirst(), "dlq");
+    post(600, "dlq/replay", "{'queue':'older','toQueue':'replayed'}");
+    push(0, "later", "p");
+    var neighbour = new WireClient(api, UUID.randomUUID());
+
+    for (var queue : new String[] {"pushed", "awaited", "configured", "joined", "replayed"}) {
+      assertEquals("true 600", retention(queue), queue);
+    }
+    assertEquals("false 0", retention("older"));
+    assertEquals("false 0", retention("later"));
+    assertEquals(
+        "false", fields(neighbour.configure("q", "{}").get("options"), "retentionEnabled"));
+  }
+
+  @Test
+  void aTimerGivesItsQueueTheDefaultAlsoInAnotherProcess() {
+    post(600, "timers", "[" + StateFixture.schedule("t", 600_000, "x") + "]");
+    close();
+    open();
+
+    skipUntil("the timer has made its queue", () -> !retention("q").isEmpty());
+    assertEquals("true 600", retention("q"));
+    client().delete("/api/v1/system/state");
+    assertEquals(
+        0, number("SELECT count(*) FROM queen.default_retentions WHERE tenant = '" + tenant + "'"));
+  }
+
+  @Test
+  void aTenantsOwnChoiceWinsAndAResetLeadsBackToTheDefault() {
+    var unchosen = "'options':{'retentionSeconds':0,'completedRetentionSeconds':0}";
+    assertEquals("true 600", configured(unchosen));
+    assertEquals("true 9000", configured("'options':{'completedRetentionSeconds':9000}"));
+    assertEquals("true 9000", configured(unchosen));
+    assertEquals("true 600", configured("'options':{'completedRetentionSeconds':null}"));
+    assertEquals("true 0", configured("'options':{'completedRetentionSeconds':0}"));
+    assertEquals("false 0", configured("'options':{'retentionEnabled':false}"));
+    assertEquals("true 600", configured("'mode':'replace','options':{}"));
+  }
+
+  @Test
+  void theDefaultRemovesOnlyWhatEveryGroupHasCompleted() {
+    client().pop("q", "consumerGroup=slow&subscriptionMode=all");
+    push(60, "q", "p");
+    push(60, "read", "p");
+    push(60, "unread", "p");
+    client().pop("q", "consumerGroup=quick&subscriptionMode=all&autoAck=true");
+    client().pop("read", "autoAck=true");
+
+    skipUntil("the completed message has gone", () -> view("read").retained() == 0);
+    assertEquals(1, view("q").retained());
+    assertEquals(1, view("unread").retained());
+  }
+
+  private QueueView view(String queue) {
+    return engine.queue(tenant, queue, null).orElseThrow();
+  }
+
+  @Test
+  void theNameOfADeletedQueueGoesAfterThirtyDays() {
+    for (var queue : new String[] {"old", "recent"}) {
+      push(0, queue + "/messages", "p");
+      client().delete("/api/v1/resources/queues/" + queue + "%2Fmessages");
+    }
+    number(
+        "UPDATE queen.deleted_queue_names SET deleted_at = now() - interval '1 day'"
+            + " * CASE name WHEN 'old/messages' THEN 31 ELSE 29 END RETURNING 1");
+
+    var names = "SELECT count(*) FROM queen.deleted_queue_names";
+    skipUntil("a name has gone", () -> number(names) < 2);
+    assertTrue(number(names + " WHERE name = 'recent/messages'") > 0);
+  }
+}
