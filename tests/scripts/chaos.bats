@@ -63,8 +63,8 @@ wrong() {
   open_folder
   out=$BATS_TEST_TMPDIR/out
   QUEENCELL_AOT=0 run "$CHAOS" --no-build --cell-cpus 0 --cell-mem 0 --cap none --port-base "$(free_port_base)" \
-    --home "$FOLDER/home" --out "$out" --faults kill-broker,cut,forgotten-transaction,switchover --modes cloud,app --rate 20 \
-    --slot 26 --hold 3 --long 3 3>&-
+    --home "$FOLDER/home" --out "$out" --faults forgotten-transaction,cut,kill-broker,switchover --modes cloud,app --rate 20 \
+    --slot 20 --hold 3 --long 3 3>&-
   exits 0
   has 'kill-broker    well'
   has 'kill-broker    delivering'
