@@ -72,6 +72,30 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
 
+      # Several brokers, or several proxies, tell of the same database.
+      - alert: QueenCellSnapshotOld
+        expr: max by (cell, database) (queencell_db_oldest_snapshot_age_seconds) > 900
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction or replica has held back the clean-up of the {{ $labels.database }} database for {{ $value | humanizeDuration }}"
+
+      - alert: QueenCellSlotBehind
+        expr: >-
+          max by (cell, database) (queencell_db_replication_slot_age_seconds) > 3600
+          or max by (cell, database) (queencell_db_replication_slot_wal_bytes) > 512 * 2^20
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replication slot of the {{ $labels.database }} database has no consumer, or keeps much WAL"
+
+      - alert: QueenCellTransactionIdsOld
+        expr: max by (cell, database) (queencell_db_transaction_id_age) > 5e8
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The server of the {{ $labels.database }} database has transaction ids of age {{ $value | humanize }}, and stops writing at 2.1G"
+
       - alert: QueenCellNoOwner
         expr: max by (cell) (queencell_owner) == 0
         for: 1m

@@ -46,3 +46,35 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "The certificate of a has expired"}
+
+  # Two brokers see one forgotten transaction. The tenant state has a stuck slot and old transaction ids.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_db_oldest_snapshot_age_seconds{cell="c",database="messages",instance="a"}', values: "0+60x20 0+0x60"}
+      - {series: 'queencell_db_oldest_snapshot_age_seconds{cell="c",database="messages",instance="b"}', values: "0+60x20 0+0x60"}
+      - {series: 'queencell_db_replication_slot_age_seconds{cell="c",database="messages"}', values: "0+60x80"}
+      - {series: 'queencell_db_replication_slot_age_seconds{cell="c",database="state"}', values: "0+0x80"}
+      - {series: 'queencell_db_replication_slot_wal_bytes{cell="c",database="state"}', values: "0+30000000x80"}
+      - {series: 'queencell_db_transaction_id_age{cell="c",database="messages"}', values: "210000000+0x80"}
+      - {series: 'queencell_db_transaction_id_age{cell="c",database="state"}', values: "600000000+0x80"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: QueenCellSnapshotOld, exp_alerts: []}
+      - eval_time: 20m
+        alertname: QueenCellSnapshotOld
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c, database: messages}
+            exp_annotations: {summary: "A transaction or replica has held back the clean-up of the messages database for 20m 0s"}
+      - {eval_time: 22m, alertname: QueenCellSnapshotOld, exp_alerts: []}
+      - {eval_time: 15m, alertname: QueenCellSlotBehind, exp_alerts: []}
+      - eval_time: 70m
+        alertname: QueenCellSlotBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c, database: messages}
+            exp_annotations: {summary: "A replication slot of the messages database has no consumer, or keeps much WAL"}
+          - exp_labels: {severity: warning, cell: c, database: state}
+            exp_annotations: {summary: "A replication slot of the state database has no consumer, or keeps much WAL"}
+      - eval_time: 10m
+        alertname: QueenCellTransactionIdsOld
+        exp_alerts:
+          - exp_labels: {severity: critical, cell: c, database: state}
+            exp_annotations: {summary: "The server of the state database has transaction ids of age 600M, and stops writing at 2.1G"}

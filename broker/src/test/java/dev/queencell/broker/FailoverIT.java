@@ -13,6 +13,7 @@ import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.http.Settings;
 import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.http.sql.DatabaseAges;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -143,6 +145,32 @@ class FailoverIT {
       settings.put("PG_HOST", address(stranger));
       assertNextProcessRefuses("holds another database");
     }
+  }
+
+  @Test
+  void anotherRolesSnapshotAndAnIdleSlotAgeInHealthAndMetrics() throws SQLException {
+    sql(servers.first(), "SELECT pg_create_physical_replication_slot('forgotten', true)");
+    try (var superuser = servers.first().dataSource(ServerPair.OWNER).getConnection();
+        var statement = superuser.createStatement()) {
+      statement.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SET application_name = 'report'");
+      statement.execute("SELECT 1");
+      assertEquals("queued", push("p", "behind the snapshot"));
+      var ages = awaitAges(now -> now.snapshotSeconds() > 0 && now.slotSeconds() > 0);
+      assertTrue(ages.snapshotHolder().endsWith("(report)"), ages::toString);
+      assertTrue(ages.snapshotTransactions() > 0 && ages.transactionIds() > 0, ages::toString);
+      assertTrue(ages.slot().equals("forgotten") && ages.slotWalBytes() > 0, ages::toString);
+      var page = api.get("/metrics/prometheus").body();
+      for (var gauge : DatabaseAges.GAUGES) {
+        var series = gauge.name().replace('.', '_') + "{database=\"messages\"} ";
+        assertTrue(page.contains(series) && !page.contains(series + "0.0"), series);
+      }
+    }
+    sql(servers.first(), "SELECT pg_drop_replication_slot('forgotten')");
+    awaitAges(now -> now.snapshotSeconds() == 0 && now.slot().isEmpty());
+  }
+
+  private DatabaseAges awaitAges(Predicate<DatabaseAges> wanted) {
+    return Await.value("the ages", () -> DatabaseAges.of(health().at("/primary/ages")), wanted);
   }
 
   @Test

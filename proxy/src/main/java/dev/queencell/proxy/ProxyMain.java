@@ -190,6 +190,7 @@ public final class ProxyMain implements AutoCloseable {
           edge.repeatMissedSettings();
         };
     follower.start(edge, afterPage);
+    metrics.stateAges(follower::ages);
     metrics.gauge(
         "change_feed_connected",
         "1 while the tenant state's changes are followed",

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -359,6 +360,11 @@ class AccessIT extends EdgeFixture {
     assertTrue(metrics.text().contains("queencell_proxy_requests_seconds_count"), metrics.text());
     assertTrue(metrics.text().contains("queencell_jvm_allocated_bytes_total"), metrics.text());
     assertTrue(metrics.text().contains("queencell_proxy_change_feed_connected 1.0"));
+    var idAge = Pattern.compile("queencell_db_transaction_id_age\\{database=\"state\"} [1-9]");
+    Await.value(
+        "the ages in the tenant state's database are shown",
+        () -> new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text(),
+        idAge.asPredicate());
     assertFalse(metrics.text().contains(tenant.slug() + "\""), "no tenant is a label");
     assertNull(get(tenant, "/health").header("server"));
   }

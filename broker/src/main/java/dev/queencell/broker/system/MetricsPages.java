@@ -15,6 +15,7 @@ import dev.queencell.broker.spool.Pushes;
 import dev.queencell.http.Json;
 import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.process.JvmAllocation;
+import dev.queencell.http.sql.DatabaseAges;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
@@ -220,6 +221,10 @@ public final class MetricsPages {
                 .getEpochSecond());
     meters.counter(
         "queencell.db.switches", "Promotions followed", () -> engine.primary().switches());
+    for (var age : DatabaseAges.GAUGES) {
+      DoubleSupplier value = () -> age.value().applyAsLong(engine.primary().ages());
+      meters.gauge(age.name(), age.help(), value, "database", "messages");
+    }
     var primary = meters.series("queencell.db.primary", "1 for the primary's address");
     beforeScrape.add(
         () -> {

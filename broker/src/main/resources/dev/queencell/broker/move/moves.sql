@@ -14,4 +14,5 @@ UPDATE queen.tenant_moves SET state = 'arrived' WHERE tenant = ? AND move = ? AN
 SELECT set_config('queen.tenant', ?, false), set_config('jit', 'off', false);
 
 -- name: allow_time
-SELECT set_config('statement_timeout', ?, false);
+-- The source's transaction is idle while the target stores what it has got, and the other way round.
+SELECT set_config('idle_in_transaction_session_timeout', set_config('statement_timeout', ?, false), false);

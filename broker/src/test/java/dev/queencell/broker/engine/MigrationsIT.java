@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static dev.queencell.broker.engine.EngineFixture.request;
 import static dev.queencell.broker.engine.EngineFixture.texts;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +97,19 @@ class MigrationsIT {
         .locations("classpath:db/queen")
         .target(target)
         .load();
+  }
+
+  @Test
+  void migrationsOutlastTheServersBoundOnIdleTransactions() throws SQLException {
+    OLD.resetTo(STEPWISE);
+    try (var session = OLD.connect();
+        var statement = session.createStatement()) {
+      statement.execute("DROP SCHEMA IF EXISTS queen CASCADE");
+      statement.execute(
+          "ALTER DATABASE %s SET idle_in_transaction_session_timeout = 1"
+              .formatted(OLD.database()));
+    }
+    assertDoesNotThrow(new Database(OLD.jdbcUrl(), OLD.user(), OLD.password())::migrate);
   }
 
   /** Every version but the newest, the oldest first. */

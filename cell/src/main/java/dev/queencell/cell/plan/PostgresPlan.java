@@ -104,6 +104,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add("autovacuum_max_workers", "1", "small tables");
     settings.add("max_wal_size", "256MB", "few writes");
     settings.add("min_wal_size", "64MB", "few writes");
+    addAgeBounds(settings, GIB);
     settings.add("checkpoint_timeout", "30min", "few writes");
     settings.add("io_method", "sync", "everything is in memory: no workers to pay for");
     addShape(settings, budget);
@@ -140,6 +141,18 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
         "15min",
         "a page changed again costs a full image once per checkpoint; recovery stays in minutes");
     settings.add("checkpoint_completion_target", "0.9", "writes back evenly");
+    addAgeBounds(settings, 2 * maxWal);
+  }
+
+  private static void addAgeBounds(Settings settings, long slotWalBytes) {
+    settings.add(
+        "idle_in_transaction_session_timeout",
+        "10min",
+        "a forgotten transaction keeps dead rows and locks; dumps, moves and migrations are exempt");
+    settings.add(
+        "max_slot_wal_keep_size",
+        mb(slotWalBytes),
+        "a replication slot that falls further behind is given up, before its WAL fills the disk");
   }
 
   private static void addIo(Settings settings, Budget budget) {

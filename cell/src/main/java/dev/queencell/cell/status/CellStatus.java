@@ -48,6 +48,15 @@ record CellStatus(
     processes = List.copyOf(processes);
   }
 
+  /** The ages in the database of a service, {@code broker} or {@code state}; null when unknown. */
+  Ages ages(String service) {
+    return processes.stream()
+        .filter(one -> one.name().equals(service))
+        .findFirst()
+        .map(one -> one.health().ages())
+        .orElse(null);
+  }
+
   int exitCode() {
     if (!isUp || processes.stream().noneMatch(UnitStatus::exists)) {
       return EXIT_DOWN;

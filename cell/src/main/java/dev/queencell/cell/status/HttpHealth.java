@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /** Asks a service's health endpoint. Thread-safe. */
 final class HttpHealth implements AutoCloseable {
@@ -35,10 +36,13 @@ final class HttpHealth implements AutoCloseable {
           client.send(
               HttpRequest.newBuilder(URI.create(url)).timeout(answerDeadline).build(),
               HttpResponse.BodyHandlers.ofString());
-      return answer.statusCode() == 200
-          ? answered(answer.body())
-          : Health.unwell(
-              "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
+      var json = parsed(answer.body());
+      var health =
+          answer.statusCode() == 200
+              ? answered(json)
+              : Health.unwell(
+                  "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
+      return health.with(Ages.of(json));
     } catch (IOException e) {
       return Health.unwell("no answer (%s)".formatted(e.getClass().getSimpleName()));
     } catch (InterruptedException e) {
@@ -52,10 +56,17 @@ final class HttpHealth implements AutoCloseable {
     client.shutdownNow();
   }
 
-  /** A proxy whose certificate has expired serves no client that checks it. */
-  private static Health answered(String body) {
+  private static JsonNode parsed(String body) {
     try {
-      var answer = Json.mapper().readTree(body);
+      return Json.mapper().readTree(body);
+    } catch (JacksonException e) {
+      return Json.object();
+    }
+  }
+
+  /** A proxy whose certificate has expired serves no client that checks it. */
+  private static Health answered(JsonNode answer) {
+    try {
       var end = answer.path("certificateNotAfter").asString("");
       if (end.isEmpty()) {
         return Health.well(answer.path("role").asString(""));

@@ -28,8 +28,8 @@ final class StatusJson {
         .put("email", console.email().isEmpty() ? null : console.email())
         .put("passwordFile", console.email().isEmpty() ? null : console.passwordFile());
     var postgres = json.putObject("postgres");
-    postgres.set("pg", postgres(status.pg()).put("mode", status.pgMode()));
-    postgres.set("statepg", postgres(status.statePg()));
+    postgres.set("pg", postgres(status.pg(), status.ages("broker")).put("mode", status.pgMode()));
+    postgres.set("statepg", postgres(status.statePg(), status.ages("state")));
     var ports = json.putObject("ports");
     status.processes().forEach(one -> ports.put(one.name(), one.port()));
     ports.put("proxyAdmin", status.proxyAdminPort());
@@ -82,12 +82,13 @@ final class StatusJson {
     return json;
   }
 
-  private static ObjectNode postgres(PostgresView view) {
+  private static ObjectNode postgres(PostgresView view, Ages ages) {
     var json = Json.object();
     json.put("healthy", view.health().isHealthy());
     json.put("detail", view.health().detail());
     json.put("version", view.version());
     put(json, "databaseBytes", view.databaseBytes());
+    json.set("ages", Json.mapper().valueToTree(ages));
     var settings = json.putObject("settings");
     view.settings().forEach(settings::put);
     return json;

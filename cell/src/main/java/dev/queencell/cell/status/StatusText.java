@@ -23,7 +23,9 @@ final class StatusText {
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
     text.append(postgres("pg", status.pgMode(), status.pg()));
+    text.append(ages(status.ages("broker")));
     text.append(postgres("statepg", "", status.statePg()));
+    text.append(ages(status.ages("state")));
     var console = status.console();
     text.append("%nconsole  %s%n".formatted(console.url()));
     if (!console.email().isEmpty()) {
@@ -140,6 +142,35 @@ final class StatusText {
                 bytes(view.databaseBytes())));
     appendWrapped(text, view.settings());
     return text.toString();
+  }
+
+  private static String ages(Ages ages) {
+    if (ages == null) {
+      return "  ages: unknown; its service tells none%n".formatted();
+    }
+    var snapshot =
+        ages.snapshotHolder().isEmpty()
+            ? "none"
+            : "%s and %d transactions old, held by %s"
+                .formatted(
+                    duration(ages.snapshotSeconds() * 1000),
+                    ages.snapshotTransactions(),
+                    ages.snapshotHolder());
+    var slots =
+        ages.slot().isEmpty()
+            ? "none"
+            : "%s keeps %s of WAL; the longest time without a consumer is %s"
+                .formatted(
+                    ages.slot(), bytes(ages.slotWalBytes()), duration(ages.slotSeconds() * 1000));
+    return line("oldest snapshot: " + snapshot, ages.isSnapshotOld())
+        + line("replication slots: " + slots, ages.isSlotBehind())
+        + line(
+            "transaction ids: %d old, of about 2 billion".formatted(ages.transactionIds()),
+            ages.areTransactionIdsOld());
+  }
+
+  private static String line(String text, boolean isWarning) {
+    return (isWarning ? "  *** %s ***%n" : "  %s%n").formatted(text);
   }
 
   private static void appendWrapped(StringBuilder text, Map<String, String> settings) {

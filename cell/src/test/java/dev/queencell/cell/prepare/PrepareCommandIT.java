@@ -12,6 +12,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -58,10 +59,18 @@ class PrepareCommandIT {
     assertTrue(Files.readString(home.resolve("conf/broker.jvm")).contains("-Xmx"));
     assertTrue(Files.readString(home.resolve("conf/broker.plan.env")).contains("MALLOC_ARENA_MAX"));
 
+    // The settings of an earlier release.
+    Files.writeString(home.resolve("pg/queencell.conf"), "fsync = 'on'\n");
+    Files.writeString(home.resolve("statepg/queencell.conf"), "fsync = 'on'\n");
     settings("PG_MODE=embedded", "CELL_CPUS=1", "CELL_MEM=2", "PGSS=1");
     assertTrue(prepare(0).contains("|pg kept its data, statepg kept its data\n"));
     assertTrue(conf("pg").contains("shared_buffers = '512MB'\n"), conf("pg"));
     assertTrue(conf("pg").contains("'pg_stat_statements'"), conf("pg"));
+    assertTrue(conf("pg").contains("max_slot_wal_keep_size = '2048MB'\n"), conf("pg"));
+    assertTrue(conf("statepg").contains("max_slot_wal_keep_size = '1024MB'\n"), conf("statepg"));
+    for (var conf : List.of(conf("pg"), conf("statepg"))) {
+      assertTrue(conf.contains("idle_in_transaction_session_timeout = '10min'\n"), conf);
+    }
 
     Files.writeString(home.resolve("pg/PG_VERSION"), "15\n");
     assertTrue(prepare(1).contains("was made by PostgreSQL 15"));

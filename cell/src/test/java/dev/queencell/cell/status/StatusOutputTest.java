@@ -125,7 +125,8 @@ class StatusOutputTest {
   @Test
   void everyKeyForMachinesIsInTheReferenceAndNoOther() throws IOException {
     var keys = new TreeSet<String>();
-    collect(StatusJson.of(cell(caps(CAPPED), broker(RUNNING, Health.well("")))), "", keys);
+    var health = Health.well("").with(new Ages(0, 0, "", 0, 0, "", 1));
+    collect(StatusJson.of(cell(caps(CAPPED), broker(RUNNING, health))), "", keys);
     var reference = Files.readString(Path.of("../docs/reference.md"));
     var section = reference.split("\n## The status for machines\n", -1)[1].split("\n## ", 2)[0];
     var documented =
@@ -185,6 +186,23 @@ class StatusOutputTest {
     assertTrue(text.contains("pg  PostgreSQL 18.6 (embedded), database 9 MiB"), text);
     assertTrue(text.contains("  shared_buffers=2GB\n"), text);
     assertTrue(text.contains("enforce: what is over a limit is refused"), text);
+  }
+
+  @Test
+  void theAgesInADatabaseAreToldAndOldOnesAreMarked() {
+    var ages = new Ages(3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900);
+    var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages)));
+    var text = StatusText.of(status);
+    var told =
+        """
+          *** oldest snapshot: 1h02m and 144000 transactions old, held by process 7 of ann (psql) ***
+          replication slots: copy keeps 5 MiB of WAL; the longest time without a consumer is 1m00s
+          transaction ids: 900 old, of about 2 billion
+        statepg""";
+    assertTrue(text.contains(told), text);
+    assertTrue(text.contains("ages: unknown"), text);
+    assertEquals(3_725, StatusJson.of(status).at("/postgres/pg/ages/snapshotSeconds").intValue());
+    assertTrue(StatusJson.of(status).at("/postgres/statepg/ages").isNull());
   }
 
   @Test

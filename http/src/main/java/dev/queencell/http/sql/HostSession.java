@@ -55,6 +55,9 @@ final class HostSession {
           SessionSockets.IDLE_SECONDS,
           SessionSockets.PROBE_INTERVAL_SECONDS,
           SessionSockets.PROBES);
+      if (timeoutSeconds == Primary.NO_TIMEOUT) {
+        tx.change("primary/allow_idling");
+      }
       identity = new Identity(told(tx, "primary/identifier"), told(tx, "primary/timeline"));
       tx.allowSilence(timeoutSeconds);
     } catch (SQLException | RuntimeException e) {

@@ -32,7 +32,7 @@ public final class Primary {
   private static final Logger LOG = LoggerFactory.getLogger(Primary.class);
   private static final Statements SQL = Statements.beside(Primary.class);
 
-  /** The time-out of a session whose statements may take any time. */
+  /** The time-out of a session whose statements and transactions may take any time. */
   public static final int NO_TIMEOUT = 0;
 
   /** Once a primary has answered, the other hosts get so long to show a newer timeline. */
@@ -44,6 +44,7 @@ public final class Primary {
   private final DatabaseAddress address;
   private final String schema;
   private final Map<String, String> driverSettings;
+  private final AgeWatch ageWatch = new AgeWatch();
 
   // All below is guarded by this.
   private final List<HostSession> sessions = new ArrayList<>();
@@ -251,14 +252,15 @@ public final class Primary {
   }
 
   /**
-   * Asks a session's server for its standbys. Writes nothing.
+   * Asks a session's server for its standbys and its {@link DatabaseAges}. Writes nothing.
    *
    * @throws SQLException also when the server takes no writes any more
    */
   public void inspect(Connection session) throws SQLException {
     Tx.Row<Replication> reader =
         row -> new Replication(row.getBoolean(1), row.getBoolean(2), row.getInt(3));
-    var now = new Tx(session, SQL).one("primary/replication", reader).orElseThrow();
+    var tx = new Tx(session, SQL);
+    var now = tx.one("primary/replication", reader).orElseThrow();
     if (now.readOnly()) {
       throw new SQLException("the primary has become read-only", READ_ONLY);
     }
@@ -269,6 +271,7 @@ public final class Primary {
       replication = now;
       unreachable = null;
     }
+    ageWatch.readIfDue(tx);
   }
 
   /**
@@ -308,6 +311,7 @@ public final class Primary {
         lastSwitchAt,
         replication.synchronous(),
         replication.replicas(),
+        ageWatch.ages(),
         unreachable,
         unwritable);
   }

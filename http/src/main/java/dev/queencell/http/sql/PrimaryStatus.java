@@ -22,11 +22,12 @@ public record PrimaryStatus(
     Instant lastSwitchAt,
     boolean synchronous,
     int replicas,
+    DatabaseAges ages,
     String unreachable,
     String unwritable) {
   /** Before the first session. */
   public static final PrimaryStatus NONE =
-      new PrimaryStatus(null, 0, 0, null, false, 0, null, null);
+      new PrimaryStatus(null, 0, 0, null, false, 0, DatabaseAges.NONE, null, null);
 
   static final String NOT_SYNCHRONOUS =
       "the primary has replicas and none is synchronous: a failover loses the last commits";
@@ -44,7 +45,8 @@ public record PrimaryStatus(
           .put("switches", switches)
           .put("lastSwitchAt", lastSwitchAt == null ? null : lastSwitchAt.toString())
           .put("synchronous", synchronous)
-          .put("replicas", replicas);
+          .put("replicas", replicas)
+          .set("ages", ages.json());
     }
     if (replicas > 0 && !synchronous) {
       health.put("warning", NOT_SYNCHRONOUS);

@@ -23,6 +23,45 @@ SELECT current_setting('transaction_read_only')::boolean,
        current_setting('synchronous_standby_names') <> '',
        (SELECT count(*) FROM pg_stat_replication WHERE application_name <> 'pg_basebackup')
 
+-- name: allow_idling
+-- For work without a time limit. A migration, for one, holds its lock in an idle transaction of a second session.
+SELECT set_config('idle_in_transaction_session_timeout', '0', false)
+
+-- name: ages
+-- Reads the server's memory and pg_database, and waits for no table of the cell. Each row has a kind; an identity that
+-- stays the same while the thing ages, or null; a name for people; an amount, of transactions or of a slot's bytes;
+-- and its age in seconds, or null where this role is not told.
+-- A transaction of another database counts only when it has an id, and a vacuum never holds rows back.
+SELECT 'snapshot', format('session %s %s', a.pid, l.virtualxid),
+       format('process %s of %s (%s)', a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'no name')),
+       greatest(age(a.backend_xmin), age(a.backend_xid))::bigint,
+       extract(epoch FROM clock_timestamp() - a.xact_start)::bigint
+FROM pg_stat_activity a
+JOIN pg_locks l ON l.pid = a.pid AND l.virtualxid = l.virtualtransaction
+WHERE a.pid <> pg_backend_pid()
+  AND (a.datname = current_database() OR a.backend_xid IS NOT NULL)
+  AND a.pid NOT IN (SELECT pid FROM pg_stat_progress_vacuum)
+UNION ALL
+SELECT 'snapshot', NULL, format('prepared transaction %L', gid), age(transaction),
+       extract(epoch FROM clock_timestamp() - prepared)::bigint
+FROM pg_prepared_xacts
+UNION ALL
+SELECT 'snapshot', format('replica %s %s', pid, backend_xmin), format('replica %s (process %s)', application_name, pid),
+       age(backend_xmin), NULL
+FROM pg_stat_replication WHERE age(backend_xmin) > 0
+UNION ALL
+SELECT 'snapshot', format('slot %s %s', slot_name, xmin), format('replication slot %s', slot_name), age(xmin), NULL
+FROM pg_replication_slots WHERE age(xmin) > 0
+UNION ALL
+-- PostgreSQL 16 has no column inactive_since.
+SELECT 'slot', CASE WHEN NOT active THEN format('idle slot %s %s', slot_name, restart_lsn) END, slot_name::text,
+       (pg_current_wal_lsn() - restart_lsn)::bigint,
+       extract(epoch FROM clock_timestamp() - (to_jsonb(s) ->> 'inactive_since')::timestamptz)::bigint
+FROM pg_replication_slots s
+UNION ALL
+SELECT 'ids', NULL, '', max(greatest(age(datfrozenxid), mxid_age(datminmxid))), NULL
+FROM pg_database
+
 -- name: confirm
 -- Only a commit that wrote WAL waits for the standby. A shared row lock writes WAL, leaves no dead row, and
 -- holds nobody up while the commit waits.

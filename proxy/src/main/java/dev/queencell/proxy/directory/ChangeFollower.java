@@ -1,6 +1,7 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.sql.DatabaseAges;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.UUID;
@@ -66,6 +67,7 @@ public final class ChangeFollower implements AutoCloseable {
   private volatile boolean closed;
   private volatile boolean connected;
   private volatile long lostAtNanos = System.nanoTime();
+  private volatile DatabaseAges ages = DatabaseAges.NONE;
   private Cursor loading = FIRST_PAGE;
   private boolean behind;
   private boolean settingsKnown;
@@ -123,6 +125,11 @@ public final class ChangeFollower implements AutoCloseable {
   /** True while the feed answers, and for so long afterwards. */
   public boolean wasConnectedWithin(long ms) {
     return connected || TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lostAtNanos) < ms;
+  }
+
+  /** The ages in the tenant state's database, as of the feed's last answer. */
+  public DatabaseAges ages() {
+    return ages;
   }
 
   /** Stops following; the interrupt cuts the connection of a running poll. */
@@ -189,6 +196,7 @@ public final class ChangeFollower implements AutoCloseable {
   }
 
   private void take(StateClient.Feed page) {
+    ages = page.ages();
     var changed = new Names();
     var endedSessions = new HashSet<String>();
     boolean all = page.reset();

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.sql.DatabaseAges;
 import dev.queencell.proxy.upstream.HttpCalls;
 import java.io.IOException;
 import java.net.URI;
@@ -59,8 +60,10 @@ public final class StateClient {
    * Where the change feed stands and what it said since.
    *
    * @param complete whether the service announces every change now; an older service never does
+   * @param ages of the tenant state's database
    */
-  record Feed(Position position, boolean reset, JsonNode changes, boolean complete) {}
+  record Feed(
+      Position position, boolean reset, JsonNode changes, boolean complete, DatabaseAges ages) {}
 
   /** The time for an answer while the change feed answers: the service is then slow, not away. */
   static final long PATIENT_MS = 8_000;
@@ -215,7 +218,8 @@ public final class StateClient {
           Position.of(page),
           page.get("reset").booleanValue(),
           page.get("changes"),
-          page.path("complete").asBoolean(false));
+          page.path("complete").asBoolean(false),
+          DatabaseAges.of(page.path("ages")));
     } catch (StateAwayException e) {
       feedAnswers.set(false);
       throw e;

@@ -2,6 +2,7 @@ package dev.queencell.proxy.metrics;
 
 import dev.queencell.http.SeriesText;
 import dev.queencell.http.process.JvmAllocation;
+import dev.queencell.http.sql.DatabaseAges;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -95,6 +96,16 @@ public final class EdgeMetrics implements AutoCloseable {
   /** Shows a value that something else keeps. */
   public void gauge(String name, String description, Supplier<Number> value) {
     Gauge.builder("queencell_proxy_" + name, value).description(description).register(registry);
+  }
+
+  /** Shows the ages in the tenant state's database, whose service has no page of its own. */
+  public void stateAges(Supplier<DatabaseAges> ages) {
+    for (var age : DatabaseAges.GAUGES) {
+      Gauge.builder(age.name(), () -> age.value().applyAsLong(ages.get()))
+          .description(age.help())
+          .tag("database", "state")
+          .register(registry);
+    }
   }
 
   /** Shows values with the labels of tenants, which come and go. */

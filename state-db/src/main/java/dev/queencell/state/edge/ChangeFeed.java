@@ -13,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -31,9 +32,15 @@ public final class ChangeFeed implements AutoCloseable {
    * @param reset the follower's position is not of this feed, or too old: it must forget everything
    * @param changes what to forget, each with its number {@code seq}
    * @param complete false while the database can't commit: the end of a key is not announced then
+   * @param ages of the database, for the metrics of the proxy
    */
   public record Page(
-      UUID epoch, long next, boolean reset, List<ObjectNode> changes, boolean complete) {}
+      UUID epoch,
+      long next,
+      boolean reset,
+      List<ObjectNode> changes,
+      boolean complete,
+      JsonNode ages) {}
 
   private record Position(UUID epoch, long firstSeq, long lastSeq) {}
 
@@ -133,17 +140,19 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   private Page look(Tx tx, UUID epoch, long seq) throws SQLException {
-    boolean complete = database.primary().unwritable() == null;
+    var primary = database.primary();
+    boolean complete = primary.unwritable() == null;
+    var ages = primary.ages().json();
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     var current = sqsPairs.feedEpoch(now.epoch());
     if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(current, now.lastSeq(), true, List.of(), complete);
+      return new Page(current, now.lastSeq(), true, List.of(), complete, ages);
     }
     if (seq == now.lastSeq()) {
-      return new Page(current, seq, false, List.of(), complete);
+      return new Page(current, seq, false, List.of(), complete, ages);
     }
     var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
     long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(current, next, false, changes, complete);
+    return new Page(current, next, false, changes, complete, ages);
   }
 }

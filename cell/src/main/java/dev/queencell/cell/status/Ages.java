@@ -1,0 +1,54 @@
+package dev.queencell.cell.status;
+
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The ages in a database, as its service tells them under {@code primary.ages}. Only a process that
+ * keeps watching can time the transactions of other roles, so the status does not ask PostgreSQL.
+ *
+ * @param snapshotHolder who holds the oldest snapshot; empty for nobody
+ * @param slotSeconds how long a replication slot has been without a consumer
+ * @param slot the name of the slot that keeps the most WAL; empty without slots
+ * @param transactionIds the age of the oldest transaction id that is not frozen
+ */
+record Ages(
+    long snapshotSeconds,
+    long snapshotTransactions,
+    String snapshotHolder,
+    long slotSeconds,
+    long slotWalBytes,
+    String slot,
+    long transactionIds) {
+  // The thresholds of the alerts in docs/monitoring/alerts.yml.
+  private static final long SNAPSHOT_SECONDS_MAX = 900;
+  private static final long SLOT_SECONDS_MAX = 3_600;
+  private static final long SLOT_WAL_BYTES_MAX = 512L << 20;
+  private static final long TRANSACTION_IDS_MAX = 500_000_000;
+
+  /** The ages in a health answer; null when it has none. */
+  static Ages of(JsonNode health) {
+    var json = health.at("/primary/ages");
+    return json.isObject()
+        ? new Ages(
+            json.path("snapshotSeconds").asLong(0),
+            json.path("snapshotTransactions").asLong(0),
+            json.path("snapshotHolder").asString(""),
+            json.path("slotSeconds").asLong(0),
+            json.path("slotWalBytes").asLong(0),
+            json.path("slot").asString(""),
+            json.path("transactionIds").asLong(0))
+        : null;
+  }
+
+  boolean isSnapshotOld() {
+    return snapshotSeconds > SNAPSHOT_SECONDS_MAX;
+  }
+
+  boolean isSlotBehind() {
+    return slotSeconds > SLOT_SECONDS_MAX || slotWalBytes > SLOT_WAL_BYTES_MAX;
+  }
+
+  boolean areTransactionIdsOld() {
+    return transactionIds > TRANSACTION_IDS_MAX;
+  }
+}
