@@ -94,10 +94,11 @@ public final class Clusters {
   /** Sets the status with the reason that the tenant is shown; null removes the reason. */
   public static Cluster setStatus(Mutation tx, UUID id, String status, String reason)
       throws SQLException {
+    var before = lock(tx, id);
     var cluster = setStatus(tx, id, status);
-    if (tx.change("clusters/set_status_reason", reason, id) > 0 && reason != null) {
-      tx.audit(Target.of(cluster), "status_reason_set", Json.object().put("reason", reason));
-    }
+    boolean reasonChanged = tx.change("clusters/set_status_reason", reason, id) > 0;
+    new StatusChange(Target.of(before), before.status(), status, reason, reasonChanged)
+        .announce(tx);
     return cluster;
   }
 

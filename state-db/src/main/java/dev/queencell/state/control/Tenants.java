@@ -60,13 +60,10 @@ public final class Tenants {
   /** Sets the status with the reason that the tenant is shown; null removes the reason. */
   public static StatusSet setStatus(Mutation tx, String slug, String status, String reason)
       throws SQLException {
+    var before = lock(tx, slug);
     var set = setStatus(tx, slug, status);
-    if (tx.change("tenants/set_status_reason", reason, set.tenantId()) > 0 && reason != null) {
-      tx.audit(
-          Target.inTenant(set.tenantId(), slug),
-          "status_reason_set",
-          Json.object().put("reason", reason));
-    }
+    boolean reasonChanged = tx.change("tenants/set_status_reason", reason, set.tenantId()) > 0;
+    new StatusChange(before.target(), before.status(), status, reason, reasonChanged).announce(tx);
     return set;
   }
 

@@ -26,6 +26,10 @@ SELECT max(seq) FROM added;
 -- name: insert_outbox
 INSERT INTO queen_proxy.outbox (kind, payload) VALUES (?, ?::jsonb);
 
+-- name: insert_status_notice
+-- The operator has set the status, so only the mailer needs the row.
+INSERT INTO queen_proxy.outbox (kind, payload, consumed_at) VALUES ('status_set', ?::jsonb, now());
+
 -- name: operations_of_tenant
 -- operations_tenant. The id of a tenant that is gone is found in what was written about it.
 SELECT to_char(at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
